@@ -6,36 +6,24 @@
 //! are the real ones: [`chatty_core::replica::Replica`], [`chatty_core::client::Client`], and the
 //! user's [`chatty_view::View`].
 
-pub mod balance;
-mod checks;
-pub mod clocks;
+pub mod experiments;
+pub mod invariants;
 pub mod command;
-pub mod disk;
+pub mod environment;
 pub mod faults;
-pub mod feeds;
-pub mod floods;
 pub mod history;
-mod lines;
-mod liveness;
-pub mod losing;
 pub mod maelstrom;
 pub mod model;
-mod heal;
-mod luck;
-mod network;
-pub mod page;
-mod person;
-pub mod reach;
-mod record;
+pub mod html_report;
+mod user;
+mod recorder;
 mod report;
-mod rot;
 pub mod scale;
-pub mod scenes;
+pub mod scenarios;
 pub mod schedule;
 mod server;
-pub mod start;
-mod strike;
-pub mod tape;
+mod injection;
+pub mod trace;
 pub mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -47,17 +35,17 @@ use world::{Failure, Report, World};
 /// # Errors
 /// What went wrong, and when.
 pub fn run(seed: u64) -> Result<Report, Failure> {
-    live(&mut World::new(seed))
+    run_world(&mut World::new(seed))
 }
 
 /// Runs a world. A panic in the core counts as a failure.
 ///
 /// # Errors
 /// What went wrong, and when.
-pub fn live(world: &mut World) -> Result<Report, Failure> {
+pub fn run_world(world: &mut World) -> Result<Report, Failure> {
     match catch_unwind(AssertUnwindSafe(|| world.run())) {
         Ok(result) => result,
-        Err(panic) => Err(world.failure(words(&*panic))),
+        Err(panic) => Err(world.failure(describe_panic(&*panic))),
     }
 }
 
@@ -65,16 +53,17 @@ pub fn live(world: &mut World) -> Result<Report, Failure> {
 ///
 /// # Errors
 /// What went wrong, and when.
-pub fn caught<T>(live: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
+pub fn catch_panic<T>(live: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
     match catch_unwind(AssertUnwindSafe(live)) {
         Ok(result) => result,
-        Err(panic) => {
-            Err(Failure { what: words(&*panic), at: chatty_core::time::Time::from_micros(0) })
-        }
+        Err(panic) => Err(Failure {
+            what: describe_panic(&*panic),
+            at: chatty_core::time::Time::from_micros(0),
+        }),
     }
 }
 
-fn words(panic: &(dyn std::any::Any + Send)) -> String {
+fn describe_panic(panic: &(dyn std::any::Any + Send)) -> String {
     let what = panic
         .downcast_ref::<String>()
         .cloned()

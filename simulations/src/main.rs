@@ -4,10 +4,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use chatty_core::config::Feeds;
+use chatty_simulations::experiments::{clock_reset, data_loss, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
 use chatty_simulations::world::Failure;
-use chatty_simulations::{caught, clocks, losing, scenes, start};
+use chatty_simulations::{catch_panic, scenarios};
 use clap::{Parser, Subcommand};
 
 /// chatty's core against a virtual network, disk and clock.
@@ -87,7 +88,7 @@ fn main() -> ExitCode {
             std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
             let wanted = wanted(scope.as_deref(), large);
             match compare {
-                true => both_ways(&wanted),
+                true => compare_reductions(&wanted),
                 false => explore(&wanted, seconds, full),
             }
         }
@@ -101,13 +102,16 @@ fn directed(seeds: u64) -> ExitCode {
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
     for seed in 1..=seeds {
         let lived = [
-            ("a winner is lost", caught(|| losing::the_only_winner_is_lost(seed).map(drop))),
-            ("behind damage", caught(|| losing::what_is_behind_damage_is_there_again(seed))),
-            ("a holder dies", caught(|| start::the_only_holder_dies(seed).map(drop))),
-            ("old clocks", caught(|| clocks::all_boot_with_old_clocks(seed))),
-            ("a clock was ahead", caught(|| clocks::one_clock_was_ahead(seed))),
-            ("a ring of feeds", caught(|| ring::opens(seed).map(drop))),
-            ("scenes in peace", caught(|| scenes::in_peace(seed))),
+            (
+                "a winner is lost",
+                catch_panic(|| data_loss::the_only_winner_is_lost(seed).map(drop)),
+            ),
+            ("behind damage", catch_panic(|| data_loss::messages_after_damage_are_recovered(seed))),
+            ("a holder dies", catch_panic(|| startup::the_only_holder_dies(seed).map(drop))),
+            ("old clocks", catch_panic(|| clock_reset::all_boot_with_old_clocks(seed))),
+            ("a clock was ahead", catch_panic(|| clock_reset::one_clock_was_ahead(seed))),
+            ("a ring of feeds", catch_panic(|| ring::ring_opens(seed).map(drop))),
+            ("scenes in peace", catch_panic(|| scenarios::run_all_fault_free(seed))),
         ];
         for (name, result) in lived {
             if let Err(Failure { what, at }) = result {
@@ -123,8 +127,8 @@ fn directed(seeds: u64) -> ExitCode {
 fn feeds(seed: u64) -> ExitCode {
     println!("| servers | feeds | copies at first | copies settled | `Have` frames | repaired |");
     println!("|---|---|---|---|---|---|");
-    for (servers, setting) in chatty_simulations::feeds::settings() {
-        match chatty_simulations::feeds::cost(servers, setting, seed) {
+    for (servers, setting) in chatty_simulations::experiments::feed_costs::settings() {
+        match chatty_simulations::experiments::feed_costs::cost(servers, setting, seed) {
             Ok(cost) => println!(
                 "| {servers} | {} | {:.2} | {:.2} | {:.1} | {} |",
                 match setting {
@@ -154,16 +158,16 @@ fn wanted(scope: Option<&str>, large: bool) -> Vec<&'static (Size, Scope)> {
 }
 
 /// Explores scopes with and without the reductions.
-fn both_ways(wanted: &[&(Size, Scope)]) -> ExitCode {
+fn compare_reductions(wanted: &[&(Size, Scope)]) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     println!("| scope | states | reduced | disks | ends | |");
     println!("|---|---|---|---|---|---|");
     for (_, scope) in wanted {
-        let full = model::reach(&Scope { reduced: false, ..scope.clone() });
-        let reduced = model::reach(scope);
+        let full = model::explore_all(&Scope { reduced: false, ..scope.clone() });
+        let reduced = model::explore_all(scope);
         let same = reduced.is_same(&full);
         let (states, fewer) = (full.states, reduced.states);
-        let (disks, ends) = (reduced.disks.len(), reduced.ends.len());
+        let (disks, ends) = (reduced.disks.len(), reduced.final_states.len());
         let verdict = match (same, &reduced.broken) {
             (true, None) => "the same",
             (true, Some(_)) => "BROKEN",
@@ -171,7 +175,7 @@ fn both_ways(wanted: &[&(Size, Scope)]) -> ExitCode {
         };
         println!("| {} | {states} | {fewer} | {disks} | {ends} | {verdict} |", scope.name);
         if !same || full.broken.is_some() {
-            eprintln!("{} disks and {} ends in all", full.disks.len(), full.ends.len());
+            eprintln!("{} disks and {} ends in all", full.disks.len(), full.final_states.len());
             eprintln!("{:?}, reduced {:?}", full.broken, reduced.broken);
             code = ExitCode::FAILURE;
         }
@@ -200,7 +204,7 @@ fn explore(wanted: &[&(Size, Scope)], seconds: Option<u64>, full: bool) -> ExitC
             report.steps,
             report.depth,
             report.took.as_secs_f64(),
-            match (&report.broken, report.whole) {
+            match (&report.broken, report.is_exhaustive) {
                 (Some(_), _) => "BROKEN",
                 (None, true) => "all states",
                 (None, false) => "time is over",

@@ -7,7 +7,7 @@ use chatty_core::time::Time;
 
 use crate::faults::Counts;
 use crate::history::Rule;
-use crate::scenes::Scene;
+use crate::scenarios::Scene;
 
 /// A run that violated an invariant.
 #[derive(Clone, Debug)]
@@ -47,11 +47,11 @@ pub struct Report {
     /// The number of simulation steps.
     pub steps: u64,
     /// A hash of all steps, in order.
-    pub trace: u64,
+    pub trace_hash: u64,
     /// Faults that had an effect.
     pub faults: Counts,
     /// Faults that were injected but had no effect before they ended.
-    pub idle: Counts,
+    pub ineffective: Counts,
     /// Faults that were scheduled but never found a target.
     pub missed: Counts,
     /// Messages sent and replicated.
@@ -59,7 +59,7 @@ pub struct Report {
     /// The number of operations in the checked history.
     pub operations: u64,
     /// How often each history rule was exercised.
-    pub judged: BTreeMap<Rule, u64>,
+    pub exercised: BTreeMap<Rule, u64>,
     /// How often users looked at their front ends.
     pub looks: u64,
     /// How many messages users typed into a front end.

@@ -15,15 +15,15 @@ use chatty_core::store::{Batch, Committed, Entry};
 use chatty_core::time::Time;
 use chatty_core::wire::frame::{CHANGES_FROM, SERVER_MINOR};
 
-use crate::disk::Disk;
-use crate::strike::bites::Cause;
-use crate::strike::certificates::Expired;
-use crate::strike::newer::Newer;
+use crate::environment::disk::Disk;
+use crate::injection::certificates::Expired;
+use crate::injection::effects::Cause;
+use crate::injection::newer_version::NewerVersion;
 
 /// A simulated server.
 pub(crate) struct Server {
     /// Its index in the configuration. A copy has the index of its original.
-    pub(crate) place: usize,
+    pub(crate) index: usize,
     pub(crate) slot: Slot,
     pub(crate) generation: Generation,
     pub(crate) id: ServerId,
@@ -50,35 +50,35 @@ pub(crate) struct Server {
     /// How late its loop runs, and until when.
     pub(crate) sluggish: (u64, Time),
     /// The injection that will crash it during its next write.
-    pub(crate) tear: Option<usize>,
+    pub(crate) torn_write: Option<usize>,
     /// The minor version of its release.
-    pub(crate) speaks: u16,
+    pub(crate) minor: u16,
     /// Set if it runs a newer version than the others.
-    pub(crate) newer: Option<Newer>,
+    pub(crate) newer: Option<NewerVersion>,
     /// The injection that corrupted its disk, and whether its run has noticed.
-    pub(crate) rotten_by: Cause,
+    pub(crate) rot_cause: Cause,
     pub(crate) damaged: bool,
     /// Its certificate, if expired, and its next sequence number when it became isolated with it.
     pub(crate) expired: Option<Expired>,
     pub(crate) outside_from: Option<u64>,
     /// Its next sequence number when it noticed that its run is forked.
-    pub(crate) twice_from: Option<u64>,
+    pub(crate) forked_from: Option<u64>,
     /// Since when it has been reported as rolled back, which the operator reads.
     pub(crate) accused_at: Option<Time>,
     saving: Option<(PersistToken, Arc<Batch>)>,
     /// The disk's contents before the last write, if disks lie about syncing.
     unsynced: Option<Box<Disk>>,
     cluster: Vec<ServerAddr>,
-    life: Life,
+    life: Lifecycle,
 }
 
 /// What happens to a server after it stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Life {
+enum Lifecycle {
     /// It restarts.
-    Goes,
+    Restarts,
     /// It was a copy and is gone for good.
-    Over,
+    Retired,
 }
 
 pub(crate) fn slot_of(n: usize) -> Slot {
@@ -93,7 +93,7 @@ impl Server {
     pub(crate) fn new(n: usize, all: usize, rng: &mut Rng) -> Self {
         let cluster = (0..all).map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) }).collect();
         Self {
-            place: n,
+            index: n,
             slot: slot_of(n),
             generation: 1,
             id: ServerId::new(rng.bits128()),
@@ -113,28 +113,28 @@ impl Server {
             slow_micros: 0,
             full: false,
             sluggish: (0, Time::default()),
-            tear: None,
-            speaks: SERVER_MINOR,
+            torn_write: None,
+            minor: SERVER_MINOR,
             newer: None,
-            rotten_by: None,
+            rot_cause: None,
             damaged: false,
             expired: None,
             outside_from: None,
-            twice_from: None,
+            forked_from: None,
             accused_at: None,
             saving: None,
             unsynced: None,
             cluster,
-            life: Life::Goes,
+            life: Lifecycle::Restarts,
         }
     }
 
     /// A server started from a copy of the original's data folder.
     pub(crate) fn copy_of(original: &Self) -> Self {
-        let mut copy = Self::new(original.place, 0, &mut Rng::new(0));
+        let mut copy = Self::new(original.index, 0, &mut Rng::new(0));
         copy.expired = original.expired;
         copy.generation = original.generation;
-        copy.speaks = original.speaks;
+        copy.minor = original.minor;
         copy.id = original.id;
         copy.disk = original.disk.clone();
         copy.last_origin = original.last_origin;
@@ -150,23 +150,23 @@ impl Server {
         (clone.run, clone.inbox) = (original.run, original.inbox.clone());
         (clone.tick_at, clone.saving) = (original.tick_at, original.saving.clone());
         (clone.unsynced, clone.drift_ms) = (original.unsynced.clone(), original.drift_ms);
-        clone.twice_from = original.twice_from;
+        clone.forked_from = original.forked_from;
         Some(clone)
     }
 
     /// Whether it was a copy that has been stopped for good.
-    pub(crate) fn is_over(&self) -> bool {
-        self.life == Life::Over
+    pub(crate) fn is_retired(&self) -> bool {
+        self.life == Lifecycle::Retired
     }
 
     /// Stops a copy for good and returns its disk.
-    pub(crate) fn end(&mut self) -> Disk {
-        self.life = Life::Over;
+    pub(crate) fn retire(&mut self) -> Disk {
+        self.life = Lifecycle::Retired;
         std::mem::take(&mut self.disk)
     }
 
     /// Records a disk that this server name once had.
-    pub(crate) fn had(&mut self, disk: Disk) {
+    pub(crate) fn add_lost_disk(&mut self, disk: Disk) {
         self.lost_disks.push(disk);
     }
 
@@ -174,7 +174,7 @@ impl Server {
     /// applying them.
     fn commit(&mut self, batch: &Batch) -> Result<Committed, String> {
         let committed = self.disk.try_commit(batch)?;
-        if self.speaks < CHANGES_FROM {
+        if self.minor < CHANGES_FROM {
             self.disk.forget_features();
         }
         Ok(committed)
@@ -217,7 +217,7 @@ impl Server {
     }
 
     /// The highest retention cutoff of a room on any disk that this server has had.
-    pub(crate) fn highest_floor_ms(&self, room: RoomId) -> u64 {
+    pub(crate) fn highest_cutoff_ms(&self, room: RoomId) -> u64 {
         let disks = self.lost_disks.iter().chain([&self.disk]);
         disks.map(|disk| disk.floor_ms(room)).max().unwrap_or_default()
     }
@@ -232,21 +232,21 @@ impl Server {
 
     /// Damages some logs at random positions. The intact prefixes are kept, everything else is
     /// rebuilt from them, and the disk is marked as lossy.
-    pub(crate) fn cut_out_damage(&mut self, rng: &mut Rng) {
-        let kept = self.disk.cut_out_damage(rng);
+    pub(crate) fn salvage_random_damage(&mut self, rng: &mut Rng) {
+        let kept = self.disk.salvage_random_damage(rng);
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }
 
     /// Damages one event and truncates its log there. Returns the events that followed it.
-    pub(crate) fn cut_out(&mut self, damaged: EventId) -> Vec<Entry> {
-        let (kept, behind) = self.disk.cut_out(damaged);
+    pub(crate) fn salvage_before(&mut self, damaged: EventId) -> Vec<Entry> {
+        let (kept, behind) = self.disk.salvage_before(damaged);
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
         behind
     }
 
     /// Truncates the logs at their corrupted events, as for damage.
-    pub(crate) fn cut_out_rot(&mut self) {
-        let kept = self.disk.cut_out_rot();
+    pub(crate) fn salvage_rot(&mut self) {
+        let kept = self.disk.salvage_rot();
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }
 

@@ -6,7 +6,7 @@
 //! state machines of servers and clients, and `injection` causes the faults. `invariants` checks
 //! each server's claims and what must hold at the end.
 
-mod life;
+mod lifecycle;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,29 +14,29 @@ use std::hash::DefaultHasher;
 
 use chatty_core::id::AccountId;
 use chatty_core::kit::WALL_MS;
-use chatty_core::node::broadcast::Counts as BroadcastCounts;
+use chatty_core::node::broadcast::BroadcastStats as BroadcastCounts;
 use chatty_core::rng::Rng;
 use chatty_core::time::{Now, Time};
 use chatty_core::vector::Vector;
 
+use crate::environment::client_connections::ClientConnection;
+use crate::environment::randomness::{RandomStream, Randomness};
+use crate::environment::server_links::{RouteFaults, ServerLink};
+use crate::experiments::overload::OverloadStats;
 use crate::faults::{Fault, Swarm};
-use crate::floods::Felt;
 use crate::history::{History, Rule};
-use crate::lines::Line;
-use crate::liveness::Watch;
-use crate::luck::{Luck, Stream};
-use crate::network::{Cable, Way};
-use crate::person::Person;
+use crate::injection::PlannedInjection;
+use crate::injection::clones::Fork;
+use crate::injection::effects::{Cause, FaultSite};
+use crate::injection::newer_version::UnknownData;
+use crate::injection::scrubs::Scrubs;
+use crate::invariants::liveness::LivenessMonitor;
 pub use crate::report::{Failure, Report};
-use crate::scenes::{Play, Scene, Visitors};
-use crate::schedule::{Entry, Happened, Planned, Plant, Redraws, Schedule};
+use crate::scenarios::{ScenarioRun, Scene, Visitors};
+use crate::schedule::{Entry, InjectedFault, Planned, PlantedFault, Redraws, Schedule};
 use crate::server::Server;
-use crate::strike::Plan;
-use crate::strike::bites::{Cause, Place};
-use crate::strike::clones::Fork;
-use crate::strike::newer::Unknown;
-use crate::strike::scrubs::Scrubs;
-use crate::tape::Tape;
+use crate::trace::RunTrace;
+use crate::user::SimUser;
 
 pub(crate) use steps::Action;
 
@@ -46,7 +46,7 @@ pub(crate) enum Edition {
     /// From one stream, with faults generated as they happen. Old regression seeds depend on this.
     First,
     /// From many streams, following a schedule.
-    Now,
+    Current,
 }
 
 /// A simulated cluster with its clients.
@@ -56,58 +56,58 @@ pub struct World {
     pub(crate) began: Time,
     order: u64,
     queue: BTreeMap<(Time, u64), Action>,
-    luck_seed: u64,
-    pub(crate) luck: Luck,
+    seed: u64,
+    pub(crate) randomness: Randomness,
     pub(crate) swarm: Swarm,
     entries: Vec<Entry>,
     pub(crate) redraws: Redraws,
-    pub(crate) plant: Option<Plant>,
+    pub(crate) planted_fault: Option<PlantedFault>,
     /// The scheduled scenarios, those that completed, and their visitors.
-    pub(crate) plays: Vec<Play>,
-    pub(crate) played: BTreeMap<Scene, u64>,
+    pub(crate) scenarios: Vec<ScenarioRun>,
+    pub(crate) completed_scenarios: BTreeMap<Scene, u64>,
     pub(crate) visitors: Visitors,
     pub(crate) servers: Vec<Server>,
-    pub(crate) people: Vec<Person>,
-    pub(crate) cables: BTreeMap<u64, Cable>,
-    pub(crate) lines: BTreeMap<u64, Line>,
+    pub(crate) users: Vec<SimUser>,
+    pub(crate) links: BTreeMap<u64, ServerLink>,
+    pub(crate) connections: BTreeMap<u64, ClientConnection>,
     pub(crate) last_id: u64,
     /// The blocked routes, and the injections that block them.
     pub(crate) blocked: BTreeMap<(usize, usize), Vec<Cause>>,
     /// The degraded routes.
-    pub(crate) ways: BTreeMap<(usize, usize), Way>,
+    pub(crate) routes: BTreeMap<(usize, usize), RouteFaults>,
     /// Each route's delay, as a multiple of the base delay.
-    pub(crate) times: BTreeMap<(usize, usize), u64>,
+    pub(crate) delay_factors: BTreeMap<(usize, usize), u64>,
     /// The injections of this run.
-    pub(crate) plan: Vec<Plan>,
+    pub(crate) injections: Vec<PlannedInjection>,
     /// The last injection of each kind at each site.
-    pub(crate) causes: BTreeMap<(Fault, Place), usize>,
+    pub(crate) causes: BTreeMap<(Fault, FaultSite), usize>,
     /// The injections that started.
-    pub(crate) happened: Vec<Happened>,
+    pub(crate) injected: Vec<InjectedFault>,
     /// What servers of a newer version have sent.
-    pub(crate) unknown: Unknown,
+    pub(crate) unknown: UnknownData,
     /// Logs that have, or had, two versions.
     pub(crate) forks: Vec<Fork>,
     /// The disk verifications.
     pub(crate) scrubs: Scrubs,
-    pub(crate) felt: Felt,
-    pub(crate) watch: Watch,
-    pub(crate) turmoil: bool,
+    pub(crate) overload: OverloadStats,
+    pub(crate) liveness: LivenessMonitor,
+    pub(crate) faults_active: bool,
     /// The servers whose disks were last lost, and what the others held at the time.
     pub(crate) replaced: Option<(Vec<usize>, Vector)>,
     /// The time by which a rolled-back disk has been detected, if it will be.
-    pub(crate) judged_at: Time,
+    pub(crate) rollback_detected_at: Time,
     /// When the last wrong clock is fixed.
     pub(crate) clock_off_until: Option<Time>,
     /// The accounts whose clients crashed with messages that may be lost.
     pub(crate) orphans: BTreeSet<AccountId>,
     pub(crate) history: History,
     /// How often each history rule was exercised, once the history is checked.
-    pub(crate) judged: BTreeMap<Rule, u64>,
+    pub(crate) exercised: BTreeMap<Rule, u64>,
     /// Whether some servers cannot reach some others.
     pub(crate) cut: bool,
-    pub(crate) tape: Option<Tape>,
+    pub(crate) trace: Option<RunTrace>,
     steps: u64,
-    trace: DefaultHasher,
+    step_hasher: DefaultHasher,
     narrate: bool,
 }
 
@@ -119,15 +119,15 @@ impl World {
 
     /// Creates a world from a schedule.
     pub fn of(schedule: &Schedule) -> Self {
-        let luck = Luck::many(schedule.luck);
-        let mut world = Self::build(schedule.swarm.clone(), luck, Edition::Now);
+        let luck = Randomness::per_stream(schedule.seed);
+        let mut world = Self::build(schedule.swarm.clone(), luck, Edition::Current);
         world.entries.clone_from(&schedule.entries);
-        world.luck_seed = schedule.luck;
+        world.seed = schedule.seed;
         world.redraws = schedule.redraws;
-        world.plant = schedule.plant;
+        world.planted_fault = schedule.planted_fault;
         // An older release refuses to open the data that scenarios write.
         if !schedule.has(Fault::Upgrade) {
-            world.plays.clone_from(&schedule.plays);
+            world.scenarios.clone_from(&schedule.scenarios);
         }
         world
     }
@@ -136,28 +136,29 @@ impl World {
     pub fn first_edition(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let swarm = Swarm::draw_first(&mut rng);
-        Self::build(swarm, Luck::One(rng), Edition::First)
+        Self::build(swarm, Randomness::Shared(rng), Edition::First)
     }
 
     /// Creates a world with these parameters and no schedule.
     pub fn with(swarm: Swarm, rng: Rng) -> Self {
-        Self::build(swarm, Luck::One(rng), Edition::First)
+        Self::build(swarm, Randomness::Shared(rng), Edition::First)
     }
 
-    fn build(swarm: Swarm, mut luck: Luck, edition: Edition) -> Self {
+    fn build(swarm: Swarm, mut luck: Randomness, edition: Edition) -> Self {
         let mut servers: Vec<Server> = (0..swarm.servers)
-            .map(|n| Server::new(n, swarm.servers, luck.of(Stream::Server(n))))
+            .map(|n| Server::new(n, swarm.servers, luck.of(RandomStream::Server(n))))
             .collect();
-        let people: Vec<Person> = (0..swarm.clients)
-            .map(|n| Person::new(n, &swarm, luck.of(Stream::Client(n)), edition))
+        let people: Vec<SimUser> = (0..swarm.clients)
+            .map(|n| SimUser::new(n, &swarm, luck.of(RandomStream::Client(n)), edition))
             .collect();
         let mut times = BTreeMap::new();
-        if edition == Edition::Now {
+        if edition == Edition::Current {
             for a in 0..swarm.servers {
-                let off = luck.of(Stream::Server(a)).below(2 * swarm.clocks_ms + 1);
+                let off = luck.of(RandomStream::Server(a)).below(2 * swarm.clocks_ms + 1);
                 servers[a].drift_ms = off.cast_signed() - swarm.clocks_ms.cast_signed();
                 for b in 0..swarm.servers {
-                    let factor = 1 + luck.of(Stream::Way(a, b)).below(u64::from(swarm.unlike));
+                    let factor =
+                        1 + luck.of(RandomStream::Route(a, b)).below(u64::from(swarm.delay_spread));
                     times.insert((a, b), factor);
                 }
             }
@@ -167,42 +168,42 @@ impl World {
             began: Time::from_micros(0),
             order: 0,
             queue: BTreeMap::new(),
-            luck_seed: 0,
-            luck,
+            seed: 0,
+            randomness: luck,
             swarm,
             entries: Vec::new(),
             redraws: Redraws::Never,
-            plant: None,
-            plays: Vec::new(),
-            played: BTreeMap::new(),
+            planted_fault: None,
+            scenarios: Vec::new(),
+            completed_scenarios: BTreeMap::new(),
             visitors: Visitors::default(),
             servers,
-            people,
-            cables: BTreeMap::new(),
-            lines: BTreeMap::new(),
+            users: people,
+            links: BTreeMap::new(),
+            connections: BTreeMap::new(),
             last_id: 0,
             blocked: BTreeMap::new(),
-            ways: BTreeMap::new(),
-            times,
-            plan: Vec::new(),
+            routes: BTreeMap::new(),
+            delay_factors: times,
+            injections: Vec::new(),
             causes: BTreeMap::new(),
-            happened: Vec::new(),
-            unknown: Unknown::default(),
+            injected: Vec::new(),
+            unknown: UnknownData::default(),
             forks: Vec::new(),
             scrubs: Scrubs::default(),
-            felt: Felt::default(),
-            watch: Watch::default(),
-            turmoil: true,
+            overload: OverloadStats::default(),
+            liveness: LivenessMonitor::default(),
+            faults_active: true,
             replaced: None,
-            judged_at: Time::from_micros(0),
+            rollback_detected_at: Time::from_micros(0),
             clock_off_until: None,
             orphans: BTreeSet::new(),
             history: History::default(),
-            judged: BTreeMap::new(),
+            exercised: BTreeMap::new(),
             cut: false,
-            tape: None,
+            trace: None,
             steps: 0,
-            trace: DefaultHasher::new(),
+            step_hasher: DefaultHasher::new(),
             narrate: false,
         };
         world.history = world.new_history();
@@ -210,38 +211,38 @@ impl World {
             world.later(0, Action::Start { server });
         }
         world.later(1000, Action::Redial);
-        for person in 0..world.people.len() {
-            world.later(1_300_000, Action::Timer { person });
+        for person in 0..world.users.len() {
+            world.later(1_300_000, Action::Timer { user: person });
         }
         world
     }
 
     /// Whether it uses separate random streams, as all but first-edition worlds do.
-    pub(crate) const fn is_many(&self) -> bool {
-        matches!(self.luck, Luck::Many(_))
+    pub(crate) const fn is_current_edition(&self) -> bool {
+        matches!(self.randomness, Randomness::PerStream(_))
     }
 
     /// Enables tracing for the HTML report.
-    pub fn tape(&mut self) {
-        self.tape = Some(Tape::default());
+    pub fn trace(&mut self) {
+        self.trace = Some(RunTrace::default());
     }
 
     /// The schedule of what actually happened, without randomness.
-    pub fn lived(&self) -> Schedule {
+    pub fn realized_schedule(&self) -> Schedule {
         let mut entries: Vec<Entry> =
             self.entries.iter().filter(|e| matches!(e.what, Planned::Act(_))).cloned().collect();
-        entries.extend(self.happened.iter().map(|happened| Entry {
+        entries.extend(self.injected.iter().map(|happened| Entry {
             at: happened.planned,
-            what: Planned::Strike(happened.strike.clone()),
+            what: Planned::Injection(happened.injection.clone()),
         }));
         entries.sort_by_key(|entry| entry.at);
         Schedule {
             swarm: self.swarm.clone(),
-            luck: self.luck_seed,
+            seed: self.seed,
             entries,
             redraws: Redraws::Never,
-            plant: self.plant,
-            plays: self.plays.clone(),
+            planted_fault: self.planted_fault,
+            scenarios: self.scenarios.clone(),
         }
     }
 
@@ -266,12 +267,12 @@ impl World {
 
     /// The clients' names.
     pub(crate) fn client_names(&self) -> impl Iterator<Item = String> + use<> {
-        (0..self.people.len()).map(|n| format!("person{n}"))
+        (0..self.users.len()).map(|n| format!("person{n}"))
     }
 
     /// The faults that were injected.
-    pub fn happened(&self) -> &[Happened] {
-        &self.happened
+    pub fn injected(&self) -> &[InjectedFault] {
+        &self.injected
     }
 
     /// The history so far.

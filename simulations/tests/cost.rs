@@ -7,7 +7,7 @@ fn holds(name: &str, servers: fn(&Gate) -> &'static [usize]) {
     let Some(gate) = GATES.iter().find(|gate| gate.name == name) else {
         panic!("there is no gate {name}")
     };
-    if let Err(found) = gate.hold(servers(gate)) {
+    if let Err(found) = gate.run(servers(gate)) {
         panic!("{name} ({}): {found}", gate.rule);
     }
 }

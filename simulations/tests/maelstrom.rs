@@ -5,11 +5,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use chatty_core::time::{Now, Time};
-use chatty_simulations::maelstrom::drive::{self, Scenario};
-use chatty_simulations::maelstrom::network::Cut;
-use chatty_simulations::maelstrom::node::{Node, Options, Said};
+use chatty_simulations::maelstrom::network::PartitionKind;
+use chatty_simulations::maelstrom::node::{Node, NodeOutput, Options};
 use chatty_simulations::maelstrom::processes;
 use chatty_simulations::maelstrom::report::Report;
+use chatty_simulations::maelstrom::workload::{self, Scenario};
 
 const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
@@ -19,8 +19,8 @@ const fn ms(millis: u64) -> Duration {
 /// operation.
 #[track_caller]
 fn need_one_hop(nodes: usize, messages: f64) {
-    let report = drive::run(&Scenario { nodes, ..Scenario::default() });
-    assert!(report.is_right(), "{report}");
+    let report = workload::run(&Scenario { nodes, ..Scenario::default() });
+    assert!(report.is_correct(), "{report}");
     assert!(report.messages_per_op() < messages, "{report}");
     assert_eq!(report.everywhere.len() as u64, report.broadcasts, "{report}");
     assert!(Report::quantile(&report.everywhere, 50) <= ms(110), "{report}");
@@ -29,8 +29,8 @@ fn need_one_hop(nodes: usize, messages: f64) {
 
 #[track_caller]
 fn lose_no_value(nodes: usize) {
-    let report = drive::run(&Scenario { nodes, loss_ppm: 100_000, ..Scenario::default() });
-    assert!(report.carried.lost > 0 && report.is_right(), "{report}");
+    let report = workload::run(&Scenario { nodes, loss_ppm: 100_000, ..Scenario::default() });
+    assert!(report.traffic.lost > 0 && report.is_correct(), "{report}");
 }
 
 #[test]
@@ -47,15 +47,15 @@ fn short_partition_under_low_load_recovers_within_a_second() {
         let scenario = Scenario {
             nodes: 5,
             rate: 20,
-            cuts: Cut::ALL.to_vec(),
+            cuts: PartitionKind::ALL.to_vec(),
             interval: Duration::from_secs(2),
             length: Duration::from_secs(60),
             seed,
             ..Scenario::default()
         };
-        let report = drive::run(&scenario);
-        assert!(report.is_right(), "{report}");
-        heals += report.cuts.iter().filter(|cut| cut.whole >= ms(1000)).count();
+        let report = workload::run(&scenario);
+        assert!(report.is_correct(), "{report}");
+        heals += report.cuts.iter().filter(|cut| cut.healthy_for >= ms(1000)).count();
         let slowest = report.slowest_heal(ms(1000));
         assert!(slowest.is_some_and(|slowest| slowest <= ms(1000)), "seed {seed}: {report}");
     }
@@ -73,13 +73,13 @@ fn node_processes_work_over_pipes() {
     let length = Duration::from_secs(2);
     let scenario = Scenario { nodes: 3, rate: 50, length, ..Scenario::default() };
     let report = processes::run(&scenario, program).unwrap();
-    assert!(report.is_right(), "{report}");
-    assert!(report.broadcasts > 0 && report.carried.servers > 0, "{report}");
+    assert!(report.is_correct(), "{report}");
+    assert!(report.broadcasts > 0 && report.traffic.servers > 0, "{report}");
 }
 
-fn tell(node: &mut Node, line: &str) -> Vec<Said> {
+fn feed_line(node: &mut Node, line: &str) -> Vec<NodeOutput> {
     let now = Now { time: Time::from_micros(1), wall_ms: 1 };
-    node.line(now, line);
+    node.handle_line(now, line);
     node.flush(now);
     std::iter::from_fn(|| node.poll()).collect()
 }
@@ -89,14 +89,17 @@ fn malformed_input_is_rejected_and_changes_nothing() {
     let mut node = Node::new(Options::default(), 1);
     let request =
         |body: &str| format!(r#"{{"src":"c1","dest":"n0","body":{{"msg_id":7,{body}}}}}"#);
-    let before = tell(&mut node, &request(r#""type":"read""#));
+    let before = feed_line(&mut node, &request(r#""type":"read""#));
     assert!(
-        matches!(&before[..], [Said::Line(line)] if line.contains(r#""code":11"#)),
+        matches!(&before[..], [NodeOutput::Line(line)] if line.contains(r#""code":11"#)),
         "{before:?}"
     );
     let init = request(r#""type":"init","node_id":"n0","node_ids":["n0","n1"]"#);
-    let begun = tell(&mut node, &init);
-    assert!(matches!(&begun[..], [Said::Line(line)] if line.contains("init_ok")), "{begun:?}");
+    let begun = feed_line(&mut node, &init);
+    assert!(
+        matches!(&begun[..], [NodeOutput::Line(line)] if line.contains("init_ok")),
+        "{begun:?}"
+    );
     for (body, code) in [
         (r#""type":"broadcast""#, 12),
         (r#""type":"topology""#, 12),
@@ -106,10 +109,10 @@ fn malformed_input_is_rejected_and_changes_nothing() {
         (r#""type":"init","node_id":"n9","node_ids":["n0"]"#, 12),
         (r#""type":"init","node_id":"n0","node_ids":["n0","n0"]"#, 12),
     ] {
-        let said = tell(&mut node, &request(body));
+        let said = feed_line(&mut node, &request(body));
         let code = format!(r#""code":{code}"#);
         assert!(
-            matches!(&said[..], [Said::Line(line)] if line.contains(&code)),
+            matches!(&said[..], [NodeOutput::Line(line)] if line.contains(&code)),
             "{body}: {said:?}"
         );
     }
@@ -120,11 +123,11 @@ fn malformed_input_is_rejected_and_changes_nothing() {
         r#"{"src":"n7","dest":"n0","body":{"type":"frames","frames":[]}}"#,
         r#"{"src":"n1","dest":"n0","body":{"type":"broadcast"}}"#,
     ] {
-        let said = tell(&mut node, line);
-        assert!(matches!(&said[..], [Said::Complaint(_)]), "{line}: {said:?}");
+        let said = feed_line(&mut node, line);
+        assert!(matches!(&said[..], [NodeOutput::Diagnostic(_)]), "{line}: {said:?}");
     }
     assert_eq!(node.values().len(), 0);
-    assert_eq!(tell(&mut node, &request(r#""type":"broadcast","message":5"#)).len(), 2);
+    assert_eq!(feed_line(&mut node, &request(r#""type":"broadcast","message":5"#)).len(), 2);
     assert_eq!(node.values(), [5]);
 }
 
@@ -143,12 +146,12 @@ mod long {
 
     #[test]
     fn partition_loses_nothing_and_recovers_within_a_second() {
-        for cut in Cut::ALL {
+        for cut in PartitionKind::ALL {
             let length = Duration::from_secs(40);
             let scenario = Scenario { cuts: vec![cut], length, seed: 3, ..Scenario::default() };
-            let report = drive::run(&scenario);
-            assert!(report.is_right(), "{cut:?}: {report}");
-            assert!(report.carried.lost > 0, "{cut:?}: it was in the way of something");
+            let report = workload::run(&scenario);
+            assert!(report.is_correct(), "{cut:?}: {report}");
+            assert!(report.traffic.lost > 0, "{cut:?}: it was in the way of something");
             let slowest = report.slowest_heal(Duration::from_secs(1));
             assert!(slowest.is_some_and(|slowest| slowest <= ms(1000)), "{cut:?}: {report}");
         }

@@ -1,15 +1,15 @@
 //! Tests of the simulator and of the core in it. They are one program, so that they are linked once.
 
-mod balance;
-mod clocks;
+mod load_balancing;
+mod clock_reset;
 mod cost;
-mod erased;
-mod floods;
-mod losing;
+mod retention;
+mod overload;
+mod data_loss;
 mod maelstrom;
-mod planted;
+mod planted_fault;
 mod ring;
 mod scale;
-mod scenes;
+mod scenarios;
 mod seeds;
-mod start;
+mod startup;

@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use chatty_core::config::Feeds;
 use chatty_simulations::faults::{Counts, Fault};
-use chatty_simulations::history::What;
-use chatty_simulations::schedule::text::Written;
-use chatty_simulations::schedule::{Entry, Planned, Redraws, Schedule, Strike};
+use chatty_simulations::history::OpKind;
+use chatty_simulations::schedule::text::ScheduleFile;
+use chatty_simulations::schedule::{Entry, Injection, Planned, Redraws, Schedule};
 use chatty_simulations::world::World;
-use chatty_simulations::{feeds, live, run};
+use chatty_simulations::{experiments::feed_costs, run, run_world};
 
 /// Seeds that once violated an invariant, with what was wrong. They belong to the first edition:
 /// see `Swarm::draw_first`. Later regressions are in `simulations/schedules`.
-const ONCE_BROKEN: &[(u64, &str)] = &[
+const REGRESSION_SEEDS: &[(u64, &str)] = &[
     (1266, "equal digests did not count what a disk holds: never replicated"),
     (1167, "the same, after a blip of all links"),
     (2118, "a late line dropped in a gap sorts below lines that were shown"),
@@ -45,8 +45,8 @@ fn five_hundred_seeds_pass_under_every_kind_of_fault() {
 
 #[test]
 fn regression_seeds_pass() {
-    for (seed, why) in ONCE_BROKEN {
-        if let Err(failure) = live(&mut World::first_edition(*seed)) {
+    for (seed, why) in REGRESSION_SEEDS {
+        if let Err(failure) = run_world(&mut World::first_edition(*seed)) {
             panic!("seed {seed} ({why}): {} at {:?}", failure.what, failure.at);
         }
     }
@@ -62,9 +62,10 @@ fn regression_schedules_pass() {
     for file in files {
         let path = file.expect("an entry").path();
         let text = std::fs::read_to_string(&path).expect("a schedule");
-        let written = Written::parse(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
+        let written =
+            ScheduleFile::parse(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
         assert_eq!(written.fails, None, "{}: a kept schedule is mended", path.display());
-        if let Err(failure) = live(&mut World::of(&written.schedule)) {
+        if let Err(failure) = run_world(&mut World::of(&written.schedule)) {
             panic!("{} ({}): {} at {:?}", path.display(), written.why, failure.what, failure.at);
         }
         replayed += 1;
@@ -75,7 +76,7 @@ fn regression_schedules_pass() {
 #[test]
 fn one_seed_has_one_trace() {
     for seed in 1..=25 {
-        let traces = [run(seed), run(seed)].map(|result| result.map(|report| report.trace));
+        let traces = [run(seed), run(seed)].map(|result| result.map(|report| report.trace_hash));
         let [Ok(first), Ok(second)] = traces else { panic!("seed {seed} fails: {traces:?}") };
         assert_eq!(first, second, "seed {seed} went two ways");
     }
@@ -83,7 +84,7 @@ fn one_seed_has_one_trace() {
 
 #[test]
 fn two_seeds_have_two_traces() {
-    let trace = |seed| run(seed).map(|report| report.trace).ok();
+    let trace = |seed| run(seed).map(|report| report.trace_hash).ok();
     assert_ne!(trace(1), trace(2));
 }
 
@@ -93,12 +94,12 @@ fn realized_schedule_reproduces_the_run() {
     let mut redrawn = 0;
     for seed in 1..=20 {
         let mut world = World::new(seed);
-        let report = live(&mut world).expect("a good seed");
-        let lived = world.lived();
+        let report = run_world(&mut world).expect("a good seed");
+        let lived = world.realized_schedule();
         assert_eq!(lived.redraws, Redraws::Never);
-        let written = Written { schedule: lived, why: String::new(), fails: None };
-        let read = Written::parse(&written.write()).expect("a file of our own").schedule;
-        let again = live(&mut World::of(&read)).expect("the same run");
+        let written = ScheduleFile { schedule: lived, why: String::new(), fails: None };
+        let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
+        let again = run_world(&mut World::of(&read)).expect("the same run");
         assert_eq!(again.faults, report.faults, "seed {seed}");
         assert_eq!(again.messages, report.messages, "seed {seed}");
         redrawn += usize::from(read.entries != Schedule::draw(seed).entries);
@@ -121,25 +122,26 @@ fn users_view_and_type_into_front_ends() {
 #[test]
 fn every_injection_is_accounted_for() {
     for seed in 1..=40 {
-        let drawn = Schedule::draw(seed).strikes() as u64;
+        let drawn = Schedule::draw(seed).injections() as u64;
         let report = run(seed).expect("a good seed");
         let happened: u64 = report.faults.values().sum();
-        let [idle, missed] = [report.idle, report.missed].map(|c| c.values().sum::<u64>());
+        let [idle, missed] = [report.ineffective, report.missed].map(|c| c.values().sum::<u64>());
         assert_eq!(happened + idle + missed, drawn, "seed {seed}");
         assert!(happened > 0, "seed {seed} struck nobody");
     }
 }
 
 /// Users chat for 4 seconds, with no fault but this one.
-fn struck_by(fault: Fault, hard: u8, long: Duration) -> Schedule {
+fn with_single_fault(fault: Fault, hard: u8, long: Duration) -> Schedule {
     let mut schedule = Schedule::draw(1);
     schedule.redraws = Redraws::Never;
-    schedule.swarm.turmoil = Duration::from_secs(4);
+    schedule.swarm.fault_period = Duration::from_secs(4);
     schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
     let (server, other, client, luck) = (0, 1, 0, 1);
-    let strike = Strike { fault, server, other, client, long, hard, luck };
+    let strike =
+        Injection { fault, server, other, client, duration: long, strength: hard, seed: luck };
     let at = Duration::from_millis(500);
-    schedule.entries.push(Entry { at, what: Planned::Strike(strike) });
+    schedule.entries.push(Entry { at, what: Planned::Injection(strike) });
     schedule
 }
 
@@ -164,9 +166,9 @@ fn ineffective_fault_is_counted_separately() {
         Fault::Expired,
     ];
     let counts = |fault, long| {
-        let schedule = struck_by(fault, 100, long);
-        let report = live(&mut World::of(&schedule)).expect("a run that keeps all rules");
-        [report.faults, report.idle, report.missed]
+        let schedule = with_single_fault(fault, 100, long);
+        let report = run_world(&mut World::of(&schedule)).expect("a run that keeps all rules");
+        [report.faults, report.ineffective, report.missed]
     };
     let once = |fault| Counts::from([(fault, 1)]);
     let none = Counts::new;
@@ -185,17 +187,17 @@ fn ineffective_fault_is_counted_separately() {
 #[test]
 fn later_fault_kinds_happen_without_changing_other_draws() {
     let later = |entry: &Entry| match &entry.what {
-        Planned::Strike(strike) => Fault::ALL[Fault::SECOND..].contains(&strike.fault),
+        Planned::Injection(strike) => Fault::ALL[Fault::SECOND..].contains(&strike.fault),
         Planned::Act(_) => false,
     };
     let draws = |seed: &u64| Schedule::draw(*seed).entries.iter().any(later);
     let with = (1..=100).filter(draws).count();
     assert!((20..60).contains(&with), "{with} of 100 seeds draw one");
     for fault in Fault::ALL[Fault::SECOND..].iter().copied() {
-        let schedule = struck_by(fault, 60, Duration::from_secs(3));
-        let written = Written { schedule, why: String::new(), fails: None };
-        let read = Written::parse(&written.write()).expect("a file of our own").schedule;
-        let report = live(&mut World::of(&read)).expect("a run that keeps all rules");
+        let schedule = with_single_fault(fault, 60, Duration::from_secs(3));
+        let written = ScheduleFile { schedule, why: String::new(), fails: None };
+        let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
+        let report = run_world(&mut World::of(&read)).expect("a run that keeps all rules");
         assert_eq!(report.faults, Counts::from([(fault, 1)]), "{fault:?}");
     }
 }
@@ -207,22 +209,30 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
     for seed in 1..=20 {
         let mut schedule = Schedule::draw(seed);
         schedule.swarm.servers = 5;
-        schedule.swarm.turmoil = Duration::from_secs(8);
+        schedule.swarm.fault_period = Duration::from_secs(8);
         schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
         for nth in 1..=7 {
             let (server, other, client) = (2 * nth % 5, (2 * nth + 1) % 5, 0);
             let (hard, luck) = (100, seed * 100 + nth as u64);
             let long = Duration::from_millis(200);
-            let strike = Strike { fault: Fault::Wipe, server, other, client, long, hard, luck };
+            let strike = Injection {
+                fault: Fault::Wipe,
+                server,
+                other,
+                client,
+                duration: long,
+                strength: hard,
+                seed: luck,
+            };
             let at = Duration::from_secs(nth as u64);
-            schedule.entries.push(Entry { at, what: Planned::Strike(strike) });
+            schedule.entries.push(Entry { at, what: Planned::Injection(strike) });
         }
         schedule.entries.sort_by_key(|entry| entry.at);
         let mut world = World::of(&schedule);
-        if let Err(failure) = live(&mut world) {
+        if let Err(failure) = run_world(&mut world) {
             panic!("seed {seed}: {} at {:?}", failure.what, failure.at);
         }
-        let lost = world.history().ops.iter().filter(|op| matches!(op.what, What::DiskLost(_)));
+        let lost = world.history().ops.iter().filter(|op| matches!(op.what, OpKind::DiskLost(_)));
         let at: Vec<_> = lost.map(|op| op.at).collect();
         pairs += at.windows(2).filter(|pair| pair[0] == pair[1]).count();
     }
@@ -231,9 +241,11 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
 
 /// Checks the broadcast's formulas: at most (N-1)² copies before pruning, between N-1 and
 /// `feeds`·(N-1) once pruning has stopped, and no repair without a fault.
-fn holds_the_formulas(mesh: impl Fn(usize, Feeds) -> bool) {
-    for (servers, setting) in feeds::settings().into_iter().filter(|(n, feeds)| mesh(*n, *feeds)) {
-        let cost = feeds::cost(servers, setting, 1)
+fn assert_cost_formulas(mesh: impl Fn(usize, Feeds) -> bool) {
+    for (servers, setting) in
+        feed_costs::settings().into_iter().filter(|(n, feeds)| mesh(*n, *feeds))
+    {
+        let cost = feed_costs::cost(servers, setting, 1)
             .unwrap_or_else(|failure| panic!("{servers} {setting:?}: {}", failure.what));
         let others = (servers - 1) as f64;
         let most = others * others.min(setting.max() as f64);
@@ -246,7 +258,7 @@ fn holds_the_formulas(mesh: impl Fn(usize, Feeds) -> bool) {
 
 #[test]
 fn a_small_calm_mesh_sends_as_many_copies_as_its_feeds_allow_and_repairs_nothing() {
-    holds_the_formulas(|servers, _| servers < 25);
+    assert_cost_formulas(|servers, _| servers < 25);
 }
 
 mod long {
@@ -254,11 +266,11 @@ mod long {
 
     #[test]
     fn a_calm_mesh_of_25_that_prunes_sends_as_many_copies_as_its_feeds_allow_and_repairs_nothing() {
-        holds_the_formulas(|servers, feeds| servers == 25 && feeds != Feeds::All);
+        assert_cost_formulas(|servers, feeds| servers == 25 && feeds != Feeds::All);
     }
 
     #[test]
     fn a_calm_mesh_of_25_that_never_prunes_floods_and_repairs_nothing() {
-        holds_the_formulas(|servers, feeds| servers == 25 && feeds == Feeds::All);
+        assert_cost_formulas(|servers, feeds| servers == 25 && feeds == Feeds::All);
     }
 }

@@ -147,7 +147,7 @@ function told(asked, addresses) {
 }
 
 /**
- * What the page shows, in rows that a screen of the terminal has, too: see `told` in `tests/src/recorded.rs`. If that
+ * What the page shows, in rows that a screen of the terminal has, too: see `told` in `tests/src/recording.rs`. If that
  * is still `before`, the answer comes once it has changed, or after `patience`, so that the asker can give up.
  */
 function look({ before, patience }) {

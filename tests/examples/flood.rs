@@ -24,10 +24,10 @@ type Failure = Box<dyn std::error::Error + std::marker::Send + Sync>;
 /// Counts of requests and responses.
 #[derive(Default)]
 struct Counts {
-    said: AtomicU64,
-    taken: AtomicU64,
+    sent: AtomicU64,
+    accepted: AtomicU64,
     refused: AtomicU64,
-    cut: AtomicU64,
+    disconnected: AtomicU64,
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -46,7 +46,7 @@ async fn main() -> Result<(), Failure> {
             loop {
                 // A disconnected client reconnects.
                 if flood(nth, addr, authority, &counts).await.is_err() {
-                    counts.cut.fetch_add(1, Relaxed);
+                    counts.disconnected.fetch_add(1, Relaxed);
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             }
@@ -56,15 +56,15 @@ async fn main() -> Result<(), Failure> {
     let mut before = 0;
     while began.elapsed() < Duration::from_secs(seconds) {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let said = counts.said.load(Relaxed);
+        let said = counts.sent.load(Relaxed);
         println!(
             "{:>3} s: {:>7} said a second; in all {said} said, {} taken, {} refused, {} times sent away; \
              at most {} MiB in a server",
             began.elapsed().as_secs(),
             said - before,
-            counts.taken.load(Relaxed),
+            counts.accepted.load(Relaxed),
             counts.refused.load(Relaxed),
-            counts.cut.load(Relaxed),
+            counts.disconnected.load(Relaxed),
             peak(&folder, &cluster)?,
         );
         before = said;
@@ -109,7 +109,7 @@ async fn flood(
     let answers = tokio::spawn(async move {
         while let Ok(Some(frame)) = from.next().await {
             match Item::decode(frame.kind, &frame.body) {
-                Ok(Item::Sent(_)) => told.taken.fetch_add(1, Relaxed),
+                Ok(Item::Sent(_)) => told.accepted.fetch_add(1, Relaxed),
                 Ok(Item::Refused(_)) => told.refused.fetch_add(1, Relaxed),
                 _ => 0,
             };
@@ -124,7 +124,7 @@ async fn flood(
         push(&mut to, &Request::Send(send))?;
         if n % 16 == 15 {
             let flushed = to.flush().await;
-            counts.said.fetch_add(16, Relaxed);
+            counts.sent.fetch_add(16, Relaxed);
             if let Err(error) = flushed {
                 answers.abort();
                 return Err(error.into());

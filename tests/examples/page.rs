@@ -19,33 +19,34 @@ fn main() -> ExitCode {
     let Some(browser) = Browser::start() else { return ExitCode::FAILURE };
     let cluster = TestCluster::up(3);
     cluster.person("bob").say(ROOM, "Good evening.");
-    let page = cluster.page("s1");
+    let page = cluster.web_address("s1");
 
     let new = (0..TRIES).map(|nth| {
         let ann = browser.open(&format!("ann-{nth}"), &page);
-        ann.fills("Choose a nickname", &format!("ann-{nth}"));
+        ann.fill("Choose a nickname", &format!("ann-{nth}"));
         ann.press("Enter");
-        first_line(ann)
+        time_to_first_message(ann)
     });
     let new =
         median("the first line on the screen, for somebody new who gives a name", new.collect());
-    let again = (0..TRIES).map(|nth| first_line(browser.open(&format!("ann-{nth}"), &page)));
+    let again =
+        (0..TRIES).map(|nth| time_to_first_message(browser.open(&format!("ann-{nth}"), &page)));
     let again = median("the same when he opens the page again", again.collect());
 
     let cid = browser.open("cid", &page);
-    cid.comes_in("cid");
+    cid.join_as_guest("cid");
     let killed = (0..TRIES).map(|nth| {
-        cid.types("And n");
+        cid.type_text("And n");
         cluster.signal("s1", Signal::SIGKILL);
         let killed = Instant::now();
-        cid.says(&format!("ow {nth}?"));
-        is_said(&cid, &format!("And now {nth}?"));
+        cid.send(&format!("ow {nth}?"));
+        wait_until_sent(&cid, &format!("And now {nth}?"));
         let took = since(killed);
         cluster.ok(&["start", "s1"]);
         cluster.wait_linked();
         // After a reload, the web app starts with the server that served it.
-        cid.reloads();
-        cid.shows(&format!("cid And now {nth}?\n"));
+        cid.reload();
+        cid.wait_for_text(&format!("cid And now {nth}?\n"));
         took
     });
     let killed =
@@ -55,13 +56,13 @@ fn main() -> ExitCode {
         std::thread::sleep(Duration::from_secs(1));
         cluster.signal("s1", Signal::SIGSTOP);
         let frozen = Instant::now();
-        cid.says(&format!("Still there {nth}?"));
-        is_said(&cid, &format!("Still there {nth}?"));
+        cid.send(&format!("Still there {nth}?"));
+        wait_until_sent(&cid, &format!("Still there {nth}?"));
         let took = since(frozen);
         cluster.signal("s1", Signal::SIGCONT);
         cluster.wait_linked();
-        cid.reloads();
-        cid.shows(&format!("cid Still there {nth}?\n"));
+        cid.reload();
+        cid.wait_for_text(&format!("cid Still there {nth}?\n"));
         took
     });
     let frozen = median("the server freezes: the next message is sent", frozen.collect());
@@ -78,14 +79,14 @@ fn since(began: Instant) -> u64 {
 
 /// Milliseconds from page load until a message is drawn. The page is then closed, since open pages
 /// would slow down the next one and the failover.
-fn first_line(page: Page<'_>) -> u64 {
+fn time_to_first_message(page: Page<'_>) -> u64 {
     let took = drawn(&page, "document.querySelector('.log .said')");
-    page.closes();
+    page.close();
     took
 }
 
 /// Returns once a message is drawn without a pending marker.
-fn is_said(page: &Page<'_>, text: &str) {
+fn wait_until_sent(page: &Page<'_>, text: &str) {
     drawn(
         page,
         &format!(
@@ -105,7 +106,7 @@ fn drawn(page: &Page<'_>, what: &str) -> u64 {
             look();
         }})"
     );
-    page.runs(&script).as_u64().expect("a time")
+    page.evaluate(&script).as_u64().expect("a time")
 }
 
 /// Prints the measurements in milliseconds and returns the median.

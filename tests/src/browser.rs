@@ -21,12 +21,12 @@ pub struct Browser {
     driver: Child,
     answers: RefCell<BufReader<ChildStdout>>,
     /// The processes that are stopped.
-    still: RefCell<Vec<Pid>>,
+    frozen: RefCell<Vec<Pid>>,
 }
 
 impl Browser {
     /// Whether a browser can be started. If not, prints that the test was skipped.
-    pub fn is_there() -> bool {
+    pub fn is_available() -> bool {
         let is_there = std::env::var_os(NONE).is_none();
         if !is_there {
             eprintln!("not tried: there is no Chromium here");
@@ -41,7 +41,7 @@ impl Browser {
     /// If Node is missing, although it is installed wherever Chromium is.
     #[track_caller]
     pub fn start() -> Option<Self> {
-        if !Self::is_there() {
+        if !Self::is_available() {
             return None;
         }
         let mut driver = Command::new("node")
@@ -51,45 +51,45 @@ impl Browser {
             .spawn()
             .expect("node is there: scripts/test gets it");
         let answers = BufReader::new(driver.stdout.take().expect("a pipe"));
-        Some(Self { driver, answers: RefCell::new(answers), still: RefCell::default() })
+        Some(Self { driver, answers: RefCell::new(answers), frozen: RefCell::default() })
     }
 
     /// Gives every profile that is opened from now on a phone's size and touch screen.
     #[track_caller]
     pub fn emulate_phones(&self) {
-        self.does(&json!(["phones"]));
+        self.command(&json!(["phones"]));
     }
 
     /// Opens an address in a new tab of this user's profile.
     #[track_caller]
     pub fn open(&self, who: &str, address: &str) -> Page<'_> {
-        Page { browser: self, tab: self.does(&json!(["open", who, address])) }
+        Page { browser: self, tab: self.command(&json!(["open", who, address])) }
     }
 
     /// The address of a page that has nothing to do with chatty.
     #[track_caller]
     pub fn other_site(&self) -> String {
-        self.does(&json!(["site"])).as_str().expect("an address").to_owned()
+        self.command(&json!(["site"])).as_str().expect("an address").to_owned()
     }
 
     /// Freezes all browser processes, as when a laptop is closed.
     #[track_caller]
-    pub fn stands_still(&self) {
-        let ids = self.does(&json!(["processes"]));
+    pub fn freeze(&self) {
+        let ids = self.command(&json!(["processes"]));
         let ids = ids.as_array().into_iter().flatten().filter_map(Value::as_i64);
         let ids = ids.map(|id| Pid::from_raw(i32::try_from(id).expect("a process's number")));
-        self.still.borrow_mut().extend(ids);
+        self.frozen.borrow_mut().extend(ids);
         self.signal(Signal::SIGSTOP);
     }
 
     /// Resumes the frozen processes.
-    pub fn goes_on(&self) {
+    pub fn resume(&self) {
         self.signal(Signal::SIGCONT);
-        self.still.borrow_mut().clear();
+        self.frozen.borrow_mut().clear();
     }
 
     fn signal(&self, signal: Signal) {
-        for pid in self.still.borrow().iter() {
+        for pid in self.frozen.borrow().iter() {
             // Some processes may have exited.
             let _ = kill(*pid, signal);
         }
@@ -97,7 +97,7 @@ impl Browser {
 
     /// Sends a command to the driver and returns its response.
     #[track_caller]
-    fn does(&self, deed: &Value) -> Value {
+    fn command(&self, deed: &Value) -> Value {
         let mut input = self.driver.stdin.as_ref().expect("a pipe");
         writeln!(input, "{deed}").expect("the driver reads");
         let mut answer = String::new();
@@ -111,7 +111,7 @@ impl Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        self.goes_on();
+        self.resume();
         // The driver exits when its input closes, and Chromium with it.
         drop(self.driver.stdin.take());
         let _ = self.driver.wait();
@@ -127,119 +127,119 @@ pub struct Page<'a> {
 
 impl Page<'_> {
     #[track_caller]
-    fn does(&self, deed: &str, with: &[&str]) -> Value {
+    fn command(&self, deed: &str, with: &[&str]) -> Value {
         let mut words = vec![json!(deed), self.tab.clone()];
         words.extend(with.iter().map(|word| json!(word)));
-        self.browser.does(&Value::Array(words))
+        self.browser.command(&Value::Array(words))
     }
 
     /// Enters a name on the welcome screen and waits for the composer.
     #[track_caller]
-    pub fn comes_in(&self, name: &str) {
-        self.fills("Choose a nickname", name);
+    pub fn join_as_guest(&self, name: &str) {
+        self.fill("Choose a nickname", name);
         self.press("Enter");
-        self.shows("▏");
+        self.wait_for_text("▏");
     }
 
     /// Logs in with an account and waits for the composer.
     #[track_caller]
-    pub fn logs_in(&self, name: &str, password: &str) {
-        self.clicks("I have an account");
-        self.fills("Nickname", name);
-        self.fills("Password", password);
+    pub fn log_in(&self, name: &str, password: &str) {
+        self.click("I have an account");
+        self.fill("Nickname", name);
+        self.fill("Password", password);
         self.press("Enter");
-        self.shows("▏");
+        self.wait_for_text("▏");
     }
 
     /// Joins as a newcomer on the screen that an invitation opens.
     #[track_caller]
-    pub fn accepts_invitation(&self, nick: &str) {
-        self.fills("Nickname", nick);
-        self.clicks("Join");
-        self.shows("▏");
+    pub fn accept_invitation(&self, nick: &str) {
+        self.fill("Nickname", nick);
+        self.click("Join");
+        self.wait_for_text("▏");
     }
 
     /// Types a text.
     #[track_caller]
-    pub fn types(&self, text: &str) {
-        self.does("types", &[text]);
+    pub fn type_text(&self, text: &str) {
+        self.command("types", &[text]);
     }
 
     /// Presses a key by its name in the help: `Alt-A`.
     #[track_caller]
     pub fn press(&self, key: &str) {
-        self.does("presses", &[key]);
+        self.command("presses", &[key]);
     }
 
     /// Types a text and presses Enter.
     #[track_caller]
-    pub fn says(&self, text: &str) {
-        self.types(text);
+    pub fn send(&self, text: &str) {
+        self.type_text(text);
         self.press("Enter");
     }
 
     /// Clicks the button with this label.
     #[track_caller]
-    pub fn clicks(&self, button: &str) {
-        self.does("clicks", &[button]);
+    pub fn click(&self, button: &str) {
+        self.command("clicks", &[button]);
     }
 
     /// Clicks on the element that matches a Playwright selector.
     #[track_caller]
-    pub fn taps(&self, selector: &str) {
-        self.does("taps", &[selector]);
+    pub fn click_selector(&self, selector: &str) {
+        self.command("taps", &[selector]);
     }
 
     /// The text in the field with that label, once the field is there.
     #[track_caller]
     pub fn value_of(&self, field: &str) -> String {
-        self.does("reads", &[field]).as_str().expect("a text").to_owned()
+        self.command("reads", &[field]).as_str().expect("a text").to_owned()
     }
 
     /// Fills in the field with this label.
     #[track_caller]
-    pub fn fills(&self, field: &str, text: &str) {
-        self.does("fills", &[field, text]);
+    pub fn fill(&self, field: &str, text: &str) {
+        self.command("fills", &[field, text]);
     }
 
     /// Loads the page again.
     #[track_caller]
-    pub fn reloads(&self) {
-        self.does("reloads", &[]);
+    pub fn reload(&self) {
+        self.command("reloads", &[]);
     }
 
     /// Closes the tab.
     #[track_caller]
-    pub fn closes(self) {
-        self.does("closes", &[]);
+    pub fn close(self) {
+        self.command("closes", &[]);
     }
 
     /// The page as text: rooms and users with unread counts, the conversation and the member list.
     /// [`snapshot_text`](crate::snapshot_text) gives the same format for a terminal.
     #[track_caller]
     pub fn screen(&self) -> String {
-        self.look(None)
+        self.next_screen(None)
     }
 
     /// The page as text, once it differs from `before`.
     #[track_caller]
-    fn look(&self, before: Option<&str>) -> String {
-        self.does("look", before.as_slice()).as_str().expect("a text").to_owned()
+    fn next_screen(&self, before: Option<&str>) -> String {
+        self.command("look", before.as_slice()).as_str().expect("a text").to_owned()
     }
 
     /// Waits until something is on the page.
     #[track_caller]
-    pub fn shows(&self, wanted: &str) {
-        self.looks(&format!("{wanted:?} is shown"), |screen| screen.contains(wanted));
+    pub fn wait_for_text(&self, wanted: &str) {
+        self.wait_until(&format!("{wanted:?} is shown"), |screen| screen.contains(wanted));
     }
 
     /// Waits until `fits` accepts the page. It is called again only when the page changes, so it
     /// must depend on nothing else.
     #[track_caller]
-    pub fn looks(&self, what: &str, fits: impl Fn(&str) -> bool) {
+    pub fn wait_until(&self, what: &str, fits: impl Fn(&str) -> bool) {
         let mut before: Option<String> = None;
         eventually(what, LONG, || {
-            let screen = self.look(before.as_deref());
+            let screen = self.next_screen(before.as_deref());
             if fits(&screen) {
                 return Ok(());
             }
@@ -251,13 +251,13 @@ impl Page<'_> {
 
     /// Evaluates a JavaScript expression and awaits its value.
     #[track_caller]
-    pub fn runs(&self, script: &str) -> Value {
-        self.does("runs", &[script])
+    pub fn evaluate(&self, script: &str) -> Value {
+        self.command("runs", &[script])
     }
 
     /// The page's memory use, in bytes.
     #[track_caller]
-    pub fn weighs(&self) -> u64 {
-        self.does("weighs", &[]).as_u64().expect("a number")
+    pub fn memory_bytes(&self) -> u64 {
+        self.command("weighs", &[]).as_u64().expect("a number")
     }
 }

@@ -1,6 +1,6 @@
 //! Test users, who run the `chatty` program as a process.
 
-mod running;
+mod process;
 
 use std::fs;
 use std::io::Write;
@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::cluster::programs;
 use crate::wait::{LONG, SHORT, eventually};
-pub use running::{Flow, Tail};
+pub use process::{StreamSender, Tail};
 
 /// The text of a message.
 pub fn text(message: &Value) -> &str {
@@ -49,7 +49,7 @@ fn parse_line(line: &str) -> Value {
 
 /// The result of running a command.
 #[derive(Debug)]
-pub struct Ran {
+pub struct CommandResult {
     /// Its exit status.
     pub status: ExitStatus,
     /// The objects it printed.
@@ -60,7 +60,7 @@ pub struct Ran {
 
 /// A test user: a nick, a cluster and optionally a preferred server.
 #[derive(Debug, Clone)]
-pub struct Person {
+pub struct TestUser {
     programs: PathBuf,
     folder: PathBuf,
     cluster: String,
@@ -68,7 +68,7 @@ pub struct Person {
     server: Option<String>,
 }
 
-impl Person {
+impl TestUser {
     pub(crate) fn new(folder: &Path, cluster: &str, nick: &str) -> Self {
         Self {
             programs: programs().into(),
@@ -87,7 +87,7 @@ impl Person {
 
     /// The same user, running the client in this folder.
     #[must_use]
-    pub fn with(&self, programs: &Path) -> Self {
+    pub fn with_programs(&self, programs: &Path) -> Self {
         Self { programs: programs.into(), ..self.clone() }
     }
 
@@ -97,7 +97,7 @@ impl Person {
     /// If that computer already exists.
     #[must_use]
     #[track_caller]
-    pub fn at(&self, computer: &str) -> Self {
+    pub fn on_computer(&self, computer: &str) -> Self {
         let (home, program) = (self.folder.join(computer), self.programs.join("chatty"));
         fs::create_dir(&home).expect("a new folder");
         let script = format!(
@@ -110,7 +110,7 @@ impl Person {
         let chatty = home.join("chatty");
         fs::write(&chatty, script).expect("the folder is ours");
         fs::set_permissions(&chatty, fs::Permissions::from_mode(0o755)).expect("the file is ours");
-        self.with(&home)
+        self.with_programs(&home)
     }
 
     /// The requested nick.
@@ -133,7 +133,7 @@ impl Person {
 
     /// Runs a command with `input` on its standard input, whether or not it succeeds.
     #[track_caller]
-    pub fn feed(&self, arguments: &[&str], input: &[u8]) -> Output {
+    pub fn run_with_input(&self, arguments: &[&str], input: &[u8]) -> Output {
         let mut command = self.command(arguments);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("chatty runs");
@@ -144,9 +144,9 @@ impl Person {
 
     /// Runs a command with `--json`, whether or not it succeeds.
     #[track_caller]
-    pub fn run(&self, arguments: &[&str]) -> Ran {
+    pub fn run(&self, arguments: &[&str]) -> CommandResult {
         let done = self.command(arguments).arg("--json").output().expect("chatty runs");
-        Ran {
+        CommandResult {
             status: done.status,
             objects: parse_lines(&done.stdout),
             errors: String::from_utf8_lossy(&done.stderr).into_owned(),
@@ -184,7 +184,7 @@ impl Person {
 
     /// The last messages of a room, or of the direct conversation with `@nick`.
     #[track_caller]
-    pub fn reads(&self, room: &str) -> Vec<String> {
+    pub fn history(&self, room: &str) -> Vec<String> {
         let history = self.ok(&["history", room, "--last", "100"]);
         history.iter().map(|message| text(message).to_owned()).collect()
     }
@@ -194,7 +194,7 @@ impl Person {
     #[track_caller]
     pub fn reads_soon(&self, room: &str, wanted: &[&str]) {
         eventually(&format!("{wanted:?} is said in {room}"), LONG, || {
-            let said = self.reads(room);
+            let said = self.history(room);
             if said == wanted { Ok(()) } else { Err(format!("{said:?}")) }
         });
     }
@@ -242,12 +242,12 @@ impl Person {
     }
 
     /// Starts `send --stdin`, to send messages line by line.
-    pub fn flow(&self, room: &str) -> Flow {
+    pub fn flow(&self, room: &str) -> StreamSender {
         self.flow_with(room, &[])
     }
 
     /// As [`Self::flow`], with more options.
-    pub fn flow_with(&self, room: &str, options: &[&str]) -> Flow {
-        Flow::start(self.command(&[&["send", room, "--stdin", "--json"], options].concat()))
+    pub fn flow_with(&self, room: &str, options: &[&str]) -> StreamSender {
+        StreamSender::start(self.command(&[&["send", room, "--stdin", "--json"], options].concat()))
     }
 }

@@ -11,7 +11,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 
-use crate::client::{Person, parse_lines};
+use crate::client::{TestUser, parse_lines};
 use crate::ports::Ports;
 use crate::server::Server;
 use crate::wait::{LONG, eventually};
@@ -114,12 +114,12 @@ impl TestCluster {
     /// flag for the first port.
     #[track_caller]
     fn make(&self, command: &str, first_port: &str) -> Output {
-        self.wait_for_the_killed();
+        self.wait_for_killed();
         let (servers, port) = (self.servers.to_string(), self.base_port().to_string());
         let dir = self.dir();
         let dir = dir.to_str().expect("a readable path");
         let arguments = [command, "--dir", dir, "--servers", &servers, first_port, &port];
-        let done = self.operate(&arguments);
+        let done = self.run_server_command(&arguments);
         succeeded("chatty-server", &arguments, &done);
         done
     }
@@ -144,7 +144,7 @@ impl TestCluster {
     /// # Panics
     /// If there is no such server.
     #[track_caller]
-    pub fn page(&self, server: &str) -> String {
+    pub fn web_address(&self, server: &str) -> String {
         let nth = (0..).zip(self.names()).find(|(_, name)| name == server);
         let (nth, _) = nth.expect("a server of this cluster");
         format!("http://127.0.0.1:{}", self.base_port() + nth)
@@ -157,17 +157,17 @@ impl TestCluster {
 
     /// Runs `scripts/cluster` on this cluster, whether or not it succeeds.
     pub fn script(&self, arguments: &[&str]) -> Output {
-        self.wait_for_the_killed();
+        self.wait_for_killed();
         let dir = self.dir();
         let mut all = arguments.to_vec();
         all.extend(["--dir", dir.to_str().expect("a readable path")]);
         run_script("cluster", &all)
     }
 
-    fn wait_for_the_killed(&self) {
+    fn wait_for_killed(&self) {
         let killed =
             std::mem::take(&mut *self.killed.lock().unwrap_or_else(PoisonError::into_inner));
-        processes::wait_for_the_end(&killed);
+        processes::wait_for_exit(&killed);
     }
 
     /// Runs `scripts/cluster` on this cluster and returns its standard output.
@@ -190,7 +190,7 @@ impl TestCluster {
         cluster.init();
         for name in cluster.names() {
             for (usual, wanted) in keys {
-                cluster.server(&name).change(usual, wanted).expect("it is explained there");
+                cluster.server(&name).edit_config(usual, wanted).expect("it is explained there");
             }
         }
         cluster.start_all();
@@ -204,7 +204,7 @@ impl TestCluster {
     }
 
     /// Runs `chatty-server`, whether or not it succeeds.
-    pub fn operate(&self, arguments: &[&str]) -> Output {
+    pub fn run_server_command(&self, arguments: &[&str]) -> Output {
         Command::new(programs().join("chatty-server"))
             .args(arguments)
             .stdin(Stdio::null())
@@ -216,7 +216,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// Its standard error, if the exit code is not 0.
-    pub fn operate_on(
+    pub fn run_server_command_on(
         &self,
         server: &str,
         command: &str,
@@ -224,7 +224,7 @@ impl TestCluster {
     ) -> Result<String, String> {
         let config = self.server(server).config();
         let config = config.to_str().expect("a readable path");
-        let done = self.operate(&[&[command, "--config", config], arguments].concat());
+        let done = self.run_server_command(&[&[command, "--config", config], arguments].concat());
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         if done.status.success() { Ok(text(&done.stdout)) } else { Err(text(&done.stderr)) }
     }
@@ -242,8 +242,8 @@ impl TestCluster {
 
     /// Waits until a line of a server's log matches.
     #[track_caller]
-    pub fn logs(&self, server: &str, what: &str, fits: impl Fn(&str) -> bool) {
-        if let Err(why) = self.server(server).logs(what, fits) {
+    pub fn wait_for_log(&self, server: &str, what: &str, fits: impl Fn(&str) -> bool) {
+        if let Err(why) = self.server(server).wait_for_log(what, fits) {
             panic!("{why}");
         }
     }
@@ -278,8 +278,8 @@ impl TestCluster {
     }
 
     /// A test user of this cluster.
-    pub fn person(&self, nick: &str) -> Person {
-        Person::new(&self.folder, &self.dir().to_string_lossy(), nick)
+    pub fn person(&self, nick: &str) -> TestUser {
+        TestUser::new(&self.folder, &self.dir().to_string_lossy(), nick)
     }
 
     /// `chatty status --json`, an object for each server.
@@ -347,7 +347,7 @@ impl TestCluster {
     /// # Panics
     /// If two servers differ.
     #[track_caller]
-    pub fn one_history(&self, room: &str) -> Vec<Value> {
+    pub fn converged_history(&self, room: &str) -> Vec<Value> {
         self.wait_converged();
         let histories: Vec<_> = self.names().iter().map(|s| self.history(s, room)).collect();
         for (server, history) in self.names().iter().zip(&histories) {
@@ -358,7 +358,7 @@ impl TestCluster {
 
     fn print_logs(&self) {
         for name in self.names() {
-            eprintln!("── the end of {name}'s log\n{}", self.server(&name).last_words(30));
+            eprintln!("── the end of {name}'s log\n{}", self.server(&name).log_tail(30));
         }
     }
 }
@@ -368,7 +368,7 @@ impl Drop for TestCluster {
         if std::thread::panicking() {
             self.print_logs();
         }
-        processes::end(&processes::servers(|file| file.starts_with(&self.folder)));
+        processes::kill_all(&processes::servers(|file| file.starts_with(&self.folder)));
         let _ = std::fs::remove_dir_all(&self.folder);
     }
 }

@@ -2,14 +2,14 @@
 
 /// A fenced block of a Markdown file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Block {
+pub struct CodeBlock {
     /// The info string after the opening fence, such as `sh`, `ini` or `sh at=10.0.0.1`.
     pub info: String,
     /// The block's contents.
     pub code: String,
 }
 
-impl Block {
+impl CodeBlock {
     /// Its language: the first word of the info.
     pub fn language(&self) -> &str {
         self.info.split_whitespace().next().unwrap_or("")
@@ -22,13 +22,13 @@ impl Block {
 }
 
 /// The fenced blocks of a Markdown text, in order.
-pub fn code_blocks(markdown: &str) -> Vec<Block> {
+pub fn code_blocks(markdown: &str) -> Vec<CodeBlock> {
     let mut blocks = Vec::new();
-    let mut open: Option<Block> = None;
+    let mut open: Option<CodeBlock> = None;
     for line in markdown.lines() {
         match (line.strip_prefix("```"), &mut open) {
             (Some(info), None) => {
-                open = Some(Block { info: info.trim().into(), code: String::new() });
+                open = Some(CodeBlock { info: info.trim().into(), code: String::new() });
             }
             (Some(_), Some(_)) => blocks.extend(open.take()),
             (None, Some(block)) => {

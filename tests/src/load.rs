@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::client::Flow;
+use crate::client::StreamSender;
 use crate::cluster::TestCluster;
 
 /// Sends 200 distinct messages a second, round-robin across the servers.
 #[derive(Debug)]
 pub struct Load {
     /// The sender at each server.
-    pub flows: Vec<Flow>,
+    pub flows: Vec<StreamSender>,
     sent: usize,
 }
 
 impl Load {
     /// Starts the senders without sending anything yet.
-    pub fn begin(cluster: &TestCluster, room: &str) -> Self {
+    pub fn start(cluster: &TestCluster, room: &str) -> Self {
         let sender = |s: &String| cluster.person(&format!("sender-{s}")).on(s).flow(room);
         Self { flows: cluster.names().iter().map(sender).collect(), sent: 0 }
     }
@@ -28,7 +28,7 @@ impl Load {
         let mut lines = 0;
         while lines < least || !done() {
             let from = self.sent % self.flows.len();
-            self.flows[from].line(&format!("message {} of sender {from}", self.sent));
+            self.flows[from].send_line(&format!("message {} of sender {from}", self.sent));
             self.sent += 1;
             lines += 1;
             let due = began + Duration::from_millis(5) * u32::try_from(lines).unwrap_or(u32::MAX);
@@ -45,7 +45,7 @@ impl Load {
         let mut sent = BTreeMap::new();
         for flow in &mut self.flows {
             let status = flow.finish();
-            assert!(status.success(), "a line was not acknowledged: {}", flow.said());
+            assert!(status.success(), "a line was not acknowledged: {}", flow.stderr());
             let receipts = flow.acknowledgements().len();
             assert_eq!(receipts, flow.sent().count(), "each line has its receipt");
             sent.extend(flow.sent().map(|(text, at)| (text.to_owned(), at)));

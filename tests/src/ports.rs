@@ -6,10 +6,10 @@ use std::net::{TcpListener, UdpSocket};
 use std::path::PathBuf;
 
 /// The number of consecutive ports for one cluster.
-const IN_A_ROW: u16 = 10;
+const BLOCK_SIZE: u16 = 10;
 /// The first port. All are below the kernel's ephemeral range, which starts at 32768.
 const FIRST: u16 = 20_000;
-const ROWS: u16 = 1_200;
+const BLOCKS: u16 = 1_200;
 
 /// Ten free ports on 127.0.0.1 for servers and their web apps, reserved by a file lock. The lock is
 /// released when the process exits, however it ends.
@@ -26,9 +26,9 @@ impl Ports {
     /// If there are none.
     pub fn take() -> Self {
         let folder = lock_folder();
-        let start = u16::try_from(std::process::id() % u32::from(ROWS)).unwrap_or(0);
-        for row in 0..ROWS {
-            let base = FIRST + (start + row) % ROWS * IN_A_ROW;
+        let start = u16::try_from(std::process::id() % u32::from(BLOCKS)).unwrap_or(0);
+        for row in 0..BLOCKS {
+            let base = FIRST + (start + row) % BLOCKS * BLOCK_SIZE;
             let path = folder.join(base.to_string());
             let Ok(lock) = OpenOptions::new().create(true).append(true).open(path) else {
                 continue;
@@ -37,11 +37,11 @@ impl Ports {
                 let at = ("127.0.0.1", port);
                 UdpSocket::bind(at).is_ok() && TcpListener::bind(at).is_ok()
             };
-            if lock.try_lock().is_ok() && (base..base + IN_A_ROW).all(free) {
+            if lock.try_lock().is_ok() && (base..base + BLOCK_SIZE).all(free) {
                 return Self { base, _lock: lock };
             }
         }
-        panic!("no {IN_A_ROW} free ports in a row");
+        panic!("no {BLOCK_SIZE} free ports in a row");
     }
 
     /// The first of them.

@@ -35,10 +35,10 @@ impl Release {
     }
 
     /// What its programs wrote in the `data` scenario.
-    pub const fn data(self) -> Kept {
+    pub const fn data(self) -> ReleaseFixture {
         match self {
-            Self::First => Kept::Release,
-            Self::Second => Kept::SecondRelease,
+            Self::First => ReleaseFixture::Release,
+            Self::Second => ReleaseFixture::SecondRelease,
         }
     }
 
@@ -57,7 +57,7 @@ impl Release {
 
 /// The data that an earlier version wrote in a scenario of `tests/released.sh`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kept {
+pub enum ReleaseFixture {
     /// Rooms, messages, accounts, an outbox and a backup, written by the first release.
     Release,
     /// The same, written by the second release.
@@ -70,7 +70,7 @@ pub enum Kept {
     Format4,
 }
 
-impl Kept {
+impl ReleaseFixture {
     /// The path of its two files in `tests/released`, without the extension.
     const fn stem(self) -> &'static str {
         match self {
@@ -85,23 +85,23 @@ impl Kept {
 
 /// A command that was run against the earlier version, with its user and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Told {
+pub struct RecordedQuery {
     /// The nick.
     pub who: String,
     /// The command's arguments.
-    pub asks: Vec<String>,
+    pub arguments: Vec<String>,
     /// The objects that it printed, with all their keys.
-    pub told: Vec<Value>,
+    pub output: Vec<Value>,
     /// Part of the reason, if it was rejected.
     pub refused: Option<String>,
 }
 
-impl Told {
+impl RecordedQuery {
     /// All commands recorded for the cluster that [`TestCluster::from_fixture`] returns.
     ///
     /// # Panics
     /// If the listing is malformed.
-    pub fn of(left: Kept) -> Vec<Self> {
+    pub fn of(left: ReleaseFixture) -> Vec<Self> {
         let listing =
             std::fs::read_to_string(kept(&format!("{}.jsonl", left.stem()))).expect("a listing");
         let words = |value: &Value| value.as_str().expect("a word").to_owned();
@@ -110,7 +110,7 @@ impl Told {
             let list = |name: &str| line[name].as_array().expect("a list").clone();
             let asks = list("asks").iter().map(words).collect();
             let refused = line.get("refused").map(words);
-            Self { who: words(&line["who"]), asks, told: list("told"), refused }
+            Self { who: words(&line["who"]), arguments: asks, output: list("told"), refused }
         };
         listing.lines().map(read).collect()
     }
@@ -145,7 +145,7 @@ impl TestCluster {
     /// Three stopped servers of an earlier version, with their users' accounts. They get this
     /// test's ports and fresh certificates, since the old ones were valid for only 90 days.
     #[track_caller]
-    pub fn kept(left: Kept) -> Self {
+    pub fn from_fixture(left: ReleaseFixture) -> Self {
         let cluster = Self::down(SERVERS.into());
         unpack(&format!("{}.tar.xz", left.stem()), cluster.folder());
         let dir = cluster.dir();
@@ -160,7 +160,8 @@ impl TestCluster {
             }
             std::fs::write(&file, text).expect("the folder is ours");
         }
-        let done = cluster.operate(&["renew", "--dir", dir.to_str().expect("a readable path")]);
+        let done =
+            cluster.run_server_command(&["renew", "--dir", dir.to_str().expect("a readable path")]);
         assert!(done.status.success(), "{done:?}");
         cluster
     }
@@ -182,7 +183,7 @@ impl TestCluster {
     /// Runs the servers of this existing cluster with the programs in that folder.
     #[track_caller]
     pub fn run_all_of(&self, programs: &Path) -> Vec<Server> {
-        let start = |name: &String| self.server(name).with(programs).begun(&[]);
+        let start = |name: &String| self.server(name).with(programs).started(&[]);
         let running = self.names().iter().map(start).collect();
         self.wait_linked();
         running

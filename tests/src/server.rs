@@ -10,7 +10,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 use crate::cluster::programs;
-use crate::system::{at, pid_of};
+use crate::system::{pid_of, with_path};
 use crate::wait::{LONG, until};
 
 /// The time limit for a server to exit after it is asked to stop.
@@ -27,7 +27,7 @@ pub struct Server {
     log_file: PathBuf,
     programs: PathBuf,
     /// A wrapper command that runs the program given as its arguments.
-    around: Command,
+    wrapper: Command,
     process: Option<Child>,
     /// The length of its log before the current process started.
     logged: usize,
@@ -42,7 +42,7 @@ impl Server {
     /// The server whose own folder this is.
     pub fn in_folder(home: PathBuf) -> Self {
         let (log_file, programs) = (home.join("log"), programs().into());
-        Self { home, log_file, programs, around: Command::new("env"), process: None, logged: 0 }
+        Self { home, log_file, programs, wrapper: Command::new("env"), process: None, logged: 0 }
     }
 
     /// Runs the server with the `chatty-server` in this folder.
@@ -56,7 +56,7 @@ impl Server {
     /// it.
     #[must_use]
     pub fn inside(mut self, command: Command) -> Self {
-        self.around = command;
+        self.wrapper = command;
         self
     }
 
@@ -91,13 +91,13 @@ impl Server {
     ///
     /// # Errors
     /// The text is not there, or an I/O error occurred.
-    pub fn change(&self, from: &str, to: &str) -> Result<(), String> {
+    pub fn edit_config(&self, from: &str, to: &str) -> Result<(), String> {
         let file = self.config();
-        let text = fs::read_to_string(&file).map_err(at(&file))?;
+        let text = fs::read_to_string(&file).map_err(with_path(&file))?;
         if !text.contains(from) {
             return Err(format!("{} has no {from:?}", file.display()));
         }
-        fs::write(&file, text.replace(from, to)).map_err(at(&file))
+        fs::write(&file, text.replace(from, to)).map_err(with_path(&file))
     }
 
     /// What it has logged so far.
@@ -107,13 +107,13 @@ impl Server {
     }
 
     /// What its current process has logged.
-    fn said(&self) -> String {
+    fn current_log(&self) -> String {
         self.log().get(self.logged..).unwrap_or_default().into()
     }
 
     /// The last lines that its current process has logged.
-    pub fn last_words(&self, lines: usize) -> String {
-        let said = self.said();
+    pub fn log_tail(&self, lines: usize) -> String {
+        let said = self.current_log();
         let all: Vec<&str> = said.lines().collect();
         all[all.len().saturating_sub(lines)..].join("\n")
     }
@@ -122,9 +122,9 @@ impl Server {
     ///
     /// # Errors
     /// No line matches in time.
-    pub fn logs(&self, what: &str, fits: impl Fn(&str) -> bool) -> Result<(), String> {
+    pub fn wait_for_log(&self, what: &str, fits: impl Fn(&str) -> bool) -> Result<(), String> {
         until(&format!("{} logs {what}", self.name()), LONG, || {
-            if self.said().lines().any(&fits) { Ok(()) } else { Err(self.last_words(100)) }
+            if self.current_log().lines().any(&fits) { Ok(()) } else { Err(self.log_tail(100)) }
         })
     }
 
@@ -132,17 +132,17 @@ impl Server {
     ///
     /// # Errors
     /// It is already running or cannot be spawned.
-    pub fn begin(&mut self, environment: &[(&str, String)]) -> Result<(), String> {
+    pub fn start(&mut self, environment: &[(&str, String)]) -> Result<(), String> {
         if self.process.is_some() {
             return Err(format!("{} runs already", self.name()));
         }
         self.logged = self.log().len();
         let log = OpenOptions::new().create(true).append(true).open(&self.log_file);
-        let log = log.map_err(at(&self.log_file))?;
-        let both = log.try_clone().map_err(at(&self.log_file))?;
-        let mut command = Command::new(self.around.get_program());
+        let log = log.map_err(with_path(&self.log_file))?;
+        let both = log.try_clone().map_err(with_path(&self.log_file))?;
+        let mut command = Command::new(self.wrapper.get_program());
         // It ends with this process, however that ends.
-        command.args(self.around.get_args()).args(["setpriv", "--pdeathsig", "KILL", "env"]);
+        command.args(self.wrapper.get_args()).args(["setpriv", "--pdeathsig", "KILL", "env"]);
         command.args(environment.iter().map(|(name, value)| format!("{name}={value}")));
         command.arg(self.programs.join("chatty-server"));
         command.args(["run", "--config"]).arg(self.config());
@@ -157,8 +157,8 @@ impl Server {
     /// If it cannot be started.
     #[must_use]
     #[track_caller]
-    pub fn begun(mut self, environment: &[(&str, String)]) -> Self {
-        self.begin(environment).expect("a new process");
+    pub fn started(mut self, environment: &[(&str, String)]) -> Self {
+        self.start(environment).expect("a new process");
         self
     }
 
@@ -166,31 +166,32 @@ impl Server {
     ///
     /// # Errors
     /// It does not in time, or it has exited.
-    pub fn listens(&mut self, within: Duration) -> Result<(), String> {
+    pub fn wait_until_listening(&mut self, within: Duration) -> Result<(), String> {
         // Match `s1 listens on 127.0.0.1:7400`, but not reports that nobody listens at a peer's
         // address.
         let says_so = |line: &str| line.split(' ').nth(1) == Some("listens");
         until(&format!("{} listens", self.name()), within, || {
-            let is_decided = self.lives().is_err() || self.said().lines().any(says_so);
-            if is_decided { Ok(()) } else { Err(self.last_words(5)) }
+            let is_decided =
+                self.check_running().is_err() || self.current_log().lines().any(says_so);
+            if is_decided { Ok(()) } else { Err(self.log_tail(5)) }
         })?;
-        self.lives()
+        self.check_running()
     }
 
     /// Checks that its process is still running.
     ///
     /// # Errors
     /// It has exited.
-    pub fn lives(&mut self) -> Result<(), String> {
-        let Some(how) = self.exit()? else { return Ok(()) };
-        Err(format!("{} ended by itself, {how}: {}", self.name(), self.last_words(5)))
+    pub fn check_running(&mut self) -> Result<(), String> {
+        let Some(how) = self.exit_status()? else { return Ok(()) };
+        Err(format!("{} ended by itself, {how}: {}", self.name(), self.log_tail(5)))
     }
 
     /// Its exit status, if it has exited.
     ///
     /// # Errors
     /// It was not started.
-    pub fn exit(&mut self) -> Result<Option<ExitStatus>, String> {
+    pub fn exit_status(&mut self) -> Result<Option<ExitStatus>, String> {
         let name = self.name().to_owned();
         let child = self.process.as_mut().ok_or_else(|| format!("{name} was not started"))?;
         child.try_wait().map_err(|error| format!("{name}: {error}"))
@@ -202,7 +203,7 @@ impl Server {
     /// It is not running.
     pub fn pid(&mut self) -> Result<Pid, String> {
         // The id of an exited process may have been reused.
-        self.lives()?;
+        self.check_running()?;
         pid_of(self.process.as_ref().ok_or("it does not run")?)
     }
 
@@ -220,14 +221,14 @@ impl Server {
     /// It exited for another reason.
     pub fn kill(&mut self) -> Result<(), String> {
         self.signal(Signal::SIGKILL)?;
-        self.is_killed()
+        self.wait_killed()
     }
 
     /// Waits until it has died from a SIGKILL that was already sent.
     ///
     /// # Errors
     /// It exited for another reason.
-    pub fn is_killed(&mut self) -> Result<(), String> {
+    pub fn wait_killed(&mut self) -> Result<(), String> {
         let status = self.wait()?;
         if status.signal() == Some(Signal::SIGKILL as i32) {
             return Ok(());
@@ -241,22 +242,22 @@ impl Server {
     /// It does not exit, or exits with an error.
     pub fn stop(&mut self) -> Result<(), String> {
         self.signal(Signal::SIGTERM)?;
-        self.has_stopped()
+        self.wait_stopped()
     }
 
     /// Waits until a stopping server has exited.
     ///
     /// # Errors
     /// It does not exit, or exits with an error.
-    pub fn has_stopped(&mut self) -> Result<(), String> {
+    pub fn wait_stopped(&mut self) -> Result<(), String> {
         until(&format!("{} has stopped", self.name()), STOP_MAX, || {
-            self.exit()?.map(drop).ok_or_else(|| "it runs".into())
+            self.exit_status()?.map(drop).ok_or_else(|| "it runs".into())
         })?;
         let status = self.wait()?;
         if status.success() {
             return Ok(());
         }
-        let words = self.last_words(5);
+        let words = self.log_tail(5);
         Err(format!("{} was asked to stop and ended with {status}: {words}", self.name()))
     }
 

@@ -38,7 +38,7 @@ pub fn run(words: &str) -> Result<(), String> {
 }
 
 /// Makes the wrapper `outer` run `inner`, with `inner`'s environment.
-pub fn inside(mut outer: Command, inner: &Command) -> Command {
+pub fn wrap_command(mut outer: Command, inner: &Command) -> Command {
     outer.arg(inner.get_program()).args(inner.get_args());
     for (name, value) in inner.get_envs() {
         match value {
@@ -71,7 +71,7 @@ pub fn copy_folder(from: &Path, to: &Path) -> Result<(), String> {
 }
 
 /// Prefixes an error with a file's path.
-pub fn at<E: std::fmt::Display>(path: &Path) -> impl FnOnce(E) -> String {
+pub fn with_path<E: std::fmt::Display>(path: &Path) -> impl FnOnce(E) -> String {
     let path = path.display().to_string();
     move |error| format!("{path}: {error}")
 }

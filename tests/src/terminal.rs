@@ -9,8 +9,8 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-use crate::client::Person;
-use crate::system::inside;
+use crate::client::TestUser;
+use crate::system::wrap_command;
 use crate::wait::{LONG, SHORT, eventually};
 
 /// The initial columns and rows of a window.
@@ -65,7 +65,7 @@ pub struct Terminal {
 impl Terminal {
     /// Opens a window with this user's session.
     #[track_caller]
-    pub fn start(person: &Person) -> Self {
+    pub fn start(person: &TestUser) -> Self {
         Self::run(&person.command(&[]))
     }
 
@@ -78,7 +78,7 @@ impl Terminal {
     /// Opens a window with a job-control shell, which reads a line when the program is suspended
     /// and then resumes it.
     #[track_caller]
-    pub fn with_jobs(person: &Person) -> Self {
+    pub fn with_jobs(person: &TestUser) -> Self {
         Self::run_in(SHELL_WITH_JOBS, &person.command(&[]))
     }
 
@@ -96,7 +96,7 @@ impl Terminal {
         for name in ["TMUX", "NO_COLOR", "COLORFGBG"] {
             tmux.env_remove(name);
         }
-        let done = inside(tmux, client).stdin(Stdio::null()).output();
+        let done = wrap_command(tmux, client).stdin(Stdio::null()).output();
         let done = done.expect("tmux is there: scripts/test gets it");
         let told = String::from_utf8_lossy(&done.stdout);
         let (group, socket) = told.trim_end().split_once(' ').unwrap_or_else(|| panic!("{done:?}"));
@@ -128,7 +128,7 @@ impl Terminal {
 
     /// Types a text.
     #[track_caller]
-    pub fn types(&self, text: &str) {
+    pub fn type_text(&self, text: &str) {
         // A trailing semicolon would end tmux's command.
         let text = match text.strip_suffix(';') {
             Some(text) => format!("{text}\\;"),
@@ -145,14 +145,14 @@ impl Terminal {
 
     /// Types a text and presses Enter.
     #[track_caller]
-    pub fn says(&self, text: &str) {
-        self.types(text);
+    pub fn send(&self, text: &str) {
+        self.type_text(text);
         self.press("Enter");
     }
 
     /// Pastes a text, with bracketed paste if the program has enabled it.
     #[track_caller]
-    pub fn pastes(&self, text: &str) {
+    pub fn paste(&self, text: &str) {
         self.tmux(&["load-buffer", "-"], text);
         self.tmux(&["paste-buffer", "-p", "-d"], "");
     }
@@ -165,38 +165,38 @@ impl Terminal {
 
     /// The screen with its colour escape sequences.
     #[track_caller]
-    pub fn painted(&self) -> String {
+    pub fn screen_with_colors(&self) -> String {
         self.tmux(&["capture-pane", "-p", "-e"], "")
     }
 
     /// Waits until something is on the screen.
     #[track_caller]
-    pub fn shows(&self, wanted: &str) {
-        self.looks(&format!("{wanted:?} is shown"), |screen| screen.contains(wanted));
+    pub fn wait_for_text(&self, wanted: &str) {
+        self.wait_until(&format!("{wanted:?} is shown"), |screen| screen.contains(wanted));
     }
 
     /// Waits until something is not on the screen any more.
     #[track_caller]
-    pub fn hides(&self, unwanted: &str) {
-        self.looks(&format!("{unwanted:?} is not shown"), |screen| !screen.contains(unwanted));
+    pub fn wait_for_absence(&self, unwanted: &str) {
+        self.wait_until(&format!("{unwanted:?} is not shown"), |screen| !screen.contains(unwanted));
     }
 
     /// Waits until the room list shows this unread marker for a conversation: `12`, `@2` for
     /// mentions, or nothing.
     #[track_caller]
-    pub fn has_news(&self, conversation: &str, wanted: &str) {
+    pub fn wait_for_unread(&self, conversation: &str, wanted: &str) {
         // `2 galley   @1 │`: the key, the name and the unread marker.
         let tells = |row: &str| {
             let mut words = row.split('│').next().unwrap_or_default().split_whitespace().skip(1);
             words.next() == Some(conversation) && words.eq(wanted.split_whitespace())
         };
         let what = format!("{wanted:?} is new in {conversation}");
-        self.looks(&what, |screen| screen.lines().any(tells));
+        self.wait_until(&what, |screen| screen.lines().any(tells));
     }
 
     /// Waits until `fits` accepts the screen. It is checked again only after new output.
     #[track_caller]
-    pub fn looks(&self, what: &str, fits: impl Fn(&str) -> bool) {
+    pub fn wait_until(&self, what: &str, fits: impl Fn(&str) -> bool) {
         self.until(what, LONG, || {
             let screen = self.screen();
             if fits(&screen) { Ok(()) } else { Err(format!("\n{screen}")) }
@@ -234,7 +234,7 @@ impl Terminal {
 
     /// Waits until the bell has rung.
     #[track_caller]
-    pub fn rings(&self) {
+    pub fn wait_for_bell(&self) {
         eventually("the bell rings", SHORT, || {
             if self.has_rung() { Ok(()) } else { Err(format!("\n{}", self.screen())) }
         });
@@ -256,7 +256,7 @@ impl Terminal {
     /// Waits for the program to exit, and asserts that the exit code is 0 and the terminal was
     /// restored.
     #[track_caller]
-    pub fn ends_cleanly(self) {
+    pub fn assert_clean_exit(self) {
         let left = self.until("the session ends", SHORT, || {
             let left = self.tmux(&["capture-pane", "-p", "-J", "-S", "-"], "");
             let is_over = left.lines().filter(|line| line.starts_with("state ")).count() == 2;

@@ -6,7 +6,7 @@ use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use chatty_tests::{Block, code_blocks, programs, repository};
+use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
 #[path = "namespaces/page.rs"]
 mod page;
@@ -71,7 +71,7 @@ impl Machines {
     }
 
     /// Writes a file whose content is given in the documentation.
-    fn writes(&mut self, file: &str, block: &Block) {
+    fn writes(&mut self, file: &str, block: &CodeBlock) {
         self.types(&format!("cat >{file} <<'END_OF_FILE'\n{}END_OF_FILE", block.code));
     }
 

@@ -1,18 +1,18 @@
 //! The session API for programs: async calls that return their answer, and a stream of events.
 
-pub(crate) mod account;
+pub(crate) mod stored_account;
 pub mod accounts;
-mod begin;
+mod connect;
 mod invitations;
-mod look;
+mod queries;
 mod moderation;
 mod names;
-mod owner;
+mod admin;
 mod pins;
 mod removals;
-mod talk;
+mod messages;
 mod task;
-mod told;
+mod updates;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,38 +20,38 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::login::Login;
-use chatty_core::chat::features::reset::ResetPassword;
+use chatty_core::chat::features::account::login::Login;
+use chatty_core::chat::features::account::reset::ResetPassword;
 use chatty_core::client::{
     Answer, Ask, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX, Waiting,
 };
 use chatty_core::id::{AccountId, Slot};
 use chatty_core::session::{Code, ServerAddr, Target, Why};
 use chatty_core::types::secret::Secret;
-use chatty_view::trouble::reason;
+use chatty_view::connection::reason;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Sockets};
+use crate::events::Event;
 use crate::identity::IdentityFile;
-use crate::view::Event;
-pub use begin::{ConnectError, Options, Start, seed};
-pub(crate) use begin::{Prepared, prepare};
+pub use connect::{ConnectError, Options, Start, seed};
+pub(crate) use connect::{Prepared, prepare};
+pub use messages::History;
 use removals::Removals;
-pub use talk::History;
 use task::{Call, Task};
 
 /// Who reads the messages that a session receives.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reader {
-    Person,
+enum Audience {
+    User,
     Program,
 }
 
 /// How the session authenticates.
-enum Entry {
+enum SignIn {
     /// With the stored account, or as a new guest.
-    Kept,
+    Stored,
     /// With a name and password, ignoring any stored account.
     Login { name: String, password: Secret },
     /// By setting a new password with a reset link.
@@ -115,7 +115,7 @@ impl State {
     }
 
     /// Records the latest error of a server, identified by name or address.
-    fn trouble(&mut self, server: &str, why: &LostWhy) {
+    fn record_error(&mut self, server: &str, why: &LostWhy) {
         self.troubles.retain(|(other, _)| other != server);
         self.troubles.push((server.to_owned(), why.clone()));
     }
@@ -159,7 +159,7 @@ impl Chat {
         cluster: &Cluster,
         options: Options,
     ) -> Result<(Self, Events), ConnectError> {
-        Self::begin(cluster, options, Reader::Person, Entry::Kept).await
+        Self::start_with(cluster, options, Audience::User, SignIn::Stored).await
     }
 
     /// Like [`Self::start`], with the secret of a link, for a user without an account where guests
@@ -172,7 +172,7 @@ impl Chat {
         options: Options,
         secret: Secret,
     ) -> Result<(Self, Events), ConnectError> {
-        Self::begin(cluster, options, Reader::Person, Entry::Invited(secret)).await
+        Self::start_with(cluster, options, Audience::User, SignIn::Invited(secret)).await
     }
 
     /// Like [`Self::start`], for a program whose output no user reads. Direct messages that it has
@@ -185,17 +185,17 @@ impl Chat {
         cluster: &Cluster,
         options: Options,
     ) -> Result<(Self, Events), ConnectError> {
-        Self::begin(cluster, options, Reader::Program, Entry::Kept).await
+        Self::start_with(cluster, options, Audience::Program, SignIn::Stored).await
     }
 
-    async fn begin(
+    async fn start_with(
         cluster: &Cluster,
         options: Options,
-        reader: Reader,
-        entry: Entry,
+        reader: Audience,
+        entry: SignIn,
     ) -> Result<(Self, Events), ConnectError> {
         let Prepared { trust, account, mut config, outbox } = prepare(cluster, &options).await?;
-        if matches!(entry, Entry::Login { .. } | Entry::Reset { .. }) {
+        if matches!(entry, SignIn::Login { .. } | SignIn::Reset { .. }) {
             // The previously stored account is not used, even if the password is rejected.
             (config.token, config.nick) = (Vec::new(), None);
         }
@@ -205,7 +205,7 @@ impl Chat {
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
             .with_listeners(account.listeners_path())
             .with_identity(account.file());
-        if reader == Reader::Program {
+        if reader == Audience::Program {
             driver = driver.unattended();
         }
         if let Some(outbox) = outbox {
@@ -214,16 +214,16 @@ impl Chat {
         let identity = account.file();
         let device = || accounts::device_name(identity.as_ref());
         match entry {
-            Entry::Kept => {}
-            Entry::Login { name, password } => {
+            SignIn::Stored => {}
+            SignIn::Login { name, password } => {
                 let login = Login { name, password, device: device() };
                 driver.log_in(login).map_err(ConnectError::Refused)?;
             }
-            Entry::Reset { secret, password } => {
+            SignIn::Reset { secret, password } => {
                 let reset = ResetPassword { secret, password, device: device() };
                 driver.reset_password(&reset).map_err(ConnectError::Refused)?;
             }
-            Entry::Invited(secret) => driver = driver.invited(secret),
+            SignIn::Invited(secret) => driver = driver.invited(secret),
         }
         let (calls, called) = mpsc::channel(64);
         let (events, told) = mpsc::channel(256);
@@ -370,7 +370,7 @@ fn invalid(reason: String) -> Failure {
 }
 
 /// The error for an answer that doesn't match the request.
-fn confused() -> Failure {
+fn unexpected_answer() -> Failure {
     Failure::Refused(Code::Protocol, "unexpected response from the server".into())
 }
 

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::id::{ClusterId, Slot};
 use chatty_core::session::ServerAddr;
-use chatty_core::types::encoding::text_of;
+use chatty_core::types::strings::encoding::decode_text;
 use chatty_net::{Fingerprint, is_address};
 use serde::Deserialize;
 
-use crate::own_files;
+use crate::private_files;
 
 /// What a client needs to know about a cluster. None of it is secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,11 +81,11 @@ const SCHEME: &str = "chatty://";
 /// The client's configuration file in a cluster's folder.
 const FILE: &str = "client.toml";
 /// The cluster folder within the current directory.
-const HERE: &str = ".chatty";
+const LOCAL_FOLDER: &str = ".chatty";
 
 /// Where `chatty-server up` creates a user's own cluster.
 fn own_folder() -> Option<PathBuf> {
-    Some(own_files::data_folder()?.join("chatty"))
+    Some(private_files::data_folder()?.join("chatty"))
 }
 
 /// Cleans up a pasted URL or link. Email wraps it across lines, and users copy the surrounding
@@ -102,7 +102,7 @@ pub fn unbroken(pasted: &str) -> String {
     }
 }
 
-const NO_TEXT: &str = "it is not in UTF-8; save it in that encoding, or copy it again from where the cluster was made";
+const NOT_UTF8: &str = "it is not in UTF-8; save it in that encoding, or copy it again from where the cluster was made";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -139,7 +139,7 @@ impl Cluster {
     /// # Errors
     /// See [`ClusterError`].
     pub fn usual() -> Result<Self, ClusterError> {
-        let here = Path::new(HERE);
+        let here = Path::new(LOCAL_FOLDER);
         if here.join(FILE).exists() {
             return Self::load(here);
         }
@@ -173,9 +173,9 @@ impl Cluster {
             None => (folder, folder.join(FILE)),
         };
         match std::fs::read(&file) {
-            Ok(bytes) => match text_of(bytes) {
+            Ok(bytes) => match decode_text(bytes) {
                 Ok(text) => Self::parse(folder, file, &text),
-                Err(_) => Err(ClusterError::BadFile { file, what: NO_TEXT.to_owned() }),
+                Err(_) => Err(ClusterError::BadFile { file, what: NOT_UTF8.to_owned() }),
             },
             Err(source) => Err(ClusterError::NoFolder { file, source }),
         }

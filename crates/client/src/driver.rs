@@ -6,13 +6,13 @@
 //! server's process has died, its kernel answers that the port is closed, and the client probes
 //! immediately.
 
-mod back;
+mod quic_upgrade;
 mod dial;
-mod door;
-mod keeper;
-mod link;
+mod custom_transport;
+mod outbox_writer;
+mod connection;
 mod listeners;
-mod machine;
+mod state_machine;
 mod renewal;
 
 use std::collections::VecDeque;
@@ -23,8 +23,8 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use bytes::BufMut as _;
-use chatty_core::chat::features::login::Login;
-use chatty_core::chat::features::reset::ResetPassword;
+use chatty_core::chat::features::account::login::Login;
+use chatty_core::chat::features::account::reset::ResetPassword;
 use chatty_core::chat::features::{Feature, Tell};
 use chatty_core::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
 use chatty_core::session::{Fact, Item, Request};
@@ -36,20 +36,20 @@ use chatty_net::{Endpoint, RawFrame, Trust};
 
 use crate::identity::IdentityFile;
 use crate::outbox::OutboxFile;
-use back::Back;
-use dial::{HEAD_START, HEAD_START_OVER_TCP, NoLink, Whom};
-pub use door::{Door, Opening, Streams};
-use keeper::Keeper;
-use link::{Link, Tcp, Way};
+use connection::{LinkTransport, ServerConnection, Tcp};
+pub use custom_transport::{Door, Opening, Streams};
+use dial::{DialFailure, DialTarget, HEAD_START, HEAD_START_OVER_TCP};
 use listeners::Listeners;
-pub use machine::{Machine, Step};
+use outbox_writer::OutboxWriter;
+use quic_upgrade::QuicUpgrade;
 use renewal::Renewal;
+pub use state_machine::{Machine, Step};
 
 /// How many items are handled from one read before the deadlines are checked again.
 const ITEMS_AT_ONCE: usize = 256;
 
 /// The maximum number of updates queued for the program. Beyond it, the oldest are dropped.
-const TOLD_MAX: usize = 1024;
+const UPDATES_MAX: usize = 1024;
 
 /// Which sockets a client dials with.
 #[derive(Clone)]
@@ -70,27 +70,27 @@ pub struct Driver<M = Client> {
     /// A custom transport that replaces the built-in ones.
     door: Option<Door>,
     /// The endpoint of the last connection, kept until its close frame has been sent.
-    left: Option<Endpoint>,
-    began: Instant,
+    closed_endpoint: Option<Endpoint>,
+    started: Instant,
     /// Dials in progress. They are not polled while there is a connection.
     dials: Vec<(Conn, Dial)>,
-    link: Option<Box<Link>>,
+    link: Option<Box<ServerConnection>>,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
-    back: Back,
+    quic_upgrade: QuicUpgrade,
     listeners: Listeners,
     scratch: Vec<u8>,
-    keeper: Option<Keeper>,
+    outbox_writer: Option<OutboxWriter>,
     renewal: Option<Renewal>,
     /// Updates for a program that collects them with an answer.
-    told: VecDeque<Fact>,
+    updates: VecDeque<Fact>,
 }
 
-type Dial = Pin<Box<dyn Future<Output = Result<Box<Link>, NoLink>> + Send>>;
+type Dial = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailure>> + Send>>;
 
 /// What ended a wait.
-enum Happened {
-    Dialed(Conn, Result<Box<Link>, NoLink>),
+enum Wakeup {
+    Dialed(Conn, Result<Box<ServerConnection>, DialFailure>),
     Frame(Result<Option<RawFrame>, FrameError>),
     Flushed(Result<(), String>),
     Hint,
@@ -98,7 +98,7 @@ enum Happened {
     Timer,
     Kept(Result<u64, String>),
     /// A QUIC connection is ready to replace the TCP one.
-    Found,
+    QuicReady,
 }
 
 impl Driver {
@@ -128,7 +128,7 @@ impl Driver {
     /// Removes and returns the queued updates of one kind.
     pub fn take_told<T: Tell>(&mut self) -> Vec<T> {
         let mut taken = Vec::new();
-        self.told.retain(|fact| match T::read(fact) {
+        self.updates.retain(|fact| match T::read(fact) {
             Some(told) => {
                 taken.push(told);
                 false
@@ -175,31 +175,31 @@ impl<M: Machine> Driver<M> {
             sockets,
             trust,
             door: None,
-            left: None,
-            began: Instant::now(),
+            closed_endpoint: None,
+            started: Instant::now(),
             dials: Vec::new(),
             link: None,
             head_start: HEAD_START,
-            back: Back::new(),
+            quic_upgrade: QuicUpgrade::new(),
             listeners: Listeners::default(),
             scratch: Vec::new(),
-            keeper: None,
+            outbox_writer: None,
             renewal: None,
-            told: VecDeque::new(),
+            updates: VecDeque::new(),
         }
     }
 
     /// Persists sent messages in this file. The state machine must have started with its journal.
     #[must_use]
     pub fn with_outbox(mut self, file: OutboxFile) -> Self {
-        self.keeper = Some(Keeper::new(file));
+        self.outbox_writer = Some(OutboxWriter::new(file));
         self
     }
 
     /// Caches the TCP listeners that servers announce in this file, if one is given.
     #[must_use]
     pub fn with_listeners(self, file: Option<PathBuf>) -> Self {
-        Self { listeners: file.map(Listeners::kept_in).unwrap_or_default(), ..self }
+        Self { listeners: file.map(Listeners::load).unwrap_or_default(), ..self }
     }
 
     /// If the token is rejected, continues with a newer one that another process has saved in this file.
@@ -227,7 +227,7 @@ impl<M: Machine> Driver<M> {
     }
 
     fn now(&self) -> Time {
-        Time::from_micros(u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX))
+        Time::from_micros(u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
     /// Waits for the next event for the program. Cancel-safe. After
@@ -249,19 +249,19 @@ impl<M: Machine> Driver<M> {
             let happened = self.wait().await;
             // These wakeups come before the check for incoming frames, so timeouts wait for the
             // next iteration.
-            let looked = !matches!(happened, Happened::Flushed(_) | Happened::Kept(_));
-            self.take_in(happened);
-            self.offer_way_back();
+            let looked = !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_));
+            self.handle_wakeup(happened);
+            self.offer_quic_upgrade();
             let now = self.now();
             if looked && self.machine.next_deadline().is_some_and(|at| at <= now) {
-                self.hear_signs_of_life();
+                self.check_liveness();
                 self.machine.handle_timeout(now);
             }
         }
     }
 
     /// Reports transport-level signs of life, before the silence timeout is checked.
-    fn hear_signs_of_life(&mut self) {
+    fn check_liveness(&mut self) {
         let now = self.now();
         if let Some(sign) = self.link.as_mut().and_then(|link| link.sign_of_life()) {
             self.machine.handle(now, sign);
@@ -270,10 +270,10 @@ impl<M: Machine> Driver<M> {
 
     /// Only the state machine knows when the session is idle, so the upgrade is offered on every
     /// wakeup.
-    fn offer_way_back(&mut self) {
+    fn offer_quic_upgrade(&mut self) {
         let now = self.now();
         if let Some(link) = &self.link
-            && self.back.is_ready()
+            && self.quic_upgrade.is_ready()
         {
             self.machine.handle(now, Input::Better(link.conn));
         }
@@ -292,10 +292,10 @@ impl<M: Machine> Driver<M> {
     /// Waits at most `limit` for the close frame to be sent to the last server.
     pub async fn settle(mut self, limit: Duration) {
         // Record completed messages, so that they are not resent next time.
-        if let Some(keeper) = self.keeper.take() {
+        if let Some(keeper) = self.outbox_writer.take() {
             keeper.finish().await;
         }
-        let left = self.link.and_then(|link| link.close("")).or(self.left);
+        let left = self.link.and_then(|link| link.close("")).or(self.closed_endpoint);
         if let (Some(endpoint), Sockets::Own) = (left, &self.sockets) {
             endpoint.close("");
             // A server that misses the close frame times out instead.
@@ -308,37 +308,39 @@ impl<M: Machine> Driver<M> {
             // Handled by the caller.
             Output::Emit(_) => {}
             Output::Tell(fact) => {
-                if self.told.len() >= TOLD_MAX {
-                    self.told.pop_front();
+                if self.updates.len() >= UPDATES_MAX {
+                    self.updates.pop_front();
                 }
-                self.told.push_back(fact);
+                self.updates.push_back(fact);
             }
             Output::Dial(conn, addr) => {
-                let dial: Dial = match (&self.door, self.back.take(&addr)) {
-                    (Some(door), _) => Box::pin(dial::by_door(conn, door(addr))),
+                let dial: Dial = match (&self.door, self.quic_upgrade.take(&addr)) {
+                    (Some(door), _) => Box::pin(dial::dial_custom(conn, door(addr))),
                     (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
-                    (None, None) => Box::pin(dial::dial(self.whom(addr), conn, self.head_start)),
+                    (None, None) => {
+                        Box::pin(dial::dial(self.dial_target(addr), conn, self.head_start))
+                    }
                 };
                 self.dials.push((conn, dial));
             }
             Output::Request(conn, request) => self.push(conn, &request),
             Output::Keep(batch, notes) => {
-                if let Some(keeper) = &mut self.keeper {
-                    keeper.keep(batch, notes);
+                if let Some(keeper) = &mut self.outbox_writer {
+                    keeper.enqueue(batch, notes);
                 }
             }
             Output::Hangup(conn) => {
                 self.dials.retain(|(dialing, _)| *dialing != conn);
                 if let Some(link) = self.link.take_if(|link| link.conn == conn) {
-                    self.left = link.close("left");
+                    self.closed_endpoint = link.close("left");
                 }
             }
         }
     }
 
-    fn whom(&self, addr: String) -> Whom {
+    fn dial_target(&self, addr: String) -> DialTarget {
         let listeners = self.listeners.of(&addr);
-        Whom { sockets: self.sockets.clone(), trust: self.trust.clone(), addr, listeners }
+        DialTarget { sockets: self.sockets.clone(), trust: self.trust.clone(), addr, listeners }
     }
 
     fn push(&mut self, conn: Conn, request: &Request) {
@@ -353,31 +355,31 @@ impl<M: Machine> Driver<M> {
         if let Err(too_long) = pushed {
             // Texts and lists are limited to far less than a frame, so only a corrupt token can be
             // this long.
-            self.lose(conn, too_long.to_string());
+            self.disconnect(conn, too_long.to_string());
         }
     }
 
-    fn lose(&mut self, conn: Conn, why: String) {
+    fn disconnect(&mut self, conn: Conn, why: String) {
         if let Some(link) = self.link.take_if(|link| link.conn == conn) {
             link.close(&why);
         }
         self.machine.handle(self.now(), Input::Disconnected(conn, why));
     }
 
-    async fn wait(&mut self) -> Happened {
+    async fn wait(&mut self) -> Wakeup {
         let deadline = self.machine.next_deadline();
-        let deadline = deadline.map(|at| self.began + Duration::from_micros(at.as_micros()));
+        let deadline = deadline.map(|at| self.started + Duration::from_micros(at.as_micros()));
         let dials = &mut self.dials;
         let dialing = std::future::poll_fn(|context| {
             let done =
                 dials.iter_mut().find_map(|(conn, dial)| match dial.as_mut().poll(context) {
-                    Poll::Ready(dialed) => Some(Happened::Dialed(*conn, dialed)),
+                    Poll::Ready(dialed) => Some(Wakeup::Dialed(*conn, dialed)),
                     Poll::Pending => None,
                 });
             done.map_or(Poll::Pending, Poll::Ready)
         });
         let written = async {
-            match &mut self.keeper {
+            match &mut self.outbox_writer {
                 Some(keeper) => keeper.written().await,
                 None => std::future::pending().await,
             }
@@ -385,12 +387,12 @@ impl<M: Machine> Driver<M> {
         let Some(link) = &mut self.link else {
             return tokio::select! {
                 dialed = dialing => dialed,
-                kept = written => Happened::Kept(kept),
-                () = until(deadline) => Happened::Timer,
+                kept = written => Wakeup::Kept(kept),
+                () = until(deadline) => Wakeup::Timer,
             };
         };
-        let found = self.back.found();
-        let Link { reader, writer, way, .. } = &mut **link;
+        let found = self.quic_upgrade.wait_ready();
+        let ServerConnection { reader, writer, transport: way, .. } = &mut **link;
         let canary_at = way.canary_at();
         let flush = async {
             if writer.waiting() == 0 {
@@ -401,86 +403,86 @@ impl<M: Machine> Driver<M> {
         let wake = [deadline, canary_at].into_iter().flatten().min();
         let canary = canary_at.is_some() && wake == canary_at;
         tokio::select! { biased;
-            flushed = flush => Happened::Flushed(flushed),
-            kept = written => Happened::Kept(kept),
-            frame = reader.next() => Happened::Frame(frame),
-            () = way.hint() => Happened::Hint,
-            () = found => Happened::Found,
-            () = until(wake) => if canary { Happened::Canary } else { Happened::Timer },
+            flushed = flush => Wakeup::Flushed(flushed),
+            kept = written => Wakeup::Kept(kept),
+            frame = reader.next() => Wakeup::Frame(frame),
+            () = way.hint() => Wakeup::Hint,
+            () = found => Wakeup::QuicReady,
+            () = until(wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
         }
     }
 
-    fn take_in(&mut self, happened: Happened) {
+    fn handle_wakeup(&mut self, happened: Wakeup) {
         match happened {
-            Happened::Dialed(conn, dialed) => {
+            Wakeup::Dialed(conn, dialed) => {
                 self.dials.retain(|(dialing, _)| *dialing != conn);
                 let input = match dialed {
                     Ok(link) => {
-                        self.has_connected(link);
+                        self.on_connected(link);
                         Input::Connected(conn)
                     }
-                    Err(NoLink::Stranger(why)) => Input::Stranger(conn, why),
-                    Err(NoLink::Refused(why) | NoLink::Silent(why)) => {
+                    Err(DialFailure::WrongCluster(why)) => Input::Stranger(conn, why),
+                    Err(DialFailure::Refused(why) | DialFailure::NoAnswer(why)) => {
                         Input::Disconnected(conn, why)
                     }
                 };
                 self.machine.handle(self.now(), input);
             }
-            Happened::Frame(Ok(Some(frame))) => {
+            Wakeup::Frame(Ok(Some(frame))) => {
                 if let Some(link) = &mut self.link {
-                    link.way.put_canary_off();
+                    link.transport.postpone_canary();
                 }
                 self.on_frames(frame);
             }
-            Happened::Frame(none) => {
+            Wakeup::Frame(none) => {
                 let Some(link) = &self.link else { return };
-                let (conn, why) = (link.conn, link.end_in_words(none));
-                self.lose(conn, why);
+                let (conn, why) = (link.conn, link.describe_close(none));
+                self.disconnect(conn, why);
             }
-            Happened::Flushed(flushed) => {
+            Wakeup::Flushed(flushed) => {
                 let Some(link) = &mut self.link else { return };
-                link.way.put_canary_off();
+                link.transport.postpone_canary();
                 let conn = link.conn;
                 if let Err(why) = flushed {
-                    self.lose(conn, why);
+                    self.disconnect(conn, why);
                 }
             }
-            Happened::Hint => {
+            Wakeup::Hint => {
                 let Some(link) = &self.link else { return };
                 let conn = link.conn;
                 self.machine.handle(self.now(), Input::Hint(conn));
             }
-            Happened::Canary => {
+            Wakeup::Canary => {
                 if let Some(link) = &mut self.link {
-                    link.way.send_canary();
+                    link.transport.send_canary();
                 }
-                self.hear_signs_of_life();
+                self.check_liveness();
             }
-            Happened::Timer | Happened::Found => {}
-            Happened::Kept(kept) => {
+            Wakeup::Timer | Wakeup::QuicReady => {}
+            Wakeup::Kept(kept) => {
                 let input = match kept {
                     Ok(upto) => Input::Kept(upto),
                     Err(why) => {
-                        self.keeper = None;
+                        self.outbox_writer = None;
                         Input::Unkept(why)
                     }
                 };
                 self.machine.handle(self.now(), input);
-                if let Some(keeper) = &mut self.keeper {
-                    keeper.begin();
+                if let Some(keeper) = &mut self.outbox_writer {
+                    keeper.start_write();
                 }
             }
         }
     }
 
-    fn has_connected(&mut self, link: Box<Link>) {
-        self.head_start = match &link.way {
-            Way::Tcp(Tcp { addr: Some(addr), .. }) => {
-                let whom = self.whom(addr.clone());
-                self.back.seek(whom);
+    fn on_connected(&mut self, link: Box<ServerConnection>) {
+        self.head_start = match &link.transport {
+            LinkTransport::Tcp(Tcp { addr: Some(addr), .. }) => {
+                let whom = self.dial_target(addr.clone());
+                self.quic_upgrade.start(whom);
                 HEAD_START_OVER_TCP
             }
-            Way::Quic(_) | Way::Tcp(_) => HEAD_START,
+            LinkTransport::Quic(_) | LinkTransport::Tcp(_) => HEAD_START,
         };
         self.link = Some(link);
     }
@@ -494,7 +496,7 @@ impl<M: Machine> Driver<M> {
             let conn = link.conn;
             match Item::decode(frame.kind, &frame.body) {
                 // Only the next dial needs this.
-                Ok(item) if self.listeners.hear(&item) => {
+                Ok(item) if self.listeners.handle_item(&item) => {
                     self.machine.handle(now, Input::Heard(conn));
                 }
                 Ok(item) if self.renewal.as_mut().is_some_and(|it| it.holds(conn, &item)) => return,
@@ -502,14 +504,14 @@ impl<M: Machine> Driver<M> {
                 // An item from a newer version is still a sign of life.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),
                 Err(error @ DecodeError::Malformed(_)) => {
-                    return self.lose(conn, error.to_string());
+                    return self.disconnect(conn, error.to_string());
                 }
             }
             // The last iteration must not take a frame that it won't handle.
             if left > 0 {
                 match link.reader.next_ready() {
                     Ok(frame) => next = frame,
-                    Err(error) => return self.lose(conn, error.to_string()),
+                    Err(error) => return self.disconnect(conn, error.to_string()),
                 }
             }
         }

@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::AccountId;
 use chatty_core::token::Token;
-use chatty_core::types::hex;
+use chatty_core::types::strings::hex;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
-use crate::own_files;
+use crate::private_files;
 
 /// An upper bound on the size of an account's file.
 const ACCOUNT_BYTES_MAX: usize = 4096;
@@ -108,13 +108,13 @@ pub enum Found {
 #[derive(Debug)]
 pub struct Minting {
     _lock: File,
-    room: PathBuf,
+    reserved_file: PathBuf,
 }
 
 impl Drop for Minting {
     fn drop(&mut self) {
         // The file is already gone if the account was saved.
-        let _ = std::fs::remove_file(&self.room);
+        let _ = std::fs::remove_file(&self.reserved_file);
     }
 }
 
@@ -129,7 +129,7 @@ impl IdentityFile {
     /// # Errors
     /// [`IdentityError::NoHome`].
     pub fn of(cluster: &Cluster, nick: &str) -> Result<Self, IdentityError> {
-        let state = own_files::state_folder().ok_or(IdentityError::NoHome)?;
+        let state = private_files::state_folder().ok_or(IdentityError::NoHome)?;
         let authority = cluster.authority.to_string();
         let cluster = authority.get(..32).unwrap_or(&authority);
         Ok(Self(find_in(&state.join("chatty").join(cluster), nick)))
@@ -173,8 +173,8 @@ impl IdentityFile {
                 return Ok(match self.load()? {
                     Some(kept) => Found::Account(kept),
                     None => {
-                        let minting = Minting { _lock: lock, room: self.beside("room") };
-                        self.take_room(&minting.room)?;
+                        let minting = Minting { _lock: lock, reserved_file: self.beside("room") };
+                        self.reserve_space(&minting.reserved_file)?;
                         Found::None(minting)
                     }
                 });
@@ -187,12 +187,12 @@ impl IdentityFile {
     }
 
     fn try_lock(&self) -> Result<Option<File>, IdentityError> {
-        own_files::lock(&self.beside("lock")).map_err(|error| self.error(error))
+        private_files::lock(&self.beside("lock")).map_err(|error| self.error(error))
     }
 
     /// Reserves disk space for [`Self::save`]. An account that cannot be saved is lost along with
     /// its name, so none is requested if the disk is full.
-    fn take_room(&self, room: &Path) -> Result<(), IdentityError> {
+    fn reserve_space(&self, room: &Path) -> Result<(), IdentityError> {
         let taken = File::create(room).and_then(|mut file| {
             file.write_all(&[b' '; ACCOUNT_BYTES_MAX])?;
             file.sync_all()
@@ -201,7 +201,7 @@ impl IdentityFile {
     }
 
     fn beside(&self, suffix: &str) -> PathBuf {
-        own_files::beside(&self.0, suffix)
+        private_files::beside(&self.0, suffix)
     }
 
     /// Saves an account atomically. On failure the previous file remains.
@@ -213,7 +213,8 @@ impl IdentityFile {
         let text = serde_json::to_string(kept).unwrap_or_default();
         // The reservation exists only before the first save.
         let _ = std::fs::remove_file(self.beside("room"));
-        own_files::write(&self.0, format!("{text}\n").as_bytes()).map_err(|error| self.error(error))
+        private_files::write(&self.0, format!("{text}\n").as_bytes())
+            .map_err(|error| self.error(error))
     }
 
     /// Copies the account to another nick's file, unless that file exists.
@@ -233,12 +234,12 @@ impl IdentityFile {
     pub fn before_for(&self, account: AccountId) -> Self {
         let others = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
         let mut places = std::iter::once(self.before()).chain(others);
-        places.find(|place| !place.keeps_another(account)).unwrap_or_else(|| self.before())
+        places.find(|place| !place.stores_other_account(account)).unwrap_or_else(|| self.before())
     }
 
     /// Backs up the stored account, unless it is `next`, which is about to be stored here. A guest
     /// account is lost with its file. Returns the backup's path.
-    pub(crate) fn put_aside(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
+    pub(crate) fn back_up(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
         let Some(kept) = self.load()?.filter(|kept| kept.account != next) else { return Ok(None) };
         let before = self.before_for(kept.account);
         before.save(&kept)?;
@@ -271,7 +272,7 @@ impl IdentityFile {
         }
         let [a, b, c, ..] = crate::chat::seed().ok()?.to_be_bytes();
         let tag = hex::encode(&[a, b, c]);
-        own_files::write(&file, tag.as_bytes()).ok().map(|()| tag)
+        private_files::write(&file, tag.as_bytes()).ok().map(|()| tag)
     }
 
     /// Whether the file exists. It may have been deleted in the meantime.
@@ -280,7 +281,7 @@ impl IdentityFile {
     }
 
     /// Whether the file stores a different account than this one.
-    pub(crate) fn keeps_another(&self, account: AccountId) -> bool {
+    pub(crate) fn stores_other_account(&self, account: AccountId) -> bool {
         self.load().is_ok_and(|kept| kept.is_some_and(|kept| kept.account != account))
     }
 }

@@ -34,23 +34,31 @@
 //!
 //! In reading order:
 
-mod own_files;
+mod private_files;
 pub mod cluster;
 pub mod identity;
 pub mod outbox;
-pub mod view;
+pub mod events;
+#[doc(hidden)]
+pub use events as view;
 pub mod driver;
 pub mod chat;
 pub mod session;
-pub mod face;
-pub mod ask;
-pub mod safe;
+pub mod front_end;
+#[doc(hidden)]
+pub use front_end as face;
+pub mod query;
+#[doc(hidden)]
+pub use query as ask;
+pub mod sanitize;
+#[doc(hidden)]
+pub use sanitize as safe;
 
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
-pub use chatty_core::chat::features::removed::Rejoin;
+pub use chatty_core::chat::features::moderation::removed::Rejoin;
 pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
 pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
 pub use cluster::{Cluster, ClusterError};
+pub use events::{Event, Happening, Message, What};
 pub use identity::IdentityAt;
 pub use outbox::{OutboxAt, OutboxError};
-pub use view::{Event, Happening, Message, What};

@@ -21,18 +21,18 @@ use chatty_core::client::{Journal, Note};
 use ring::digest::{SHA256, digest};
 
 use crate::cluster::Cluster;
-use crate::own_files;
+use crate::private_files;
 use owner::Contents;
 pub(crate) use owner::Owner;
 
 const MAGIC: &[u8; 16] = b"chatty outbox 1\n";
 /// Magic, cluster, checksum.
-const HEADER_BYTES: usize = 16 + 32 + SUM_BYTES;
-const SUM_BYTES: usize = 8;
+const HEADER_BYTES: usize = 16 + 32 + CHECKSUM_BYTES;
+const CHECKSUM_BYTES: usize = 8;
 /// Precedes each frame, so that valid frames can be found after a corrupt one.
 const MARKER: &[u8; 4] = b"\xf0\x9fbx";
 /// Marker, length, checksum.
-const FRAME_HEAD_BYTES: usize = 4 + 4 + SUM_BYTES;
+const FRAME_HEAD_BYTES: usize = 4 + 4 + CHECKSUM_BYTES;
 /// The file is compacted when it exceeds both this size and four times its size after the last
 /// compaction.
 const REWRITE_BYTES_MIN: u64 = 64 * 1024;
@@ -127,7 +127,7 @@ impl OutboxFile {
     /// # Errors
     /// See [`OutboxError`].
     pub fn open(path: &Path, cluster: &Cluster) -> Result<Self, OutboxError> {
-        Self::find(path, cluster)?.begin()
+        Self::find(path, cluster)?.compact()
     }
 
     /// Like [`Self::open`], but rejects a file with another owner's messages.
@@ -141,9 +141,9 @@ impl OutboxFile {
     ) -> Result<Self, OutboxError> {
         let mut found = Self::find(path, cluster)?;
         found.contents = std::mem::take(&mut found.contents)
-            .taken_by(owner)
+            .claim(owner)
             .map_err(|count| OutboxError::OtherAccount { file: found.path.clone(), count })?;
-        found.begin()
+        found.compact()
     }
 
     /// Locks and reads the file without writing to it.
@@ -157,7 +157,7 @@ impl OutboxFile {
         Ok(Self { path, cluster, file, length: 0, base: 0, contents })
     }
 
-    fn begin(mut self) -> Result<Self, OutboxError> {
+    fn compact(mut self) -> Result<Self, OutboxError> {
         match self.rewrite() {
             Ok(()) => Ok(self),
             Err(source) => Err(OutboxError::File { file: self.path, source }),
@@ -209,15 +209,15 @@ impl OutboxFile {
             let frame = frame(bytes.len() as u64, &notes)?;
             bytes.extend(frame);
         }
-        let draft = own_files::beside(&self.path, "new");
-        self.file = own_files::replace(&self.path, &draft, |file| {
+        let draft = private_files::beside(&self.path, "new");
+        self.file = private_files::replace(&self.path, &draft, |file| {
             // No other process opens the temporary file of a locked outbox.
             file.try_lock()?;
             file.write_all(&bytes)
         })?;
         self.length = bytes.len() as u64;
         self.base = self.length;
-        own_files::sync_name(&self.path)
+        private_files::sync_parent(&self.path)
     }
 }
 
@@ -229,7 +229,7 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
         if std::fs::metadata(path).is_ok_and(|found| !found.is_file()) {
             return Err(OutboxError::Foreign { file: path.to_owned() });
         }
-        let Some(file) = own_files::lock(path).map_err(error)? else {
+        let Some(file) = private_files::lock(path).map_err(error)? else {
             return Err(OutboxError::Busy { file: path.to_owned() });
         };
         let path = path.canonicalize().map_err(error)?;
@@ -256,7 +256,7 @@ fn first<const N: usize>(hash: &[u8]) -> [u8; N] {
 
 fn header(cluster: &[u8; 32]) -> Vec<u8> {
     let mut bytes = [&MAGIC[..], cluster].concat();
-    bytes.extend(sum(&[&bytes]));
+    bytes.extend(checksum(&[&bytes]));
     bytes
 }
 
@@ -271,7 +271,7 @@ fn frame(at: u64, notes: &Vec<Note>) -> io::Result<Vec<u8>> {
 #[doc(hidden)]
 pub fn frame_of(at: u64, body: &[u8]) -> io::Result<Vec<u8>> {
     let length = u32::try_from(body.len()).map_err(|_| io::ErrorKind::FileTooLarge)?.to_le_bytes();
-    let sum = sum(&[&at.to_le_bytes(), &length, body]);
+    let sum = checksum(&[&at.to_le_bytes(), &length, body]);
     Ok([&MARKER[..], &length, &sum, body].concat())
 }
 
@@ -281,7 +281,7 @@ pub fn empty(cluster: &Cluster) -> Vec<u8> {
     header(&id(cluster))
 }
 
-fn sum(parts: &[&[u8]]) -> [u8; SUM_BYTES] {
+fn checksum(parts: &[&[u8]]) -> [u8; CHECKSUM_BYTES] {
     first(digest(&SHA256, &parts.concat()).as_ref())
 }
 
@@ -305,8 +305,8 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
         return Err(OutboxError::Foreign { file: file() });
     }
     if head != header(cluster) {
-        let (said, told) = head.split_at(HEADER_BYTES - SUM_BYTES);
-        if sum(&[said]) == told {
+        let (said, told) = head.split_at(HEADER_BYTES - CHECKSUM_BYTES);
+        if checksum(&[said]) == told {
             return Err(OutboxError::OtherCluster { file: file() });
         }
         return Err(OutboxError::Damaged { file: file(), at: 0, count: 0 });
@@ -335,9 +335,9 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
 fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<Note>, usize)> {
     let rest = bytes.get(at..)?.strip_prefix(MARKER)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
-    let (told, rest) = rest.split_first_chunk::<SUM_BYTES>()?;
+    let (told, rest) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;
     let body = rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-    if sum(&[&(at as u64).to_le_bytes(), length, body]) != *told {
+    if checksum(&[&(at as u64).to_le_bytes(), length, body]) != *told {
         return None;
     }
     Some((Note::decode(body)?, at + FRAME_HEAD_BYTES + body.len()))

@@ -13,21 +13,21 @@ use chatty_view::{
     AccountState, Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view,
 };
 
-use crate::chat::account::Account;
 use crate::chat::accounts::device_name;
+use crate::chat::stored_account::Account;
 use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Machine, Sockets, Step};
-use crate::own_files;
+use crate::private_files;
 use tokio::task::JoinHandle;
 
 /// The room for a user who is in none.
-const LANDING: &str = "lobby";
+const DEFAULT_ROOM: &str = "lobby";
 /// The warning for a user who has another session open.
 const NO_OUTBOX: &str =
     "another chatty of yours is running: if this one crashes, its unsent messages are lost";
 /// How long to wait for the connection to close.
-const SETTLE: Duration = Duration::from_millis(200);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// An event that a front end reacts to.
 #[derive(Clone, Debug, PartialEq)]
@@ -89,12 +89,12 @@ struct Drafts {
 
 impl Drafts {
     /// Starts the next write, unless one is in progress.
-    fn go_on(&mut self) {
+    fn start_write(&mut self) {
         if self.writing.is_none()
             && let Some(next) = self.next.take()
         {
             let file = self.file.clone();
-            let write = move || own_files::write(&file, &next);
+            let write = move || private_files::write(&file, &next);
             self.writing = Some(tokio::task::spawn_blocking(write));
         }
     }
@@ -104,7 +104,7 @@ impl Drafts {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let written = writing.await;
         self.writing = None;
-        self.go_on();
+        self.start_write();
         written.unwrap_or_else(|error| Err(io::Error::other(error)))
     }
 
@@ -114,7 +114,7 @@ impl Drafts {
             let _ = writing.await;
         }
         if let Some(next) = self.next {
-            let _ = own_files::write(&self.file, &next);
+            let _ = private_files::write(&self.file, &next);
         }
     }
 }
@@ -130,7 +130,7 @@ impl ViewSession {
         // An unreadable file is treated as missing. Losing drafts is not fatal.
         let kept = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
-        let landing = LANDING.to_owned();
+        let landing = DEFAULT_ROOM.to_owned();
         let view = View::new(view::Config { client: config, seed: seed()?, landing, kept });
         let mut view = view.on_device(device_name(account.file().as_ref()));
         let has_outbox = outbox.is_some();
@@ -242,7 +242,7 @@ impl ViewSession {
                 }
                 written = written => {
                     if let Err(error) = written {
-                        self.give_up_drafts(&error);
+                        self.disable_drafts(&error);
                     }
                 }
             }
@@ -264,10 +264,10 @@ impl ViewSession {
             view::Output::Changed => Update::Changed,
             view::Output::Notify(call) => Update::Notification(call),
             view::Output::Keep(kept) => {
-                self.keep(kept);
+                self.save_drafts(kept);
                 return None;
             }
-            view::Output::Net(Output::Emit(event)) => return self.note(event),
+            view::Output::Net(Output::Emit(event)) => return self.handle_event(event),
             view::Output::Net(_) => return None,
         };
         if self.account.is_save_due() {
@@ -277,7 +277,7 @@ impl ViewSession {
     }
 
     /// Keeps the account's file up to date during the session.
-    fn note(&mut self, event: ClientEvent) -> Option<Update> {
+    fn handle_event(&mut self, event: ClientEvent) -> Option<Update> {
         let renewals = self.driver.machine().renewals();
         if std::mem::replace(&mut self.renewals, renewals) != renewals {
             self.save();
@@ -299,15 +299,15 @@ impl ViewSession {
         None
     }
 
-    fn keep(&mut self, kept: Vec<u8>) {
+    fn save_drafts(&mut self, kept: Vec<u8>) {
         if let Some(drafts) = &mut self.drafts {
             drafts.next = Some(kept);
-            drafts.go_on();
+            drafts.start_write();
         }
     }
 
     /// Stops saving drafts and reports that once. The session continues.
-    fn give_up_drafts(&mut self, error: &io::Error) {
+    fn disable_drafts(&mut self, error: &io::Error) {
         let Some(Drafts { file, .. }) = self.drafts.take() else { return };
         let text = format!("drafts can't be saved: {}: {error}", file.display());
         self.driver.with(|view, _| view.trouble(text));
@@ -322,7 +322,7 @@ impl ViewSession {
             }
             Err(error) => {
                 // Report the error only once.
-                self.account.give_up();
+                self.account.stop_saving();
                 let text = error.to_string();
                 self.driver.with(|view, _| view.trouble(text));
             }
@@ -336,6 +336,6 @@ impl ViewSession {
         if let Some(drafts) = self.drafts {
             drafts.finish().await;
         }
-        self.driver.settle(SETTLE).await;
+        self.driver.settle(CLOSE_TIMEOUT).await;
     }
 }

@@ -6,7 +6,7 @@ use crate::types::event::Retention;
 use crate::types::id::{ClusterId, Generation, Origin, ServerId, Slot};
 use crate::types::server::ServerAddr;
 use crate::types::token::TokenKey;
-use crate::wire::frame::Common;
+use crate::wire::frame::SharedConfig;
 
 /// How many links may go on pushing a log to a server before it prunes the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -35,14 +35,14 @@ impl Feeds {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Mesh {
     /// Who pushes each log initially.
-    pub start: Start,
+    pub start: InitialPush,
     /// Whether links can lose frames.
-    pub links: Links,
+    pub links: LinkReliability,
 }
 
 /// Who pushes a log to whom before any pruning or grafting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub enum Start {
+pub enum InitialPush {
     /// Every server pushes to every other, and receivers prune the surplus. Needs no knowledge of
     /// the topology, and costs up to two floods per log.
     #[default]
@@ -55,10 +55,10 @@ pub enum Start {
 
 /// The delivery guarantee of links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub enum Links {
+pub enum LinkReliability {
     /// Frames arrive in order or the link goes down, as with QUIC.
     #[default]
-    Sound,
+    Reliable,
     /// Frames are lost silently and links never go down, as with bare datagrams. Every frame is
     /// accompanied by a `Have` for everything held. A standalone `Have` is sent after
     /// [`Timing::have_tick`] if it has news, immediately to a peer that lacks what was announced
@@ -71,7 +71,7 @@ pub enum Links {
 
 /// This server's identity, fixed for one run.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Me {
+pub struct ServerIdentity {
     /// The cluster.
     pub cluster: ClusterId,
     /// The server's name in the configuration.
@@ -92,7 +92,7 @@ pub struct Me {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     /// This server.
-    pub me: Me,
+    pub me: ServerIdentity,
     /// All configured servers, including this one. Query them through [`Members`].
     pub servers: Vec<ServerAddr>,
     /// The cluster's key for session tokens.
@@ -116,8 +116,11 @@ impl Config {
     }
 
     /// The settings that must be equal on all servers.
-    pub fn common(&self) -> Common {
-        Common { voters: self.members().voters().cloned().collect(), retention: self.retention }
+    pub fn common(&self) -> SharedConfig {
+        SharedConfig {
+            voters: self.members().voters().cloned().collect(),
+            retention: self.retention,
+        }
     }
 }
 
@@ -133,7 +136,7 @@ pub struct Members {
 
 impl Members {
     /// This server's index in the list.
-    pub fn place(&self) -> usize {
+    pub fn index(&self) -> usize {
         self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
     }
 
@@ -392,7 +395,7 @@ mod tests {
 
     #[test]
     fn server_knows_its_index() {
-        assert_eq!([1, 2, 5].map(|n| config(n, 5).members().place()), [0, 1, 4]);
+        assert_eq!([1, 2, 5].map(|n| config(n, 5).members().index()), [0, 1, 4]);
     }
 
     #[test]

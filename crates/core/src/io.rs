@@ -12,7 +12,7 @@ use crate::types::secret::Secret;
 use crate::wire::frame::{Class, Frame};
 use crate::wire::session::{Item, Request};
 
-pub use crate::types::standing::Standing;
+pub use crate::types::disk_health::Standing;
 
 /// Another server, as identified by its certificate and its `Hello`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -33,19 +33,19 @@ pub struct Peer {
 
 /// How a client connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub struct Came {
+pub struct ClientSource {
     /// Whether the listener admits users without an account.
-    pub guests: Guests,
+    pub guests: GuestPolicy,
     /// The client's address, if known. Never the address of a proxy.
     pub from: Option<IpAddr>,
 }
 
 /// Whether a listener admits users without an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub enum Guests {
+pub enum GuestPolicy {
     /// Guests are admitted.
     #[default]
-    Welcome,
+    Allowed,
     /// Guests need an invitation.
     Refused,
 }
@@ -68,7 +68,7 @@ pub enum Input {
     /// A client connected; its first request must be an attach.
     SessionUp(SessionId),
     /// How the client connected. Reported right after `SessionUp`. Without it, guests are admitted.
-    Came(SessionId, Came),
+    ClientSource(SessionId, ClientSource),
     /// A request from a client.
     Request(SessionId, Request),
     /// A client's connection is gone.
@@ -81,9 +81,9 @@ pub enum Input {
     /// `Persisted` with the same token when it succeeds.
     PersistFailed(PersistToken, String),
     /// The disk is too full for client writes (with the reason), or has space again.
-    Room(Result<(), String>),
+    DiskSpace(Result<(), String>),
     /// Events recovered from a damaged disk that no server has now.
-    Anew(Vec<Arc<Event>>),
+    Recovered(Vec<Arc<Event>>),
     /// The answer to a read.
     ReadDone(ReadToken, Rows),
     /// The result of a password operation.
@@ -97,13 +97,13 @@ pub enum Input {
     /// its expiry, and a server without peers checks its clock against it.
     Certificate(u64, u64),
     /// The cluster's `chatty://…/#…` URLs, which are the prefix of links.
-    Places(Vec<String>),
+    ClusterUrls(Vec<String>),
     /// The address of each server's web app, as far as the configuration says, in its order. Given before the first
     /// link is up.
     WebAddresses(Vec<(Slot, Option<String>)>),
     /// This server's TCP addresses (host:port), except on its usual port and 443, which clients try
     /// anyway. Given before the first link is up.
-    OverTcp(Vec<String>),
+    TcpAddresses(Vec<String>),
     /// The operator wants the server to stop: tell the clients where to go.
     Stop,
 }
@@ -182,7 +182,7 @@ pub enum PasswordDone {
     /// The hash of the new password.
     Hashed(String),
     /// The password matches the hash at this index.
-    Is(usize),
+    Matched(usize),
     /// The password matches no hash.
     Wrong,
     /// The queue is full, so nothing was done.

@@ -8,27 +8,27 @@
 //! time.
 
 #[cfg(any(test, feature = "models"))]
-mod simulated;
+mod inspect;
 
 use std::sync::Arc;
 
 use crate::chat::Chat;
 use crate::chat::features::SINCE;
+use crate::chat::features::account::reset::ResetLink;
 use crate::chat::features::invite::LinkPreview;
-use crate::chat::features::reset::ResetLink;
-use crate::chat::sessions::reset::operator_link;
+use crate::chat::sessions::auth::reset::operator_link;
 use crate::config::Config;
 use crate::io::{Input, Output, Peer, Severity};
 use crate::node::Node;
 use crate::node::broadcast::Broadcast;
-use crate::node::health::Care;
-use crate::store::{Committed, Loaded, Rows};
+use crate::node::health::HealthAction;
+use crate::store::{Committed, LoadedState, Rows};
 use crate::types::id::{LinkId, PersistToken, ReadToken, Slot};
 use crate::types::rng::Rng;
 use crate::types::secret::Secret;
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
-use crate::wire::frame::{Frame, WORDS_MAX, Words};
+use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame};
 use crate::wire::session::ServerState;
 
 /// The state machine of one server.
@@ -38,9 +38,9 @@ pub struct Replica {
     pub(crate) chat: Chat,
 }
 
-/// The progress of a drain. See [`Input::Drain`].
+/// The progress of a drain. See [`Input::DrainStatus`].
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct Drain {
+pub struct DrainStatus {
     /// Clients still attached.
     pub sessions: usize,
     /// Linked servers whose disks still lack required events, and how many.
@@ -51,7 +51,7 @@ pub struct Drain {
     pub unreachable: Vec<Slot>,
 }
 
-impl Drain {
+impl DrainStatus {
     /// Whether the server can stop without affecting clients or durability.
     pub fn is_done(&self) -> bool {
         self.sessions == 0 && self.missing.is_empty() && self.not_replicated == 0
@@ -60,7 +60,7 @@ impl Drain {
 
 impl Replica {
     /// Starts a new run from the state on disk. `seed` is the only source of randomness.
-    pub fn new(config: Config, loaded: &Loaded, seed: u64, now: Now) -> Self {
+    pub fn new(config: Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
         let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
         let chat = Chat::new(&node.config, loaded, node.time.at(now));
         Self { node, chat }
@@ -78,10 +78,10 @@ impl Replica {
             Input::Hint(link) => node.health.hint(now, link),
             Input::Wrote(link, class, bytes) => node.broadcast.wrote(link, class, bytes),
             Input::SessionUp(session) => chat.on_session_up(node, now, session),
-            Input::Came(session, came) => chat.on_came(node, session, came),
-            Input::Places(places) => chat.places = places,
+            Input::ClientSource(session, came) => chat.on_connected(node, session, came),
+            Input::ClusterUrls(places) => chat.public_urls = places,
             Input::WebAddresses(addresses) => chat.listeners.configure_web(addresses),
-            Input::OverTcp(addresses) => chat.listeners.set(&node.config.me.slot, addresses),
+            Input::TcpAddresses(addresses) => chat.listeners.set(&node.config.me.slot, addresses),
             Input::Request(session, request) => chat.on_request(node, now, session, request),
             Input::SessionDown(session) => chat.on_session_down(node, now, session),
             Input::Drained(session, bytes) => chat.on_drained(node, session, bytes),
@@ -89,33 +89,33 @@ impl Replica {
             Input::PersistFailed(_, why) => {
                 // Clients whose writes are on no disk yet should resend them elsewhere.
                 if node.persist_failed(&why) && !node.links.is_empty() {
-                    chat.hand_over(node);
+                    chat.drain_clients(node);
                 }
             }
-            Input::Room(room) => {
+            Input::DiskSpace(room) => {
                 // Move clients to servers with space. Replication to this server continues.
-                if node.room(room) && !node.links.is_empty() {
-                    chat.hand_over(node);
+                if node.set_disk_space(room) && !node.links.is_empty() {
+                    chat.drain_clients(node);
                 }
             }
-            Input::Anew(events) => node.say_anew(now, &events),
+            Input::Recovered(events) => node.rewrite_recovered(now, &events),
             Input::ReadDone(token, rows) => self.on_read_done(now, token, rows),
             Input::PasswordDone(token, done) => chat.password_done(node, now, token, done),
             Input::Drain => {
                 if node.drain() {
-                    chat.tell_loads(node);
-                    chat.hand_over(node);
+                    chat.broadcast_load(node);
+                    chat.drain_clients(node);
                 }
             }
             Input::Resume => {
                 if node.resume() {
-                    chat.tell_loads(node);
+                    chat.broadcast_load(node);
                 }
             }
             Input::Stop => {
                 node.stop();
-                chat.hand_over(node);
-                node.say_goodbye();
+                chat.drain_clients(node);
+                node.announce_leaving();
             }
             Input::Certificate(begins_ms, ends_ms) => node.certified(begins_ms, ends_ms),
         }
@@ -127,20 +127,20 @@ impl Replica {
         let now = self.node.tick(now);
         for care in self.node.health.due(now) {
             match care {
-                Care::Ping(link) => {
+                HealthAction::Ping(link) => {
                     self.node.ping(now, link);
-                    self.chat.tell_load(&mut self.node, link);
+                    self.chat.send_load(&mut self.node, link);
                 }
-                Care::Suspect(link) => self.node.tell_health(now, link),
-                Care::Close(link) => {
-                    self.node.say(Output::Close(link, "silent for too long".into()));
+                HealthAction::Suspect(link) => self.node.update_link_health(now, link),
+                HealthAction::Close(link) => {
+                    self.node.emit(Output::Close(link, "silent for too long".into()));
                     self.on_link_down(now, link);
                 }
             }
         }
         self.node.broadcast.handle_timeout(now);
         self.chat.presence.expire(now, self.node.config.timing.grace);
-        self.node.look_how_far(now);
+        self.node.check_progress(now);
         self.chat.handle_timeout(&mut self.node, now);
     }
 
@@ -149,12 +149,12 @@ impl Replica {
         let now = self.node.time.at(now);
         self.forget_cut_off(now);
         let Self { node, chat } = self;
-        while node.look_what_is_settled(now) {
+        while node.poll_settled(now) {
             chat.release(node, now);
         }
         chat.check_acks(node, now);
-        chat.relieve(node);
-        chat.look_around(now);
+        chat.shed_slow_clients(node);
+        chat.collect_presence_changes(now);
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for update in chat.presence.changes() {
             if !links.is_empty() {
@@ -162,7 +162,7 @@ impl Replica {
             }
         }
         chat.write_marks(node, now);
-        chat.send_words(node, &links);
+        chat.broadcast_ephemeral(node, &links);
         node.flush(now);
     }
 
@@ -193,10 +193,10 @@ impl Replica {
             chat.servers_changed();
             // The peer's configuration may have changed. It announces its listeners next.
             chat.listeners.set(&peer.slot, Vec::new());
-            for update in chat.presence.everybody() {
+            for update in chat.presence.full_state() {
                 node.broadcast.send_presence(vec![link], Frame::Presence(update));
             }
-            chat.greet(node, link);
+            chat.send_ephemeral_state(node, link);
         }
     }
 
@@ -223,23 +223,23 @@ impl Replica {
     fn on_frame(&mut self, now: Now, link: LinkId, frame: Frame) {
         let Some(slot) = self.node.hear(now, link) else { return };
         match frame {
-            Frame::Presence(update) => self.chat.presence.told(&slot, update),
+            Frame::Presence(update) => self.chat.presence.apply_remote(&slot, update),
             Frame::Load(load) => self.chat.balance.heard(link, load),
-            Frame::Words(Words { words }) => {
-                for word in words.into_iter().take(WORDS_MAX) {
-                    self.chat.on_word(&mut self.node, now, &slot, word);
+            Frame::Words(EphemeralBatch { words }) => {
+                for word in words.into_iter().take(EPHEMERAL_BATCH_MAX) {
+                    self.chat.on_ephemeral(&mut self.node, now, &slot, word);
                 }
             }
             frame => {
                 if let Err(why) = self.node.frame(now, link, frame) {
                     let what = format!("closed the link to {slot}: it sent {why}");
                     self.node.log(Severity::Warn, what);
-                    self.node.say(Output::Close(link, why));
+                    self.node.emit(Output::Close(link, why));
                     self.on_link_down(now, link);
                 }
             }
         }
-        self.node.look_how_far(now);
+        self.node.check_progress(now);
     }
 
     fn on_persisted(&mut self, now: Now, token: PersistToken, committed: &Committed) {
@@ -248,7 +248,7 @@ impl Replica {
         chat.persisted(node, now, &batch, committed);
         let own = node.own_log();
         node.catch_up.saved(&batch, own);
-        node.look_how_far(now);
+        node.check_progress(now);
         chat.release(node, now);
     }
 
@@ -272,13 +272,13 @@ impl Replica {
     }
 
     /// What a drain still waits for, based on the peers' announcements and never on what was sent.
-    pub fn drain(&self) -> Drain {
-        let (node, all) = (&self.node, self.node.owed());
+    pub fn drain(&self) -> DrainStatus {
+        let (node, all) = (&self.node, self.node.drain_target());
         let missing = |peer: &Peer| match node.broadcast.missing_on(&peer.slot, &all) {
             0 => None,
             events => Some((peer.slot.clone(), events)),
         };
-        Drain {
+        DrainStatus {
             sessions: self.chat.sessions.attached(),
             missing: node.links.values().filter_map(missing).collect(),
             not_replicated: node.broadcast.not_replicated(&all),
@@ -318,7 +318,7 @@ impl Replica {
 
     /// The cluster time by which links expire, in unix milliseconds.
     pub fn time_ms(&self, now: Now) -> u64 {
-        self.node.clock.told_ms(self.node.time.at(now))
+        self.node.clock.client_time_ms(self.node.time.at(now))
     }
 
     /// Makes a password reset link on behalf of this server's operator.

@@ -7,7 +7,7 @@ use chatty_core::chat::access::tables;
 
 #[test]
 fn documentation_matches_permissions() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/client.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/permissions.md");
     let text = fs::read_to_string(page).unwrap();
     assert!(
         text.contains(&tables()),

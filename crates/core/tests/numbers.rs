@@ -24,7 +24,7 @@ type Numbers = &'static [(&'static str, u128)];
 type Listed = Vec<(String, u128)>;
 
 /// The requests that also have their own frame kind.
-const ASKED_AT_FIRST: Numbers = &[
+const FIRST_RELEASE_REQUESTS: Numbers = &[
     ("Nick", 101),
     ("Topic", 102),
     ("Kick", 103),
@@ -37,7 +37,7 @@ const ASKED_AT_FIRST: Numbers = &[
 ];
 
 /// The other requests.
-const ASKED: Numbers = &[
+const REQUESTS: Numbers = &[
     ("pins::Pin", 1),
     ("pins::Pins", 2),
     ("mine::Follow", 3),
@@ -78,7 +78,7 @@ const ASKED: Numbers = &[
 ];
 
 /// The updates.
-const TOLD: Numbers = &[
+const UPDATES: Numbers = &[
     ("mine::Mine", 1),
     ("people::People", 2),
     ("settings::Settings", 3),
@@ -100,7 +100,7 @@ const TOLD: Numbers = &[
 ];
 
 /// The values stored on disk.
-const KEPT: Numbers = &[
+const STORED: Numbers = &[
     ("PINS", 1),
     ("SETTINGS", 2),
     ("ROOM", 3),
@@ -124,7 +124,7 @@ const KEPT: Numbers = &[
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would
 /// exclude them, so new values get a number in [`STORED`].
-const KEPT_OF_ROOMS: Numbers = &[
+const STORED_PER_ROOM: Numbers = &[
     ("rooms/rules.rs DOOR", 1),
     ("rooms/rules.rs LISTING", 2),
     ("rooms/rules.rs WRITERS", 3),
@@ -134,11 +134,11 @@ const KEPT_OF_ROOMS: Numbers = &[
 ];
 
 /// The values stored under `ACCOUNT`. The same applies here.
-const KEPT_OF_ACCOUNTS: Numbers =
+const STORED_PER_ACCOUNT: Numbers =
     &[("accounts.rs NAME", 1), ("accounts.rs PASSWORD", 2), ("accounts.rs USED", 3)];
 
 /// The ephemeral events between servers.
-const WORDS: Numbers = &[
+const EPHEMERAL_EVENTS: Numbers = &[
     ("marks.rs WORD", 1),
     ("aways.rs AWAY", 2),
     ("lately.rs LATELY", 3),
@@ -199,13 +199,17 @@ fn numbers_are_stable_and_never_reused() {
     let (of_accounts, of_rooms): (Vec<_>, Vec<_>) =
         constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts.rs "));
     let all: [(Listed, Numbers, &str); 7] = [
-        (lines("\nfeatures! {").filter_map(asked_at_first).collect(), ASKED_AT_FIRST, GOES_LAST),
-        (lines("\nfeatures! {").filter_map(asked).collect(), ASKED, GOES_LAST),
-        (lines("\ntold! {").filter_map(asked).collect(), TOLD, GOES_LAST),
-        (lines("\nkept! {").filter_map(kept).collect(), KEPT, GOES_LAST),
-        (of_rooms, KEPT_OF_ROOMS, CLOSED),
-        (of_accounts, KEPT_OF_ACCOUNTS, CLOSED),
-        (constants("u16"), WORDS, WORD),
+        (
+            lines("\nfeatures! {").filter_map(asked_at_first).collect(),
+            FIRST_RELEASE_REQUESTS,
+            GOES_LAST,
+        ),
+        (lines("\nfeatures! {").filter_map(asked).collect(), REQUESTS, GOES_LAST),
+        (lines("\ntold! {").filter_map(asked).collect(), UPDATES, GOES_LAST),
+        (lines("\nkept! {").filter_map(kept).collect(), STORED, GOES_LAST),
+        (of_rooms, STORED_PER_ROOM, CLOSED),
+        (of_accounts, STORED_PER_ACCOUNT, CLOSED),
+        (constants("u16"), EPHEMERAL_EVENTS, WORD),
     ];
     for (listed, known, advice) in &all {
         let listed: Vec<_> = listed.iter().map(|(name, number)| (name.as_str(), *number)).collect();
@@ -222,7 +226,7 @@ fn unreleased_feature_requires_newer_version() {
     let kept: Vec<(&str, u16)> = kept
         .filter_map(|line| Some((line, line.rsplit_once(" since ")?.1.parse().ok()?)))
         .collect();
-    assert_eq!(kept.len(), KEPT.len(), "{kept:?}");
+    assert_eq!(kept.len(), STORED.len(), "{kept:?}");
     let is_new = |line: &str| obeyed.lines().all(|known| known != line);
     let early = kept.iter().filter(|(line, since)| is_new(line) && *since <= version);
     let early: Vec<_> = early.collect();

@@ -12,7 +12,7 @@
 mod accept;
 mod config;
 mod error;
-mod slots;
+mod handshake_limit;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex as StdMutex, PoisonError, RwLock};
@@ -24,20 +24,20 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::task::AbortHandle;
 
 pub use accept::Accepted;
-pub use config::crowd;
+pub use config::shrink_send_window;
 pub use error::{BindError, CloseCode, DialError, ReloadError, StillOpen};
-pub use slots::network;
+pub use handshake_limit::network;
 
-use crate::hint::{HintSocket, Hints};
-use crate::names;
 use crate::pki::{Credentials, Identity, PkiError};
-use crate::tls::{ANY_SERVER, ServerTls, Trust, in_time};
+use crate::resolve;
+use crate::tls::{ANY_SERVER, ServerTls, Trust, check_validity};
+use crate::unreachable::{HintSocket, Hints};
 use accept::ADMITTED;
-use slots::Slots;
+use handshake_limit::HandshakeLimiter;
 
 /// How long a handshake may continue after a "port unreachable" hint: one round trip around the
 /// world.
-const HINTED: Duration = Duration::from_millis(250);
+const HINT_GRACE: Duration = Duration::from_millis(250);
 
 /// The configuration of a server's endpoint.
 #[derive(Clone, Debug)]
@@ -62,13 +62,13 @@ struct Inner {
     quinn: quinn::Endpoint,
     socket: Arc<HintSocket>,
     /// Dials addresses of the family that `socket` cannot reach. Created on first use.
-    other: StdMutex<Option<Way>>,
+    other: StdMutex<Option<DialSocket>>,
     role: Role,
 }
 
 /// A socket to dial from.
 #[derive(Clone)]
-struct Way {
+struct DialSocket {
     quinn: quinn::Endpoint,
     socket: Arc<HintSocket>,
 }
@@ -82,7 +82,7 @@ struct Server {
     tls: Arc<RwLock<Arc<ServerTls>>>,
     accepted: Mutex<mpsc::Receiver<Accepted>>,
     acceptor: AbortHandle,
-    slots: Slots,
+    slots: HandshakeLimiter,
 }
 
 impl Drop for Server {
@@ -108,7 +108,7 @@ impl Endpoint {
         )
         .map_err(|source| BindError::Socket { address: listen, source })?;
         let tls = Arc::new(RwLock::new(Arc::new(tls)));
-        let slots = Slots::default();
+        let slots = HandshakeLimiter::default();
         let (acceptor, accepted) = accept::spawn(quinn.clone(), tls.clone(), slots.clone());
         let accepted = Mutex::new(accepted);
         let server = Server { tls, accepted, acceptor, slots };
@@ -168,7 +168,7 @@ impl Endpoint {
             })?;
             Ok((connection, identity))
         };
-        within(address, limit, admitted).await
+        with_timeout(address, limit, admitted).await
     }
 
     /// Reserves handshake capacity for a peer, which dials from the address it listens on. Call it
@@ -190,7 +190,7 @@ impl Endpoint {
         trust: &Trust,
         limit: Duration,
     ) -> Result<Connection, DialError> {
-        within(address, limit, self.connect(address, trust.dial.clone(), ANY_SERVER)).await
+        with_timeout(address, limit, self.connect(address, trust.dial.clone(), ANY_SERVER)).await
     }
 
     /// Dials a server as a client by its name and port. If the name has several addresses, the next one is tried when
@@ -204,7 +204,7 @@ impl Endpoint {
         trust: &Trust,
         limit: Duration,
     ) -> Result<(SocketAddr, Connection), DialError> {
-        let addresses = names::look_up(name).await?;
+        let addresses = resolve::look_up(name).await?;
         self.dial_first(name, addresses, trust, limit).await
     }
 
@@ -219,20 +219,20 @@ impl Endpoint {
             let (endpoint, trust) = (self.clone(), trust.clone());
             async move { endpoint.dial_server(address, &trust, limit).await }
         };
-        names::first(name, addresses, dial).await
+        resolve::dial_any(name, addresses, dial).await
     }
 
     /// Returns the socket that can dial this address: the listening socket, or one on a free port
     /// for the other family.
-    fn way_to(&self, address: SocketAddr) -> Result<Way, DialError> {
-        let no_way = |reason: &dyn std::fmt::Display| DialError::NoWay {
+    fn socket_for(&self, address: SocketAddr) -> Result<DialSocket, DialError> {
+        let no_way = |reason: &dyn std::fmt::Display| DialError::NoRoute {
             address,
             reason: reason.to_string(),
         };
         let Inner { quinn, socket, other, .. } = &*self.0;
         let local = quinn.local_addr().map_err(|error| no_way(&error))?;
-        if reaches(local.ip(), address.ip()) {
-            return Ok(Way { quinn: quinn.clone(), socket: socket.clone() });
+        if can_reach(local.ip(), address.ip()) {
+            return Ok(DialSocket { quinn: quinn.clone(), socket: socket.clone() });
         }
         let mut other = other.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(way) = &*other {
@@ -243,8 +243,9 @@ impl Endpoint {
             SocketAddr::V6(_) => (Ipv6Addr::UNSPECIFIED, 0).into(),
         };
         let bound = config::bind(any).map_err(|error| no_way(&error))?;
-        let (quinn, socket) = config::beside(socket, bound).map_err(|error| no_way(&error))?;
-        Ok(other.insert(Way { quinn, socket }).clone())
+        let (quinn, socket) =
+            config::secondary_endpoint(socket, bound).map_err(|error| no_way(&error))?;
+        Ok(other.insert(DialSocket { quinn, socket }).clone())
     }
 
     /// Performs a handshake. It fails early after a "port unreachable" hint, but only after a grace
@@ -259,14 +260,14 @@ impl Endpoint {
         // An IPv4 address is dialled as IPv4; an IPv6 address keeps its interface.
         let to = if canonical(address).is_ipv4() { canonical(address) } else { address };
         let connecting = self
-            .way_to(to)?
+            .socket_for(to)?
             .quinn
             .connect_with(config::dialling(tls), to, name)
             .map_err(|error| DialError::from_connect(address, error))?;
         let refused = async {
             while let Some(hint) = hints.next().await {
                 if hint == canonical(address) {
-                    return tokio::time::sleep(HINTED).await;
+                    return tokio::time::sleep(HINT_GRACE).await;
                 }
             }
             std::future::pending().await
@@ -292,8 +293,8 @@ impl Endpoint {
         let Role::Server(server) = &self.0.role else { return Err(ReloadError::NotAServer) };
         let tls = ServerTls::new(credentials, authority_pem)?;
         let now = SystemTime::now();
-        if let Err(error) = in_time(tls.validity, now)
-            && in_time(read(&server.tls).validity, now).is_ok()
+        if let Err(error) = check_validity(tls.validity, now)
+            && check_validity(read(&server.tls).validity, now).is_ok()
         {
             return Err(error.into());
         }
@@ -323,9 +324,9 @@ impl Endpoint {
     ///
     /// # Errors
     /// The socket's buffer is full; try again later.
-    pub fn canary(&self, address: SocketAddr) -> std::io::Result<()> {
-        let way = self.way_to(address).map_err(std::io::Error::other)?;
-        way.socket.canary(address)
+    pub fn probe(&self, address: SocketAddr) -> std::io::Result<()> {
+        let way = self.socket_for(address).map_err(std::io::Error::other)?;
+        way.socket.probe(address)
     }
 
     /// Closes all connections with this reason and stops accepting and dialling. A second call does
@@ -364,7 +365,7 @@ fn read(tls: &RwLock<Arc<ServerTls>>) -> Arc<ServerTls> {
 
 /// Whether a socket bound to `local` can exchange packets with `to`. Across address families, that
 /// requires a dual-stack wildcard address.
-pub fn reaches(local: IpAddr, to: IpAddr) -> bool {
+pub fn can_reach(local: IpAddr, to: IpAddr) -> bool {
     match (local.to_canonical(), to.to_canonical()) {
         (IpAddr::V6(local), IpAddr::V4(_)) => local.is_unspecified(),
         (local, to) => local.is_ipv4() == to.is_ipv4(),
@@ -376,7 +377,7 @@ pub fn canonical(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(address.ip().to_canonical(), address.port())
 }
 
-async fn within<T>(
+async fn with_timeout<T>(
     address: SocketAddr,
     limit: Duration,
     dial: impl Future<Output = Result<T, DialError>>,
@@ -394,8 +395,8 @@ async fn await_admission(address: SocketAddr, connection: &Connection) -> Result
             Err(lost(error))
         }
         _ => {
-            connection.close(VarInt::from(CloseCode::Unintelligible), b"expected the admission");
-            Err(DialError::Unintelligible { address })
+            connection.close(VarInt::from(CloseCode::ProtocolViolation), b"expected the admission");
+            Err(DialError::IncompatibleVersion { address })
         }
     }
 }

@@ -7,10 +7,10 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 pub use chatty_core::wire::FRAME_BYTES_MAX;
-use chatty_core::wire::stream::{self, BadLength, LENGTH_BYTES};
+use chatty_core::wire::framing::{self, BadLength, LENGTH_BYTES};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-use crate::outlet::Outlet;
+use crate::sink::FrameSink;
 
 /// The size of one read. It starts small, because most connections are clients that send little,
 /// and doubles while reads fill it.
@@ -78,7 +78,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     /// Sets the maximum length of kind and body, starting with the next frame. Capped at
     /// [`FRAME_BYTES_MAX`].
-    pub fn allow(&mut self, bytes: usize) {
+    pub fn set_max_length(&mut self, bytes: usize) {
         self.max = bytes.min(FRAME_BYTES_MAX);
     }
 
@@ -91,7 +91,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             if let Some(frame) = self.next_ready()? {
                 return Ok(Some(frame));
             }
-            self.make_room();
+            self.reserve();
             let room = self.buffer.capacity() - self.buffer.len();
             let read = self.from.read_buf(&mut self.buffer).await?;
             if read == 0 {
@@ -108,19 +108,21 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// # Errors
     /// As for [`Self::next`].
     pub fn next_ready(&mut self) -> Result<Option<RawFrame>, FrameError> {
-        let Some(length) = stream::whole(&self.buffer, self.max)? else { return Ok(None) };
+        let Some(length) = framing::complete_frame_len(&self.buffer, self.max)? else {
+            return Ok(None);
+        };
         self.buffer.advance(LENGTH_BYTES);
         let mut frame = self.buffer.split_to(length).freeze();
         Ok(Some(RawFrame { kind: frame.get_u8(), body: frame }))
     }
 
     /// Returns the number of bytes received but not yet returned as frames.
-    pub fn begun(&self) -> usize {
+    pub fn buffered(&self) -> usize {
         self.buffer.len()
     }
 
     /// Memory grows with the bytes received, never with the announced length.
-    fn make_room(&mut self) {
+    fn reserve(&mut self) {
         if self.buffer.capacity() - self.buffer.len() < self.room / 4 {
             self.buffer.reserve(self.room);
         }
@@ -149,7 +151,7 @@ pub fn put_frame(
     to.put_u8(kind);
     body(to);
     let length = to.len().saturating_sub(start + LENGTH_BYTES);
-    match (stream::head(length), to.get_mut(start..start + LENGTH_BYTES)) {
+    match (framing::length_prefix(length), to.get_mut(start..start + LENGTH_BYTES)) {
         (Some(written), Some(head)) => {
             head.copy_from_slice(&written);
             Ok(())
@@ -191,7 +193,7 @@ impl<W> FrameWriter<W> {
     }
 
     /// Returns a reference to the stream.
-    pub fn outlet(&self) -> &W {
+    pub fn sink(&self) -> &W {
         &self.to
     }
 
@@ -201,7 +203,7 @@ impl<W> FrameWriter<W> {
     }
 }
 
-impl<W: Outlet> FrameWriter<W> {
+impl<W: FrameSink> FrameWriter<W> {
     /// Writes all buffered frames, waiting while flow control blocks the stream. Cancel safe: the
     /// next flush continues.
     ///
@@ -215,7 +217,7 @@ impl<W: Outlet> FrameWriter<W> {
                 }
                 self.writing = self.buffer.split().freeze();
             }
-            self.to.pass(&mut self.writing).await?;
+            self.to.write_some(&mut self.writing).await?;
         }
     }
 }

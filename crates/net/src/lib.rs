@@ -15,13 +15,13 @@
 pub mod pki;
 mod tls;
 
-pub mod hint;
+pub mod unreachable;
 
-mod names;
+mod resolve;
 
 pub mod endpoint;
 
-pub mod outlet;
+pub mod sink;
 
 pub mod frame;
 
@@ -31,7 +31,7 @@ pub mod link;
 
 pub use endpoint::{Accepted, DialError, Endpoint, ServerEndpointConfig};
 pub use frame::{FrameReader, FrameWriter, RawFrame};
-pub use names::is_address;
 pub use pki::{Authority, Credentials, Fingerprint, Identity};
 pub use quinn::{Connection, ConnectionError, RecvStream, SendStream};
-pub use tls::{CredentialsError, Trust, in_time};
+pub use resolve::is_address;
+pub use tls::{CredentialsError, Trust, check_validity};

@@ -95,22 +95,22 @@ async fn open_class(connection: &Connection, class: Class) -> Result<FrameWriter
 
 /// Accepts the four incoming streams of a link as they arrive.
 pub fn accept_classes(connection: &Connection) -> ClassStreams {
-    ClassStreams { connection: connection.clone(), seen: [Seen::Not; 4], opening: None }
+    ClassStreams { connection: connection.clone(), seen: [StreamState::Missing; 4], opening: None }
 }
 
 /// See [`accept_classes`].
 #[derive(Debug)]
 pub struct ClassStreams {
     connection: Connection,
-    seen: [Seen; 4],
+    seen: [StreamState; 4],
     /// A stream that was accepted but whose first byte has not arrived.
     opening: Option<RecvStream>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Seen {
-    Not,
-    Once,
+enum StreamState {
+    Missing,
+    Opened,
 }
 
 impl ClassStreams {
@@ -119,7 +119,7 @@ impl ClassStreams {
     /// # Errors
     /// See [`LinkError`]; close the connection.
     pub async fn next(&mut self) -> Result<Option<(Class, FrameReader<RecvStream>)>, LinkError> {
-        if self.seen == [Seen::Once; 4] {
+        if self.seen == [StreamState::Opened; 4] {
             return Ok(None);
         }
         let stream = match &mut self.opening {
@@ -133,7 +133,7 @@ impl ClassStreams {
         let Some(seen) = self.seen.get_mut(class as usize) else {
             return Err(LinkError::UnknownClass(byte));
         };
-        if std::mem::replace(seen, Seen::Once) == Seen::Once {
+        if std::mem::replace(seen, StreamState::Opened) == StreamState::Opened {
             return Err(LinkError::Duplicate(class));
         }
         Ok(self.opening.take().map(|stream| (class, FrameReader::new(stream))))

@@ -12,7 +12,7 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
-use chatty_core::types::hex;
+use chatty_core::types::strings::hex;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SanType, SubjectPublicKeyInfo,
@@ -114,8 +114,8 @@ pub struct Identity {
 /// The validity period of a certificate, in whole seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
-    begins: SystemTime,
-    ends: SystemTime,
+    not_before: SystemTime,
+    not_after: SystemTime,
 }
 
 impl Validity {
@@ -131,7 +131,7 @@ impl Validity {
 
     #[cfg(test)]
     pub(crate) const fn new(begins: SystemTime, ends: SystemTime) -> Self {
-        Self { begins, ends }
+        Self { not_before: begins, not_after: ends }
     }
 
     fn in_certificate(certificate: &X509Certificate<'_>) -> Self {
@@ -141,24 +141,24 @@ impl Validity {
         };
         let validity = certificate.validity();
         Self {
-            begins: at(validity.not_before.timestamp()),
-            ends: at(validity.not_after.timestamp()),
+            not_before: at(validity.not_before.timestamp()),
+            not_after: at(validity.not_after.timestamp()),
         }
     }
 
     /// Returns the first second of the period.
-    pub const fn begins(self) -> SystemTime {
-        self.begins
+    pub const fn not_before(self) -> SystemTime {
+        self.not_before
     }
 
     /// Returns the last second of the period.
-    pub const fn ends(self) -> SystemTime {
-        self.ends
+    pub const fn not_after(self) -> SystemTime {
+        self.not_after
     }
 
     /// Returns the time left at `now`, or zero once expired.
-    pub fn left(self, now: SystemTime) -> Duration {
-        self.ends.duration_since(now).unwrap_or_default()
+    pub fn remaining(self, now: SystemTime) -> Duration {
+        self.not_after.duration_since(now).unwrap_or_default()
     }
 }
 

@@ -17,8 +17,8 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use crate::endpoint::DialError;
-use crate::names;
-use crate::outlet::Flushed;
+use crate::resolve;
+use crate::sink::FlushingSink;
 use crate::tls::{ALPN_CLIENT, ANY_SERVER, Trust};
 
 /// The socket's send buffer. It is small, so that a long request shows progress (see
@@ -30,7 +30,7 @@ const HTTPS: u16 = 443;
 /// The receiving half of a connection.
 pub type Incoming = ReadHalf<TlsStream<TcpStream>>;
 /// The sending half of a connection.
-pub type Outgoing = Flushed<WriteHalf<TlsStream<TcpStream>>>;
+pub type Outgoing = FlushingSink<WriteHalf<TlsStream<TcpStream>>>;
 
 /// Which port of a server is dialled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub enum Port {
 }
 
 impl Port {
-    fn of(self, addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
+    fn select(self, addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
         let at_https = |address: SocketAddr| SocketAddr::new(address.ip(), HTTPS);
         let is_other = |address: &SocketAddr| {
             address.port() != HTTPS && !address.ip().to_canonical().is_loopback()
@@ -66,10 +66,10 @@ pub async fn dial_name(
     trust: &Trust,
     limit: Duration,
 ) -> Result<(Incoming, Outgoing), DialError> {
-    let mut addresses = port.of(names::look_up(name).await?);
+    let mut addresses = port.select(resolve::look_up(name).await?);
     for other in others {
         // Skip names that no longer resolve.
-        addresses.extend(names::look_up(other).await.unwrap_or_default());
+        addresses.extend(resolve::look_up(other).await.unwrap_or_default());
     }
     let dial = |address| {
         let trust = trust.clone();
@@ -81,7 +81,7 @@ pub async fn dial_name(
             tokio::time::timeout(limit, connect(address, &trust)).await.unwrap_or_else(late)
         }
     };
-    let (_, halves) = names::first(name, addresses, dial).await?;
+    let (_, halves) = resolve::dial_any(name, addresses, dial).await?;
     Ok(halves)
 }
 
@@ -96,13 +96,13 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoi
     SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
     let name = ServerName::try_from(ANY_SERVER)
         .map_err(|error| DialError::Tcp { address, reason: error.to_string() })?;
-    let connecting = TlsConnector::from(trust.plain.clone()).connect(name, stream);
+    let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);
     let stream = connecting.await.map_err(|error| from_tls(address, &error))?;
     if stream.get_ref().1.alpn_protocol() != Some(ALPN_CLIENT) {
-        return Err(DialError::Unintelligible { address });
+        return Err(DialError::IncompatibleVersion { address });
     }
     let (from, to) = tokio::io::split(stream);
-    Ok((from, Flushed::new(to)))
+    Ok((from, FlushingSink::new(to)))
 }
 
 /// Maps a TLS error to the error that a QUIC handshake would report.
@@ -110,11 +110,13 @@ fn from_tls(address: SocketAddr, error: &io::Error) -> DialError {
     let reason = error.to_string();
     match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
         Some(Error::InvalidCertificate(why)) => match AlertDescription::from(why.clone()) {
-            AlertDescription::CertificateExpired => DialError::OutOfTime { address, reason },
+            AlertDescription::CertificateExpired => {
+                DialError::CertificateExpired { address, reason }
+            }
             _ => DialError::WrongCluster { address, reason },
         },
         Some(Error::AlertReceived(AlertDescription::NoApplicationProtocol)) => {
-            DialError::Unintelligible { address }
+            DialError::IncompatibleVersion { address }
         }
         _ => DialError::Tcp { address, reason },
     }

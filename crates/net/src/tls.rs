@@ -30,7 +30,7 @@ use rustls::{
 use crate::pki::{
     Credentials, Fingerprint, Identity, PkiError, Validity, authority_cluster, dns_name,
 };
-use verify::{Peers, Pinned, verify_leaf};
+use verify::{PeerVerifier, PinnedVerifier, verify_leaf};
 
 /// The protocol between servers; both present a certificate.
 pub(crate) const ALPN_SERVER: &[u8] = b"chatty-s/1";
@@ -106,7 +106,7 @@ impl ServerTls {
         let server_name = ServerName::try_from(name.clone())
             .map_err(|_| PkiError::NotOfChatty { expected: "server" })?;
         // A server with a wrong clock still starts, but accepts no writes: see `check_validity`.
-        verify_leaf(&leaf, &roots, &server_name, unix(validity.ends())).map_err(leaf_error)?;
+        verify_leaf(&leaf, &roots, &server_name, unix(validity.not_after())).map_err(leaf_error)?;
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes())
             .map_err(|_| CredentialsError::UnreadableKey)?;
         let chain = std::iter::once(leaf).chain(authorities).collect();
@@ -127,11 +127,11 @@ impl ServerTls {
 ///
 /// # Errors
 /// [`CredentialsError::Expired`], [`CredentialsError::NotYetValid`].
-pub fn in_time(validity: Validity, now: SystemTime) -> Result<(), CredentialsError> {
+pub fn check_validity(validity: Validity, now: SystemTime) -> Result<(), CredentialsError> {
     let now = unix(now);
-    if now < unix(validity.begins()) {
+    if now < unix(validity.not_before()) {
         Err(CredentialsError::NotYetValid)
-    } else if now > unix(validity.ends()) {
+    } else if now > unix(validity.not_after()) {
         Err(CredentialsError::Expired { validity })
     } else {
         Ok(())
@@ -196,7 +196,7 @@ fn accept_config(
         .allow_unauthenticated()
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
-    let verifier = Arc::new(Peers { inner, own: own_validity(certified)? });
+    let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
     let mut tls = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])
         .map_err(CredentialsError::Tls)?
@@ -213,7 +213,7 @@ fn dial_config(
     let inner = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider())
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
-    let verifier = Arc::new(Peers { inner, own: own_validity(certified)? });
+    let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
     let mut tls = client_builder()
         .map_err(CredentialsError::Tls)?
         .dangerous()
@@ -246,7 +246,7 @@ pub struct Trust {
     fingerprint: Fingerprint,
     pub(crate) dial: Arc<QuicClientConfig>,
     /// The configuration for TCP.
-    pub(crate) plain: Arc<ClientConfig>,
+    pub(crate) tcp: Arc<ClientConfig>,
 }
 
 impl fmt::Debug for Trust {
@@ -264,14 +264,14 @@ impl Trust {
         let mut tls = client_builder()
             .map_err(CredentialsError::Tls)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Pinned { fingerprint }))
+            .with_custom_certificate_verifier(Arc::new(PinnedVerifier { fingerprint }))
             .with_no_client_auth();
         tls.alpn_protocols = vec![ALPN_CLIENT.to_vec()];
         let mut plain = tls.clone();
         // QUIC session tickets must not be used over TCP.
         plain.resumption = Resumption::disabled();
         let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;
-        Ok(Self { fingerprint, dial, plain: Arc::new(plain) })
+        Ok(Self { fingerprint, dial, tcp: Arc::new(plain) })
     }
 
     /// Returns the pinned fingerprint.
@@ -337,7 +337,7 @@ pub(crate) mod tests {
         let mut tls = client_builder()
             .unwrap()
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Pinned { fingerprint }))
+            .with_custom_certificate_verifier(Arc::new(PinnedVerifier { fingerprint }))
             .with_no_client_auth();
         tls.alpn_protocols = vec![ALPN_SERVER.to_vec()];
         Arc::new(QuicClientConfig::try_from(tls).unwrap())

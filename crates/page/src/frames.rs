@@ -1,6 +1,6 @@
 //! Framing for one connection: splits incoming bytes into frames and encodes outgoing ones.
 
-use chatty_core::wire::stream::{self, BadLength, LENGTH_BYTES};
+use chatty_core::wire::framing::{self, BadLength, LENGTH_BYTES};
 use chatty_core::wire::{FRAME_BYTES_MAX, Wire};
 
 /// The maximum size of one message to a server, in bytes. A longer frame is split.
@@ -8,13 +8,13 @@ pub(crate) const MESSAGE_BYTES_MAX: usize = 64 * 1024;
 
 /// Received bytes that have not been consumed yet.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Frames {
+pub(crate) struct FrameBuffer {
     bytes: Vec<u8>,
     /// The offset up to which frames were consumed.
     taken: usize,
 }
 
-impl Frames {
+impl FrameBuffer {
     /// Appends received bytes.
     pub(crate) fn add(&mut self, bytes: &[u8]) {
         self.bytes.drain(..std::mem::take(&mut self.taken));
@@ -24,7 +24,9 @@ impl Frames {
     /// The kind and body of the next frame, if it is complete.
     pub(crate) fn next(&mut self) -> Result<Option<(u8, &[u8])>, BadLength> {
         let rest = &self.bytes[self.taken..];
-        let Some(length) = stream::whole(rest, FRAME_BYTES_MAX)? else { return Ok(None) };
+        let Some(length) = framing::complete_frame_len(rest, FRAME_BYTES_MAX)? else {
+            return Ok(None);
+        };
         self.taken += LENGTH_BYTES + length;
         let frame = rest.get(LENGTH_BYTES..LENGTH_BYTES + length).and_then(<[u8]>::split_first);
         Ok(frame.map(|(kind, body)| (*kind, body)))
@@ -36,7 +38,7 @@ pub(crate) fn frame(of: &impl Wire) -> Option<Vec<u8>> {
     let mut frame = vec![0; LENGTH_BYTES];
     frame.push(of.kind());
     of.encode_body(&mut frame);
-    let head = stream::head(frame.len() - LENGTH_BYTES)?;
+    let head = framing::length_prefix(frame.len() - LENGTH_BYTES)?;
     frame[..LENGTH_BYTES].copy_from_slice(&head);
     Some(frame)
 }
@@ -52,7 +54,7 @@ mod tests {
         Request::Ping(Plain { request: RequestId(nth) })
     }
 
-    fn taken(frames: &mut Frames) -> Vec<Request> {
+    fn taken(frames: &mut FrameBuffer) -> Vec<Request> {
         let mut all = Vec::new();
         while let Some((kind, body)) = frames.next().unwrap() {
             all.push(Request::decode(kind, body).unwrap());
@@ -65,7 +67,7 @@ mod tests {
         let bytes = [frame(&ping(1)).unwrap(), frame(&ping(1 << 40)).unwrap()].concat();
         for cut in 0..=bytes.len() {
             let (head, tail) = bytes.split_at(cut);
-            let mut frames = Frames::default();
+            let mut frames = FrameBuffer::default();
             frames.add(head);
             let mut all = taken(&mut frames);
             frames.add(tail);
@@ -76,7 +78,7 @@ mod tests {
 
     #[test]
     fn consumed_bytes_are_released() {
-        let mut frames = Frames::default();
+        let mut frames = FrameBuffer::default();
         for _ in 0..100 {
             frames.add(&frame(&ping(7)).unwrap());
             taken(&mut frames);

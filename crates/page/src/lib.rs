@@ -3,7 +3,7 @@
 //!
 //! Bytes from connections go in and commands come out. The display state and user actions are JSON
 //! of the view's own types: see [`json`]. The web app provides sockets, timers and storage, in
-//! `web/src/session.ts`. Everything except the thin wrapper around [`machine`] builds and is tested
+//! `web/src/session/session.ts`. Everything except the thin wrapper around [`machine`] builds and is tested
 //! on any platform.
 
 #[forbid(unsafe_code)]

@@ -7,32 +7,32 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_core::chat::features::check_name::NAME_IN_USE;
+use chatty_core::chat::features::account::check_name::NAME_IN_USE;
 use chatty_core::client::{self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing};
 use chatty_core::session::{Code, Direct, Item, Request, ServerAddr};
 use chatty_core::time::Time;
-use chatty_core::types::link::parts;
-use chatty_core::types::token::STRANGE;
+use chatty_core::types::secret_link::parts;
+use chatty_core::types::token::FOREIGN_TOKEN;
 use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_view::{Action, ConnectionState, View, Viewport, Visibility, view};
 
-use crate::frames::{Frames, MESSAGE_BYTES_MAX, frame};
+use crate::frames::{FrameBuffer, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
 use crate::outbox;
 
 /// The room that a user without rooms starts in.
-const LANDING: &str = "lobby";
+const DEFAULT_ROOM: &str = "lobby";
 /// How often a newer token is saved.
-const TOKEN_EVERY: Duration = Duration::from_secs(5);
+const TOKEN_SAVE_PERIOD: Duration = Duration::from_secs(5);
 /// The longest that the view waits before saving drafts.
-const DRAFTS_DUE: Duration = Duration::from_secs(1);
+const DRAFTS_SAVE_DELAY: Duration = Duration::from_secs(1);
 /// How often a hidden tab pings its server. The browser reports a closed connection immediately, so
 /// this only detects servers that vanish silently.
 const HIDDEN_PING: Duration = Duration::from_secs(25);
 /// The connection counts as alive if anything arrived within this time.
-const PROVEN: Duration = Duration::from_secs(2);
+const RECENTLY_HEARD: Duration = Duration::from_secs(2);
 /// How long timers run normally after a user action, so that the user gets their responses.
-const ANSWERED: Duration = Duration::from_secs(15);
+const ACTIVE_AFTER_INPUT: Duration = Duration::from_secs(15);
 
 /// Anything sent this soon after connecting is a resend from the previous connection.
 const RESENDING: Duration = Duration::from_secs(3);
@@ -60,7 +60,7 @@ pub struct Config {
 /// What the web app must do, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
-pub enum Do {
+pub enum HostCommand {
     /// Open a WebSocket to this address and report `connected` or `disconnected` with this number.
     /// Earlier ones may still be opening.
     Dial(u32, String),
@@ -80,12 +80,12 @@ pub enum Do {
     /// A mention in a conversation that is not visible, as a [`chatty_view::Notification`] in JSON.
     Call(String),
     /// The session has ended.
-    Ended(Over),
+    Ended(EndReason),
 }
 
 /// Why a session ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Over {
+pub enum EndReason {
     /// The user ended it.
     Goodbye,
     /// It was rejected for a reason that applies at every server.
@@ -105,7 +105,7 @@ pub struct Machine {
     pages: Vec<String>,
     now: Time,
     /// The open connections, newest last, each with its partial frame.
-    open: Vec<(u32, Frames)>,
+    open: Vec<(u32, FrameBuffer)>,
     /// The journal, if storage is available.
     outbox: Option<Journal>,
     token: Vec<u8>,
@@ -120,17 +120,17 @@ pub struct Machine {
     /// would otherwise abandon one server after another over the same long message.
     uploading_until: Time,
     sees: Visibility,
-    todo: VecDeque<Do>,
+    todo: VecDeque<HostCommand>,
 }
 
 impl Machine {
     /// Creates the state machine. The first [`Self::timeout`] dials.
     pub fn new(config: Config) -> Self {
         let Config { pages, seed, token, drafts, left, visitor } = config;
-        let journal = left.as_deref().map(outbox::taken_over);
+        let journal = left.as_deref().map(outbox::merge_journals);
         let mut todo = VecDeque::new();
         if let (Some(journal), Some([_, _, ..])) = (&journal, left.as_deref()) {
-            todo.push_back(Do::KeepOutbox(0, outbox::written(journal)));
+            todo.push_back(HostCommand::KeepOutbox(0, outbox::encode(journal)));
         }
         let client = client::Config {
             seeds: pages.clone(),
@@ -142,7 +142,7 @@ impl Machine {
             timing: timing(),
             ..client::Config::default()
         };
-        let landing = LANDING.to_owned();
+        let landing = DEFAULT_ROOM.to_owned();
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts });
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
@@ -177,7 +177,7 @@ impl Machine {
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), String> {
         let action: Action = read(json).map_err(|error| error.to_string())?;
         let now = self.at(now_ms);
-        self.busy_until = now + ANSWERED;
+        self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Action(action));
         Ok(())
     }
@@ -215,11 +215,11 @@ impl Machine {
     pub fn sees(&mut self, now_ms: f64, sees: Visibility) {
         let now = self.at(now_ms);
         self.sees = sees;
-        self.busy_until = now + ANSWERED;
+        self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Visibility(sees));
         // The connection may have died while the tab was hidden. Skip the probe if data is still
         // arriving, because on a slow link its response would queue behind that data.
-        if sees == Visibility::Visible && now.since(self.heard_at) >= PROVEN {
+        if sees == Visibility::Visible && now.since(self.heard_at) >= RECENTLY_HEARD {
             self.woke(now_ms);
         }
     }
@@ -227,7 +227,7 @@ impl Machine {
     /// Probes the server immediately after the computer has slept or changed networks.
     pub fn woke(&mut self, now_ms: f64) {
         let now = self.at(now_ms);
-        self.busy_until = now + ANSWERED;
+        self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle_timeout(now);
         if self.view.client().server().is_some()
             && let Some(conn) = self.open.last().map(|(conn, _)| *conn)
@@ -238,9 +238,9 @@ impl Machine {
 
     /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
-        self.busy_until = self.at(now_ms) + ANSWERED;
+        self.busy_until = self.at(now_ms) + ACTIVE_AFTER_INPUT;
         (self.connected_at, self.uploading_until) = (self.now, self.now);
-        self.open.push((conn, Frames::default()));
+        self.open.push((conn, FrameBuffer::default()));
         self.net(Input::Connected(Conn(conn.into())));
     }
 
@@ -266,14 +266,14 @@ impl Machine {
             };
             match item {
                 Ok(item) => {
-                    let item = self.with_pages(item);
+                    let item = self.with_web_addresses(item);
                     self.net(Input::Item(Conn(conn.into()), item));
                 }
                 // An item from a newer version.
                 Err(DecodeError::Unknown(_)) => {}
                 Err(error @ DecodeError::Malformed(_)) => {
                     self.close(conn);
-                    self.todo.push_back(Do::HangUp(conn));
+                    self.todo.push_back(HostCommand::HangUp(conn));
                     self.net(Input::Disconnected(Conn(conn.into()), error.to_string()));
                 }
             }
@@ -324,17 +324,17 @@ impl Machine {
     /// The view saves them on a timer, so this advances the clock, which then stands still until
     /// real time catches up.
     pub fn ends(&mut self, now_ms: f64) {
-        self.now = self.at(now_ms) + DRAFTS_DUE;
+        self.now = self.at(now_ms) + DRAFTS_SAVE_DELAY;
         self.view.handle_timeout(self.now);
     }
 
     /// Returns the next command for the web app.
-    pub fn poll(&mut self) -> Option<Do> {
+    pub fn poll(&mut self) -> Option<HostCommand> {
         while let Some(output) = self.view.poll_output() {
-            self.carry_out(output);
+            self.handle_output(output);
         }
-        if self.now.since(self.token_at) >= TOKEN_EVERY {
-            self.keep_token();
+        if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {
+            self.save_token();
         }
         self.todo.pop_front()
     }
@@ -346,7 +346,7 @@ impl Machine {
         self.now
     }
 
-    fn frames(&mut self, conn: u32) -> Option<&mut Frames> {
+    fn frames(&mut self, conn: u32) -> Option<&mut FrameBuffer> {
         self.open.iter_mut().find(|(open, _)| *open == conn).map(|(_, frames)| frames)
     }
 
@@ -358,52 +358,54 @@ impl Machine {
         self.view.handle(self.now, view::Input::Net(input));
     }
 
-    fn carry_out(&mut self, output: view::Output) {
+    fn handle_output(&mut self, output: view::Output) {
         match output {
-            view::Output::Changed => self.todo.push_back(Do::Changed),
-            view::Output::Keep(drafts) => self.todo.push_back(Do::KeepDrafts(drafts)),
+            view::Output::Changed => self.todo.push_back(HostCommand::Changed),
+            view::Output::Keep(drafts) => self.todo.push_back(HostCommand::KeepDrafts(drafts)),
             view::Output::Notify(call) => {
                 // Plain text in a plain struct: this cannot fail.
                 let call = serde_json::to_string(&call).unwrap_or_default();
-                self.todo.push_back(Do::Call(call));
+                self.todo.push_back(HostCommand::Call(call));
             }
             view::Output::Net(Output::Dial(conn, page)) => {
-                self.todo.push_back(Do::Dial(number(conn.0), page));
+                self.todo.push_back(HostCommand::Dial(number(conn.0), page));
             }
             view::Output::Net(Output::Request(conn, request)) => {
                 self.send(number(conn.0), &request);
             }
             view::Output::Net(Output::Hangup(conn)) => {
                 self.close(number(conn.0));
-                self.todo.push_back(Do::HangUp(number(conn.0)));
+                self.todo.push_back(HostCommand::HangUp(number(conn.0)));
             }
             view::Output::Net(Output::Keep(batch, notes)) => {
                 if let Some(journal) = &mut self.outbox {
                     notes.into_iter().for_each(|note| journal.apply(note));
-                    let written = outbox::written(journal);
-                    self.todo.push_back(Do::KeepOutbox(number(batch), written));
+                    let written = outbox::encode(journal);
+                    self.todo.push_back(HostCommand::KeepOutbox(number(batch), written));
                 }
             }
             // A new password issues a new token and invalidates the old one.
             view::Output::Net(Output::Emit(
                 ClientEvent::Attached(_) | ClientEvent::Answered { .. },
-            )) => self.keep_token(),
+            )) => self.save_token(),
             view::Output::Net(Output::Emit(ClientEvent::Ended(why))) => {
                 let over = match why {
-                    None => Over::Goodbye,
-                    Some(Failure::Refused(Code::BadToken, why)) if why == STRANGE => {
-                        Over::Stranger(why)
+                    None => EndReason::Goodbye,
+                    Some(Failure::Refused(Code::BadToken, why)) if why == FOREIGN_TOKEN => {
+                        EndReason::Stranger(why)
                     }
-                    Some(Failure::Refused(Code::BadToken, why)) => Over::Locked(why),
-                    Some(Failure::Refused(_, why)) if why == NAME_IN_USE => Over::NameTaken(why),
+                    Some(Failure::Refused(Code::BadToken, why)) => EndReason::Locked(why),
+                    Some(Failure::Refused(_, why)) if why == NAME_IN_USE => {
+                        EndReason::NameTaken(why)
+                    }
                     Some(why) => {
                         if matches!(why, Failure::Refused(Code::Conflict, _)) {
                             self.forget_outbox();
                         }
-                        Over::Refused(why.to_string())
+                        EndReason::Refused(why.to_string())
                     }
                 };
-                self.todo.push_back(Do::Ended(over));
+                self.todo.push_back(HostCommand::Ended(over));
             }
             view::Output::Net(Output::Emit(_) | Output::Tell(_)) => {}
         }
@@ -416,14 +418,14 @@ impl Machine {
             let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
             self.uploading_until = self.uploading_until.max(self.now) + SLOWEST_BYTE * bytes;
         }
-        if let Some(Do::Send(to, message)) = self.todo.back_mut()
+        if let Some(HostCommand::Send(to, message)) = self.todo.back_mut()
             && *to == conn
             && message.len() + frame.len() <= MESSAGE_BYTES_MAX
         {
             return message.extend(frame);
         }
         let messages = frame.chunks(MESSAGE_BYTES_MAX);
-        self.todo.extend(messages.map(|message| Do::Send(conn, message.to_vec())));
+        self.todo.extend(messages.map(|message| HostCommand::Send(conn, message.to_vec())));
     }
 
     /// Clears the outbox. An unsent message of another account ends the session, and would end all
@@ -431,24 +433,24 @@ impl Machine {
     fn forget_outbox(&mut self) {
         if let Some(journal) = &mut self.outbox {
             *journal = Journal::default();
-            self.todo.push_back(Do::KeepOutbox(0, outbox::written(journal)));
+            self.todo.push_back(HostCommand::KeepOutbox(0, outbox::encode(journal)));
         }
     }
 
-    fn keep_token(&mut self) {
+    fn save_token(&mut self) {
         self.token_at = self.now;
         let token = self.view.client().token();
         if token != self.token {
             self.token = token.to_vec();
-            self.todo.push_back(Do::KeepToken(self.token.clone()));
+            self.todo.push_back(HostCommand::KeepToken(self.token.clone()));
         }
     }
 
     /// Replaces the native addresses in server lists with the corresponding web addresses.
-    fn with_pages(&self, item: Item) -> Item {
+    fn with_web_addresses(&self, item: Item) -> Item {
         let known = |servers: Vec<ServerAddr>| {
             let page = |server: ServerAddr| {
-                let addr = self.page_at(&server.addr)?;
+                let addr = self.web_address_of(&server.addr)?;
                 Some(ServerAddr { addr, ..server })
             };
             servers.into_iter().filter_map(page).collect()
@@ -468,7 +470,7 @@ impl Machine {
 
     /// The web address of the server at the native address `addr`, if known. If only this page's
     /// address is known and it is on loopback, the two are equal, since that is a server's default.
-    fn page_at(&self, addr: &str) -> Option<String> {
+    fn web_address_of(&self, addr: &str) -> Option<String> {
         let is_there = |page: &&String| page.split_once("://").is_some_and(|(_, at)| at == addr);
         if let Some(page) = self.pages.iter().find(is_there) {
             return Some(page.clone());

@@ -7,7 +7,7 @@ use chatty_core::client::{Journal, Note};
 
 /// Merges the journals of several tabs. Unreadable ones are skipped, as are those of a different
 /// account than the first.
-pub(crate) fn taken_over(left: &[Vec<u8>]) -> Journal {
+pub(crate) fn merge_journals(left: &[Vec<u8>]) -> Journal {
     let mut all = Journal::default();
     let mut nth = 0;
     for notes in left.iter().filter_map(|bytes| Note::decode(bytes)) {
@@ -31,7 +31,7 @@ pub(crate) fn taken_over(left: &[Vec<u8>]) -> Journal {
 }
 
 /// Encodes a journal for storage.
-pub(crate) fn written(journal: &Journal) -> Vec<u8> {
+pub(crate) fn encode(journal: &Journal) -> Vec<u8> {
     Note::encode(&journal.notes())
 }
 
@@ -58,14 +58,14 @@ mod tests {
 
     #[test]
     fn journals_of_two_tabs_merge_without_loss() {
-        let all = taken_over(&[left(1, &["a", "b"]), left(1, &["c"])]);
+        let all = merge_journals(&[left(1, &["a", "b"]), left(1, &["c"])]);
         assert_eq!(texts(&all), ["a", "b", "c"]);
-        assert_eq!(taken_over(&[written(&all)]), all);
+        assert_eq!(merge_journals(&[encode(&all)]), all);
     }
 
     #[test]
     fn invalid_or_foreign_journals_are_skipped() {
-        let all = taken_over(&[b"\xff".to_vec(), left(1, &["a"]), left(2, &["b"]), vec![]]);
+        let all = merge_journals(&[b"\xff".to_vec(), left(1, &["a"]), left(2, &["b"]), vec![]]);
         assert_eq!(texts(&all), ["a"]);
     }
 }

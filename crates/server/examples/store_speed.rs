@@ -36,7 +36,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let database = folder.join("db");
     let mut store = FjallStore::open(&database)?;
     println!("open, idle: {} resident", resident());
-    let mut writer = Writer { rng: Rng::new(1), logs: [(0, 0); LOGS], said: 0 };
+    let mut writer = Writer { rng: Rng::new(1), logs: [(0, 0); LOGS], written: 0 };
     for (size, batches) in [(1, 5000), (32, 2000), (500, 400)] {
         measure(&mut store, &mut writer, size, batches)?;
     }
@@ -77,7 +77,7 @@ fn measure(
     let bytes = (bytes_written() - written) as f64 / events;
     println!(
         "batch {size:>3} after {:>8}: {rate:>7.0} events/s; commit p50 {:?} p99 {:?} max {:?}; {micros:.1} us CPU, {bytes:.0} bytes written an event; {} resident",
-        writer.said - size * batches,
+        writer.written - size * batches,
         at(50).copied().unwrap_or_default(),
         at(99).copied().unwrap_or_default(),
         at(100).copied().unwrap_or_default(),
@@ -90,7 +90,7 @@ struct Writer {
     rng: Rng,
     /// The last number and chain of each log.
     logs: [(u64, u64); LOGS],
-    said: usize,
+    written: usize,
 }
 
 impl Writer {
@@ -99,9 +99,9 @@ impl Writer {
     }
 
     fn entry(&mut self) -> Entry {
-        let at = self.said % LOGS;
-        self.said += 1;
-        let ms = 1_700_000_000_000 + self.said as u64 / 5;
+        let at = self.written % LOGS;
+        self.written += 1;
+        let ms = 1_700_000_000_000 + self.written as u64 / 5;
         let text: String = (0..128).map(|_| char::from(b'a' + self.rng.below(26) as u8)).collect();
         let body = Body::from(Msg { nick: "somebody".into(), text });
         let [room, account] = [self.rng.below(100), self.rng.below(300)].map(u128::from);

@@ -4,9 +4,9 @@
 //! file, the line, the key and how to fix it (`reader`).
 
 mod duplicate;
-mod keys;
-mod level;
-mod pasted;
+mod reader;
+mod log_level;
+mod lookalikes;
 mod proxies;
 mod template;
 mod web;
@@ -24,14 +24,14 @@ use chatty_net::is_address;
 use serde::{Deserialize, Serialize};
 use toml::de::DeValue;
 
-use crate::files::{self, FileError};
+use crate::system::files::{self, FileError};
 
-use keys::{Section, Source, shown};
 pub use proxies::Proxies;
+use reader::{Section, Source, describe_value};
 pub(crate) use template::template;
-use web::Listed;
+use web::ListedServer;
 pub(crate) use web::is_loopback;
-pub use web::{Certificate, Guests, Web};
+pub use web::{Certificate, GuestPolicy, Web};
 
 /// The most servers that a mesh may have.
 pub const SERVERS_MAX: usize = 64;
@@ -115,7 +115,7 @@ pub struct Config {
     /// How many links push each log to this server.
     pub feeds: Feeds,
     /// Whether people without an account may join with a native client.
-    pub guests: Guests,
+    pub guests: GuestPolicy,
     /// The web app and its listeners.
     pub web: Web,
     /// Resource limits.
@@ -127,7 +127,7 @@ pub struct Config {
     /// How long rooms without a policy of their own keep their messages.
     pub retention: Retention,
     /// How often rooms are checked for expired messages.
-    pub floor_period: Duration,
+    pub retention_period: Duration,
     /// How long a client must be connected before it can be asked to move to a less loaded server.
     /// Zero disables this.
     pub settled: Duration,
@@ -237,7 +237,7 @@ fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     let advice = if error.message().starts_with("duplicate key") {
         duplicate::explain(text, line)
     } else {
-        pasted::told(wrong).map(str::to_owned)
+        lookalikes::explain(wrong).map(str::to_owned)
     };
     ConfigError::Parse {
         file: file.to_owned(),
@@ -252,14 +252,14 @@ fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
 /// # Errors
 /// See [`ConfigError`].
 pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
-    let mut top = Section::whole(Source { file, text }, &KEYS)?;
+    let mut top = Section::parse_file(Source { file, text }, &KEYS)?;
     let (name, at) = top.text("name", "s1")?;
     let name =
-        Slot::new(name).map_err(|_| at.wrong("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
+        Slot::new(name).map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
     let (listen, at) = top.text("listen", "[::]:7400")?;
     let address = listen.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
     let listen = address.ok_or_else(|| {
-        at.wrong(format!(
+        at.error(format!(
             "{listen:?} is not address:port; use an IP address of this machine, as in \
              \"10.0.0.1:7400\", or \"[::]:7400\" for all of them"
         ))
@@ -272,7 +272,7 @@ pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
     let authority = path("authority", "authority.pem")?;
     let token_key = path("token_key", "token.key")?;
     let feeds = feeds(&mut top)?;
-    let guests = web::guests(&mut top, Guests::Welcome)?;
+    let guests = web::guests(&mut top, GuestPolicy::Allowed)?;
     let (servers, listed) = servers_of(&mut top, &name)?;
     let web = web::web(&mut top, listen, &listed)?;
 
@@ -325,7 +325,7 @@ pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
         limits,
         address_sessions,
         retention,
-        floor_period,
+        retention_period: floor_period,
         settled,
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
         watchdog,
@@ -358,24 +358,27 @@ fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
         _ => None,
     };
     feeds.ok_or_else(|| {
-        at.wrong(format!("{} is not valid; use \"all\" or a number from 1 to 255", shown(&value)))
+        at.error(format!(
+            "{} is not valid; use \"all\" or a number from 1 to 255",
+            describe_value(&value)
+        ))
     })
 }
 
 fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
     let mut given = top.section("log", &["level", "format"])?;
-    let level = match given.text_if_given("level", "info")? {
+    let level = match given.optional_text("level", "info")? {
         None => "info".to_owned(),
-        Some((text, at)) => level::filter(&text).map_err(|what| at.wrong(what))?,
+        Some((text, at)) => log_level::filter(&text).map_err(|what| at.error(what))?,
     };
-    let format = match given.text_if_given("format", "human")? {
+    let format = match given.optional_text("format", "human")? {
         None => LogFormat::default(),
         Some((text, at)) => match text.to_lowercase().as_str() {
             "human" => LogFormat::Human,
             "json" => LogFormat::Json,
             _ => {
                 return Err(
-                    at.wrong(format!("{text:?} is not a log format; use \"human\" or \"json\""))
+                    at.error(format!("{text:?} is not a log format; use \"human\" or \"json\""))
                 );
             }
         },
@@ -386,23 +389,23 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
 fn servers_of(
     top: &mut Section<'_>,
     me: &Slot,
-) -> Result<(Vec<ServerAddr>, Vec<Listed>), ConfigError> {
+) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
     let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
     let sections = top.sections("servers", &["name", "addr", "page"], example)?;
     let (mut raw, mut places, mut listed) = (Vec::new(), Vec::new(), Vec::new());
     for mut section in sections {
         let (name, _) = section.text("name", "s1")?;
         let (addr, _) = section.text("addr", "10.0.0.1:7400")?;
-        let page = match section.text_if_given("page", "https://s1.example.org")? {
+        let page = match section.optional_text("page", "https://s1.example.org")? {
             None => None,
-            Some((text, at)) => Some(web::page(&text).map_err(|what| at.wrong(what))?),
+            Some((text, at)) => Some(web::page(&text).map_err(|what| at.error(what))?),
         };
-        listed.push(Listed { is_me: name == me.as_str(), addr: addr.clone(), page });
+        listed.push(ListedServer { is_me: name == me.as_str(), addr: addr.clone(), page });
         raw.push(RawServer { name, addr });
-        places.push(section.place());
+        places.push(section.location());
     }
     let wrong = |at: Option<usize>, what: String| match at.and_then(|at| places.get(at)) {
-        Some(place) => place.wrong(what),
+        Some(place) => place.error(what),
         None => {
             let (file, key) = (top.file().to_owned(), "servers".to_owned());
             ConfigError::Value { file, line: None, key, what }
@@ -418,7 +421,7 @@ fn servers_of(
 }
 
 /// Why a server list is invalid.
-pub(crate) struct WrongServers {
+pub(crate) struct ServerListError {
     /// The index of the invalid entry, or `None` if the list as a whole is invalid.
     pub(crate) at: Option<usize>,
     /// What is wrong.
@@ -426,14 +429,14 @@ pub(crate) struct WrongServers {
 }
 
 /// Validates a server list.
-pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, WrongServers> {
+pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, ServerListError> {
     if raw.is_empty() || raw.len() > SERVERS_MAX {
         let what = format!("a cluster has 1 to {SERVERS_MAX} servers, not {}", raw.len());
-        return Err(WrongServers { at: None, what });
+        return Err(ServerListError { at: None, what });
     }
     let mut servers: Vec<ServerAddr> = Vec::new();
     for (at, RawServer { name, addr }) in raw.iter().enumerate() {
-        let wrong = |what| Err(WrongServers { at: Some(at), what });
+        let wrong = |what| Err(ServerListError { at: Some(at), what });
         let name = match Slot::new(name.as_str()) {
             Ok(name) => name,
             Err(name) => {

@@ -13,8 +13,8 @@ use chatty_net::Identity;
 use serde::{Deserialize, Serialize};
 
 use crate::config::{ConfigError, from_toml};
-use crate::file_owner::as_owner_of;
-use crate::files::{self, FileError, Readable};
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, FileError, Readable};
 
 /// The layout of the folder that this version makes and reads.
 const FORMAT: u32 = 1;
@@ -79,7 +79,7 @@ pub enum DataDirError {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Held {
+struct IdentityFile {
     format: u32,
     cluster: ClusterId,
     server: ServerId,
@@ -103,15 +103,16 @@ impl DataDir {
 
     fn take(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
         check_identity(dir, identity)?;
-        files::make_folder(dir, Readable::ByOwner)?;
+        files::create_folder(dir, Readable::ByOwner)?;
         let path = dir.join("lock");
         let opened = File::options().create(true).truncate(false).write(true).open(&path);
         let lock = opened.map_err(FileError::new(&path, "opening"))?;
         try_lock(dir, &lock)?;
-        check_rights(&database(dir))?;
+        check_permissions(&database(dir))?;
         // Check again under the lock, since the folder may have changed.
         if check_identity(dir, identity)? == Contents::Nothing {
-            let held = Held { format: FORMAT, cluster: identity.cluster, server: identity.server };
+            let held =
+                IdentityFile { format: FORMAT, cluster: identity.cluster, server: identity.server };
             let text = toml::to_string(&held).unwrap_or_default();
             files::write(&dir.join("identity.toml"), &text, Readable::ByAll)?;
         }
@@ -136,12 +137,12 @@ pub fn database(dir: &Path) -> PathBuf {
 pub fn check(dir: &Path, identity: &Identity) -> Result<(), DataDirError> {
     check_free(dir)?;
     check_owner(dir, identity)?;
-    Ok(as_owner_of(dir, || check_rights(&database(dir)))?)
+    Ok(as_owner_of(dir, || check_permissions(&database(dir)))?)
 }
 
 /// Checks that this user can write every file. Otherwise a backup that root copied back would lock
 /// the service out, and the database would report a failing disk.
-fn check_rights(folder: &Path) -> Result<(), FileError> {
+fn check_permissions(folder: &Path) -> Result<(), FileError> {
     let forbidden = |error: &io::Error| error.kind() == io::ErrorKind::PermissionDenied;
     let entries = match fs::read_dir(folder) {
         Err(error) if forbidden(&error) => return Err(FileError::new(folder, "reading")(error)),
@@ -150,7 +151,7 @@ fn check_rights(folder: &Path) -> Result<(), FileError> {
     };
     for path in entries.map(|entry| entry.path()) {
         if path.is_dir() {
-            check_rights(&path)?;
+            check_permissions(&path)?;
         } else if let Err(error) = File::options().read(true).write(true).open(&path)
             && forbidden(&error)
         {
@@ -208,7 +209,7 @@ fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirEr
         }
         Err(error) => return Err(FileError::new(&file, "reading")(error).into()),
     };
-    let held: Held = from_toml(&file, &text)?;
+    let held: IdentityFile = from_toml(&file, &text)?;
     let dir = dir.to_owned();
     if held.format != FORMAT {
         return Err(DataDirError::Format { dir, held: held.format });

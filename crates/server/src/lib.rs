@@ -8,37 +8,21 @@
 // Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
-pub mod cli;
 pub mod init;
 pub mod config;
-pub mod credentials;
-mod owner_link;
 pub mod data_dir;
-pub mod check;
-mod again;
+pub mod commands;
+pub mod runtime;
 pub mod run;
-pub mod watchdog;
-mod inbox;
-mod passwords;
 mod driver;
 mod links;
 mod gateway;
-mod queue;
-mod encode;
 pub mod control;
 mod operator;
-mod certificate;
-mod reread;
-mod reset_clock;
-mod signals;
+pub mod identity;
 pub mod backup;
-mod close;
-mod salvage;
+mod transport;
 pub mod store;
-pub mod files;
-mod say;
-mod file_owner;
-pub mod random;
-mod wall;
+pub mod system;
 mod logging;
 mod up;

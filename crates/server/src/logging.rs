@@ -54,8 +54,8 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
         LogFormat::Human => {
             let lines = lines
                 .with_ansi(io::stderr().is_terminal())
-                .with_timer(Named(name.clone()))
-                .with_writer(Lines { queue: queue.clone(), json_head: None })
+                .with_timer(NamedTimer(name.clone()))
+                .with_writer(QueueWriter { queue: queue.clone(), json_head: None })
                 .with_filter_reloading();
             let handle = lines.reload_handle();
             let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
@@ -65,7 +65,7 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
             let lines = lines
                 .json()
                 .flatten_event(true)
-                .with_writer(Lines {
+                .with_writer(QueueWriter {
                     queue: queue.clone(),
                     json_head: Some(format!("{{\"server\":\"{name}\",")),
                 })
@@ -86,7 +86,7 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
         if backtrace.status() == BacktraceStatus::Captured {
             message += &format!("\n{backtrace}");
         }
-        write_stderr(object("ERROR", &message).unwrap_or(message));
+        write_stderr(json_line("ERROR", &message).unwrap_or(message));
     }));
     Ok(())
 }
@@ -113,7 +113,7 @@ fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
 /// Prints a line on standard output, whatever the log level is.
 pub(crate) fn announce(message: String) {
     let Some(log) = LOG.get() else { return };
-    let line = object("INFO", &message).unwrap_or(message) + "\n";
+    let line = json_line("INFO", &message).unwrap_or(message) + "\n";
     log.queue.push(Entry::Stdout(line.into_bytes()));
 }
 
@@ -153,7 +153,7 @@ fn filter(level: &str) -> EnvFilter {
 
 /// Formats a message that bypasses the logger as a JSON object, without a newline. Returns `None`
 /// if the log format is text.
-pub(crate) fn object(level: &str, message: &str) -> Option<String> {
+pub(crate) fn json_line(level: &str, message: &str) -> Option<String> {
     let log = LOG.get().filter(|log| log.format == LogFormat::Json)?;
     line(&log.server, level, message)
 }
@@ -178,9 +178,9 @@ fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
 }
 
 /// Writes the time, followed by the server's name.
-struct Named(Slot);
+struct NamedTimer(Slot);
 
-impl FormatTime for Named {
+impl FormatTime for NamedTimer {
     fn format_time(&self, to: &mut Writer<'_>) -> fmt::Result {
         SystemTime.format_time(to)?;
         write!(to, " {}", self.0)
@@ -188,20 +188,20 @@ impl FormatTime for Named {
 }
 
 /// Passes formatted lines to the queue.
-struct Lines {
+struct QueueWriter {
     queue: Queue,
     /// Replaces the opening brace of a JSON line, to put the server's name before the other fields.
     json_head: Option<String>,
 }
 
-impl<'a> MakeWriter<'a> for Lines {
+impl<'a> MakeWriter<'a> for QueueWriter {
     type Writer = &'a Self;
     fn make_writer(&'a self) -> &'a Self {
         self
     }
 }
 
-impl Write for &Lines {
+impl Write for &QueueWriter {
     /// Each call receives one whole line.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         self.queue.push(Entry::Stderr(match (&self.json_head, line.strip_prefix(b"{")) {

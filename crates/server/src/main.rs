@@ -9,5 +9,5 @@ fn main() -> std::process::ExitCode {
     // instead of 1. It is fine if the kernel does not support this call.
     #[cfg(target_os = "linux")]
     let _ = nix::sys::prctl::set_thp_disable(true);
-    chatty_server::cli::main()
+    chatty_server::commands::cli::main()
 }

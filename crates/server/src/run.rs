@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::config::{Config as CoreConfig, Me, Members, Mesh, Start, Timing};
+use chatty_core::config::{
+    Config as CoreConfig, InitialPush, Members, Mesh, ServerIdentity, Timing,
+};
 use chatty_core::id::Origin;
 use chatty_core::io::Input;
 use chatty_core::replica::Replica;
@@ -17,35 +19,35 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::backup::Source;
-use crate::certificate::Renewer;
-use crate::check::{self, CheckError};
+use crate::commands::check::{self, CheckError};
 use crate::config::{self, Config};
 use crate::control::Socket;
-use crate::credentials;
 use crate::data_dir::{self, DataDir};
-use crate::driver::{Clock, Driver, Ended};
-use crate::file_owner::as_owner_of;
+use crate::driver::{Clock, Driver, DriverError};
 use crate::gateway::{Sessions, quic, web};
-use crate::inbox::{Doors, Event, inbox};
+use crate::identity::certificate::CertificateReloader;
+use crate::identity::credentials;
+use crate::identity::owner_link::OwnerLinks;
 use crate::links::{GreetError, Greeter, Links, dial_all};
 use crate::logging;
-use crate::operator::{self, Door};
-use crate::owner_link::Ownership;
-use crate::random::{self, NoRandomness};
-use crate::salvage;
-use crate::signals::Signals;
+use crate::operator::{self, OperatorContext};
+use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
+use crate::runtime::salvage;
+use crate::runtime::signals::Signals;
+use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
 use crate::store::{self, FjallStore};
-use crate::watchdog::{self, Pulse, Watchdog};
+use crate::system::file_owner::as_owner_of;
+use crate::system::random::{self, NoRandomness};
 
 /// Threads for connections and the replica. With two, encryption and the replica run beside each
 /// other; more would spread a small server's work over more caches than it fills.
 const THREADS: usize = 2;
 /// On shutdown, how long peers and clients have to receive the close.
-const GOODBYE: Duration = Duration::from_millis(300);
+const CLOSE_LIMIT: Duration = Duration::from_millis(300);
 /// On shutdown, how long busy threads have to finish.
-const THREADS_END: Duration = Duration::from_millis(100);
+const SHUTDOWN_LIMIT: Duration = Duration::from_millis(100);
 /// The retry interval while the listen address does not exist yet.
-const ADDRESS_LOOK: Duration = Duration::from_secs(1);
+const BIND_RETRY: Duration = Duration::from_secs(1);
 
 /// Why a server failed to start or stopped.
 #[derive(Debug, thiserror::Error)]
@@ -103,29 +105,29 @@ pub fn run(config: Config) -> Result<(), RunError> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(THREADS).enable_all().build()?;
     let done = runtime.block_on(async {
-        let signals = Signals::take()?;
-        let running = start_where_it_listens(config).await?;
-        signals.bring_to(running.doors.clone(), running.renewer.clone());
+        let signals = Signals::install()?;
+        let running = start_when_bindable(config).await?;
+        signals.forward_to(running.inbox.clone(), running.reloader.clone());
         running.finish().await
     });
-    end(runtime);
+    shut_down(runtime);
     done
 }
 
 /// Shuts down the runtime without waiting for stuck threads. A DNS lookup can block for half a
 /// minute and cannot be cancelled.
-fn end(runtime: tokio::runtime::Runtime) {
-    runtime.shutdown_timeout(THREADS_END);
+fn shut_down(runtime: tokio::runtime::Runtime) {
+    runtime.shutdown_timeout(SHUTDOWN_LIMIT);
 }
 
 /// Starts a server, waiting for its address if necessary. After a power cut, the network may come
 /// up later than the machine.
-async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
+async fn start_when_bindable(config: Config) -> Result<RunningServer, RunError> {
     let mut told = false;
     loop {
-        match Running::start(config.clone()) {
+        match RunningServer::start(config.clone()) {
             Err(RunError::Check(CheckError::Bind {
-                source: BindError::NotHere { address },
+                source: BindError::AddressNotAvailable { address },
                 ..
             })) => {
                 if !told {
@@ -136,7 +138,7 @@ async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
                     );
                     told = true;
                 }
-                tokio::time::sleep(ADDRESS_LOOK).await;
+                tokio::time::sleep(BIND_RETRY).await;
             }
             started => return started,
         }
@@ -144,19 +146,19 @@ async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
 }
 
 /// A running server.
-struct Running {
+struct RunningServer {
     endpoint: Endpoint,
-    doors: Doors,
-    driver: tokio::task::JoinHandle<Result<(), Ended>>,
+    inbox: InboxSender,
+    driver: tokio::task::JoinHandle<Result<(), DriverError>>,
     /// The tasks that produce work. They are stopped first.
     sources: JoinSet<()>,
-    renewer: Renewer,
+    reloader: CertificateReloader,
     _watchdog: Watchdog,
     // Held until the database is closed.
     data: DataDir,
 }
 
-impl Running {
+impl RunningServer {
     /// Opens everything and starts a new run.
     fn start(config: Config) -> Result<Self, RunError> {
         let origin = Origin::at(Clock::start().now().wall_ms, random::bits128()?);
@@ -177,9 +179,9 @@ impl Running {
         let clock = Clock::start();
         let members = config.members();
         let begun = as_owner_of(&config.data, || {
-            store::begin(&data.database(), origin, members.place()).map_err(broken)
+            store::open_for_run(&data.database(), origin, members.index()).map_err(broken)
         })?;
-        let store::Begun { store, prev, loaded } = begun;
+        let store::OpenedStore { store, prev, loaded } = begun;
         let store = store.with_reserve(config.disk_reserve);
         let seed = random::bits64()?;
         tracing::info!(
@@ -190,23 +192,23 @@ impl Running {
         let socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
         let identity = Arc::new(proof.identity.clone());
-        let standing = watch::Sender::new(loaded.standing);
+        let standing = watch::Sender::new(loaded.disk_health);
         let core = core_config(&config, &members, &proof, (origin, prev));
         let (doors, inbox) = inbox();
-        let over_tcp = config.web.over_tcp(config.listen, config.address());
-        doors.tell(Event::Input(Input::OverTcp(over_tcp)));
-        doors.tell(Event::Input(Input::WebAddresses(config.web_addresses().collect())));
+        let over_tcp = config.web.tcp_addresses(config.listen, config.address());
+        doors.send(InboxEvent::Input(Input::TcpAddresses(over_tcp)));
+        doors.send(InboxEvent::Input(Input::WebAddresses(config.web_addresses().collect())));
         let links = Links::new(identity.server, &members);
         let greeter = Greeter {
             me: identity,
             origin,
             addr: config.address().into(),
-            standing: standing.subscribe(),
+            health: standing.subscribe(),
             common: core.common().into(),
-            differs: Arc::default(),
+            mismatches: Arc::default(),
             members: members.into(),
             gates: links.gates().into(),
-            doors: doors.clone(),
+            inbox: doors.clone(),
         };
         let mut sources = JoinSet::new();
         let mut rng = Rng::new(seed);
@@ -214,11 +216,11 @@ impl Running {
         let replica = Replica::new(core, &loaded, rng.bits(), clock.now());
         let places = config.limits.sessions;
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
-        let ownership = Ownership::of(&config, &proof);
-        doors.tell(Event::Input(Input::Places(ownership.url.iter().cloned().collect())));
-        let page = web::Door::new(&config, &proof, sessions.clone(), doors.clone());
+        let ownership = OwnerLinks::of(&config, &proof);
+        doors.send(InboxEvent::Input(Input::ClusterUrls(ownership.url.iter().cloned().collect())));
+        let page = web::WebGateway::new(&config, &proof, sessions.clone(), doors.clone());
         let reader = store.reader();
-        let pulse = Pulse::default();
+        let pulse = Heartbeat::default();
         let watchdog = Watchdog::start(pulse.clone(), config.watchdog, watchdog::end_process)?;
         let (aside, heard) = (reader.clone(), standing.subscribe());
         sources.spawn(salvage::run(data.database(), aside, heard, doors.clone()));
@@ -228,12 +230,19 @@ impl Running {
         let driver = tokio::spawn(driver.run());
         let (name, listen) = (config.name.clone(), config.listen);
         let shown = (endpoint.clone(), page.certificates());
-        let renewer = Renewer::new(config, shown, doors.clone(), &proof, bells);
+        let renewer = CertificateReloader::new(config, shown, doors.clone(), &proof, bells);
         let Identity { cluster, slot, server, .. } = proof.identity;
         let source = Source { cluster, slot, server };
-        page.open(places, &mut sources);
+        page.start_listening(places, &mut sources);
         let (commands, renewing) = (doors.clone(), renewer.clone());
-        let door = Door { doors: commands, renewer: renewing, reader, source, page, ownership };
+        let door = OperatorContext {
+            inbox: commands,
+            reloader: renewing,
+            reader,
+            source,
+            web: page,
+            ownership,
+        };
         sources.spawn(renewer.clone().run());
         sources.spawn(operator::serve(socket, door));
         sources.spawn(accept(endpoint.clone(), greeter, sessions));
@@ -241,7 +250,15 @@ impl Running {
 
         logging::announce(format!("{name} listens on {listen}"));
         tracing::info!(%listen, "listening");
-        Ok(Self { endpoint, doors, driver, sources, renewer, _watchdog: watchdog, data })
+        Ok(Self {
+            endpoint,
+            inbox: doors,
+            driver,
+            sources,
+            reloader: renewer,
+            _watchdog: watchdog,
+            data,
+        })
     }
 
     /// Waits until the driver stops, and closes all connections.
@@ -250,18 +267,18 @@ impl Running {
         self.sources.shutdown().await;
         self.endpoint.close("the server is stopping");
         // Peers that miss the close will time out.
-        let _ = self.endpoint.wait_idle(GOODBYE).await;
+        let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
         match ended {
             Ok(Ok(())) => {
                 tracing::info!("stopped");
                 Ok(())
             }
-            Ok(Err(Ended::Failed(why))) => Err(RunError::Failed(why)),
-            Ok(Err(Ended::Damaged(why))) => {
+            Ok(Err(DriverError::Failed(why))) => Err(RunError::Failed(why)),
+            Ok(Err(DriverError::Damaged(why))) => {
                 store::note_damage(&self.data.database(), &why)?;
                 Err(RunError::Damaged(why))
             }
-            Ok(Err(Ended::DamagedAtEnd(why))) => {
+            Ok(Err(DriverError::DamagedAtEnd(why))) => {
                 store::note_damage(&self.data.database(), &why)?;
                 tracing::warn!("stopped; the database will be repaired at the next start");
                 Ok(())
@@ -275,20 +292,20 @@ impl Running {
 fn core_config(
     config: &Config,
     members: &Members,
-    proof: &credentials::Proof,
+    proof: &credentials::ServerCredentials,
     (origin, prev): (Origin, Option<(Origin, u64)>),
 ) -> CoreConfig {
     let Identity { cluster, slot, generation, server } = proof.identity.clone();
     let addr = config.address().to_owned();
     CoreConfig {
-        me: Me { cluster, slot, generation, server, origin, prev, addr },
+        me: ServerIdentity { cluster, slot, generation, server, origin, prev, addr },
         servers: members.all.clone(),
         token_key: proof.token_key.clone(),
         feeds: config.feeds,
         // All servers of the configuration link to each other.
-        mesh: Mesh { start: Start::Pruned, ..Mesh::default() },
+        mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
         timing: Timing {
-            floor_period: config.floor_period,
+            floor_period: config.retention_period,
             settled: config.settled,
             ..Timing::default()
         },
@@ -314,7 +331,7 @@ async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions) {
                         Err(
                             why @ (GreetError::Link(_)
                             | GreetError::Duplicate
-                            | GreetError::Configured(_)),
+                            | GreetError::ConfigMismatch(_)),
                         ) => {
                             tracing::debug!(peer = %slot, "no link: {why}");
                         }
@@ -327,10 +344,10 @@ async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions) {
 }
 
 /// Forwards "port unreachable" hints to the driver.
-async fn hints(endpoint: Endpoint, doors: Doors) {
+async fn hints(endpoint: Endpoint, doors: InboxSender) {
     let mut hints = endpoint.hints();
     while let Some(address) = hints.next().await {
-        doors.tell(Event::Hint(address));
+        doors.send(InboxEvent::Hint(address));
     }
 }
 

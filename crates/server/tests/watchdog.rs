@@ -4,16 +4,16 @@
 use std::process::Command;
 use std::time::Duration;
 
-use chatty_server::watchdog::{Doing, EXIT_CODE, Pulse, Watchdog, end_process};
+use chatty_server::runtime::watchdog::{Activity, EXIT_CODE, Heartbeat, Watchdog, end_process};
 
 const STALLED: &str = "CHATTY_TEST_STALLED_LOOP";
 
 #[test]
 fn a_process_whose_loop_stands_still_ends_itself_and_says_where_it_stood() {
     if std::env::var_os(STALLED).is_some() {
-        let pulse = Pulse::default();
-        pulse.turn();
-        pulse.doing(Doing::Persist);
+        let pulse = Heartbeat::default();
+        pulse.beat();
+        pulse.set_activity(Activity::Persist);
         let limit = Duration::from_millis(100);
         let _watchdog = Watchdog::start(pulse, limit, end_process).expect("a thread");
         loop {

@@ -1,14 +1,14 @@
 //! Browsing the room directory, and creating rooms from a form.
 
-use chatty_core::chat::features::group::Group;
-use chatty_core::chat::features::names::MakeRoom;
+use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::naming::MakeRoom;
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::session::{Why, check_room};
-use chatty_core::types::name::composed;
+use chatty_core::types::strings::name::composed;
 
-use crate::affairs::NOWHERE;
-use crate::asked::Asked;
+use crate::account::NO_CONVERSATION;
 use crate::model::{ConversationId, EntryKind, RequestStatus};
+use crate::requests::RequestPurpose;
 use crate::view::View;
 
 /// A room that is being created.
@@ -21,24 +21,28 @@ pub(crate) struct NewRoom {
 
 impl View {
     pub(crate) fn load_directory(&mut self) {
-        self.affairs.directory.status = RequestStatus::Pending;
-        self.ask(NOWHERE, Asked::Directory, Ask::Rooms);
+        self.account_state.directory.status = RequestStatus::Pending;
+        self.request(NO_CONVERSATION, RequestPurpose::Directory, Ask::Rooms);
     }
 
     pub(crate) fn create_room(&mut self, typed: &str, is_private: bool) {
         let name = composed(typed.trim().trim_start_matches('#'));
         if let Err(reason) = self.check_new_name(&name) {
-            self.affairs.status = RequestStatus::Failed(reason);
+            self.account_state.status = RequestStatus::Failed(reason);
             return;
         }
-        self.affairs.status = RequestStatus::Pending;
-        let origin = (self.front, self.draft().to_owned());
-        let asked = Asked::CreateRoom(NewRoom { name: name.clone(), origin });
+        self.account_state.status = RequestStatus::Pending;
+        let origin = (self.active, self.draft().to_owned());
+        let asked = RequestPurpose::CreateRoom(NewRoom { name: name.clone(), origin });
         if is_private {
             // Unlike a room that is made private afterwards, a group is never public, not even briefly.
-            self.ask_feature(NOWHERE, asked, &Group { name: Some(name), people: Vec::new() });
+            self.request_feature(
+                NO_CONVERSATION,
+                asked,
+                &CreateGroup { name: Some(name), people: Vec::new() },
+            );
         } else {
-            self.ask_feature(NOWHERE, asked, &MakeRoom { name });
+            self.request_feature(NO_CONVERSATION, asked, &MakeRoom { name });
         }
     }
 
@@ -50,27 +54,31 @@ impl View {
             _ => return Err(format!("Room names can't contain spaces. Try {}.", words.join("-"))),
         }
         // A server takes its founder's request for an existing room as a retry, and reports success.
-        let known = self.conversations.get(&self.room_called(name));
-        if known.is_some_and(|known| known.told.is_some()) { Err(name_taken(name)) } else { Ok(()) }
+        let known = self.conversations.get(&self.room_named(name));
+        if known.is_some_and(|known| known.listed_at.is_some()) {
+            Err(name_taken(name))
+        } else {
+            Ok(())
+        }
     }
 
     pub(crate) fn on_room_created(&mut self, NewRoom { name, origin }: NewRoom, answer: Answer) {
-        self.affairs.status = RequestStatus::Done;
+        self.account_state.status = RequestStatus::Done;
         if let Answer::Opened(opened) = &answer {
             self.on_opened(opened);
         }
         // Whatever the user has started to type since must not end up in the new room.
-        if origin != (self.front, self.draft().to_owned()) {
-            return self.tell_front(EntryKind::Info, format!("Created the room {name}."));
+        if origin != (self.active, self.draft().to_owned()) {
+            return self.show_in_active(EntryKind::Info, format!("Created the room {name}."));
         }
         match answer {
-            Answer::Opened(opened) => self.go(ConversationId::Room(opened.room.id)),
+            Answer::Opened(opened) => self.activate(ConversationId::Room(opened.room.id)),
             _ => self.join(&name),
         }
     }
 
     pub(crate) fn on_room_refused(&mut self, room: &NewRoom, why: Option<Why>, failure: &Failure) {
-        self.affairs.status = RequestStatus::Failed(match why {
+        self.account_state.status = RequestStatus::Failed(match why {
             Some(Why::NameTaken) => name_taken(&room.name),
             _ => failure.to_string(),
         });

@@ -9,31 +9,16 @@
 //! The modules are listed in reading order.
 
 pub mod model;
-pub mod nearest;
-pub mod grammar;
-pub mod help;
-pub mod orders;
-pub mod complete;
-mod line;
-mod lists;
-mod timeline;
-mod topic;
-mod conversation;
-mod kept;
-pub mod trouble;
+mod conversations;
+mod saved_state;
+pub mod connection;
 pub mod view;
-mod act;
-pub mod confirm;
-mod asked;
-mod pages;
-mod saying;
-pub mod affairs;
-mod invitations;
-mod owner;
+pub mod commands;
+mod requests;
+pub mod account;
 mod passwords;
-mod rooms;
 mod directory;
-mod show;
+mod render;
 pub mod released;
 
 pub use chatty_core::types::text::{self, Span};

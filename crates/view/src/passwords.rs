@@ -1,7 +1,7 @@
 //! Password resets, and noticing when a guest should be offered a password.
 
 use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::reset::{PasswordResets, ResetLink};
+use chatty_core::chat::features::account::reset::{PasswordResets, ResetLink};
 use chatty_core::client::ClientEvent;
 use chatty_core::session::Fact;
 use chatty_core::token::Token;
@@ -43,16 +43,17 @@ impl View {
 
     /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
     pub const fn should_offer_password(&self) -> bool {
-        self.affairs.is_guest && (self.affairs.has_posted || self.affairs.chat.is_owner)
+        self.account_state.is_guest
+            && (self.account_state.has_posted || self.account_state.chat.is_owner)
     }
 
     /// Shows the reset link that was just made.
     pub(crate) fn show_reset_link(&mut self, conv: ConversationId, nick: &str) {
-        let links: Vec<&str> = self.affairs.reset_links.iter().map(Secret::reveal).collect();
+        let links: Vec<&str> = self.account_state.reset_links.iter().map(Secret::reveal).collect();
         let text = format!(
             "Send one of these links to {nick} privately. It sets a new password, and works once, for a day:\n{}",
             links.join("\n")
         );
-        self.tell(conv, EntryKind::Info, text);
+        self.show_note(conv, EntryKind::Info, text);
     }
 }

@@ -5,8 +5,8 @@
 
 mod convert;
 
-use chatty_core::chat::features::people::Person;
-use chatty_core::chat::features::settings::Switch;
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::members::member_list::Person;
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, DeviceId, RoomId, Slot};
 use chatty_core::types::secret::Secret;

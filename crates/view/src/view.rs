@@ -1,44 +1,44 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
-mod ahead;
-mod calls;
-mod closed;
+mod type_ahead;
+mod notifications;
+mod removal;
 mod divider;
 mod drafts;
-mod go;
-mod heard;
-mod mine;
+mod navigation;
+mod client_events;
+mod conversation_list;
 mod moves;
-mod seen;
+mod read_markers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use chatty_core::chat::features::servers::Seen;
-use chatty_core::chat::features::settings::Setting;
+use chatty_core::chat::features::account::settings::Setting;
+use chatty_core::chat::features::admin::servers::ServerReachability;
 use chatty_core::client::{self, Client, Command, Note, Ticket};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::time::{Key, Time};
-use chatty_core::types::link::Purpose;
 use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::LinkPurpose;
 
-use crate::asked::Asked;
-use crate::conversation::Conversation;
-use crate::kept::Kept;
-use crate::line;
+use crate::connection::ConnectionTracker;
+use crate::conversations::entry_text;
+use crate::conversations::state::Conversation;
 use crate::model::{
     AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Visibility,
 };
 pub use crate::released::{Call, Sees};
-use crate::trouble::Troubles;
-pub(crate) use ahead::Ahead;
+use crate::requests::RequestPurpose;
+use crate::saved_state::SavedState;
 pub(crate) use divider::Divider;
+pub(crate) use type_ahead::TypeAhead;
 
 /// The number of entries per history page.
 pub(crate) const PAGE: u32 = 50;
 /// The maximum number of listed conversations, far more than any user has.
 const CONVERSATIONS_MAX: usize = 20_000;
 /// The first of the view's own tickets. Programs that use the client directly stay below it.
-const TICKETS: u64 = 1 << 62;
+const FIRST_TICKET: u64 = 1 << 62;
 /// The maximum number of notes held until the first conversation opens.
 const EARLY_MAX: usize = 8;
 
@@ -94,25 +94,25 @@ pub struct View {
     pub(crate) conversations: BTreeMap<ConversationId, Conversation>,
     /// Direct conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message
     /// reopens one.
-    taken_off: BTreeSet<AccountId>,
+    closed_directs: BTreeSet<AccountId>,
     /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
     pub(crate) opened_groups: BTreeSet<RoomId>,
-    pub(crate) front: Option<ConversationId>,
+    pub(crate) active: Option<ConversationId>,
     /// The conversation that was active before the user started stepping through unread ones.
     back_to: Option<ConversationId>,
     /// Input typed during a user lookup or login.
-    ahead: Option<Ahead>,
+    type_ahead_buffer: Option<TypeAhead>,
     /// The conversation whose history is being fetched up to its first unread message.
-    pub(crate) seeks_new: Option<ConversationId>,
+    pub(crate) seeking_unread: Option<ConversationId>,
     /// The lowest entry on screen, as last reported by the front end.
     lowest: Option<EntryId>,
     /// The draft typed before there is a conversation.
-    homeless: String,
+    initial_draft: String,
     /// Notes held until the first conversation opens.
-    early: Vec<(EntryKind, String)>,
+    early_notes: Vec<(EntryKind, String)>,
     /// The user's nickname in the previous run.
-    pub(crate) called_before: String,
-    pub(crate) sees: Visibility,
+    pub(crate) previous_nick: String,
+    pub(crate) visibility: Visibility,
     pub(crate) following: Following,
     /// The latest request to follow the account.
     pub(crate) follow: Ticket,
@@ -121,8 +121,8 @@ pub struct View {
     awaited: BTreeSet<RoomId>,
     /// Sorted, because they are searched for every entry drawn or counted.
     pub(crate) settings: Vec<Setting>,
-    pub(crate) servers: Vec<Seen>,
-    pub(crate) troubles: Troubles,
+    pub(crate) servers: Vec<ServerReachability>,
+    pub(crate) connection: ConnectionTracker,
     /// The account at the last attach.
     account: Option<AccountId>,
     pub(crate) renewals: u64,
@@ -132,20 +132,20 @@ pub struct View {
     pub(crate) away: Option<String>,
     /// Whether this server has listed the user as away since they set it.
     pub(crate) is_seen_away: bool,
-    pub(crate) affairs: AccountState,
+    pub(crate) account_state: AccountState,
     /// The startup link, to be redeemed once a server has accepted this account.
-    pub(crate) link: Option<(Purpose, Secret)>,
-    pub(crate) asked: BTreeMap<Ticket, (ConversationId, Asked)>,
+    pub(crate) link: Option<(LinkPurpose, Secret)>,
+    pub(crate) requests: BTreeMap<Ticket, (ConversationId, RequestPurpose)>,
     /// The conversation of each outgoing message.
     pub(crate) saying: BTreeMap<Ticket, ConversationId>,
     /// Outgoing messages whose conversation was closed, as its name, a colon and the text.
-    pub(crate) left_behind: Vec<(Ticket, String)>,
+    pub(crate) orphaned: Vec<(Ticket, String)>,
     /// The number of messages that were unacknowledged when the session ended.
     pub(crate) cut_short: usize,
     /// The number of texts whose recipient was still being looked up when the session ended.
     unsaid: usize,
     mark_at: Option<Time>,
-    keep_at: Option<Time>,
+    save_at: Option<Time>,
     changed: bool,
     pub(crate) outputs: VecDeque<Output>,
 }
@@ -154,7 +154,7 @@ pub struct View {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Following {
     /// No server has responded yet.
-    Asked,
+    Requested,
     /// The servers do.
     Yes,
     /// The servers are too old, so this session counts the messages that it receives.
@@ -164,52 +164,52 @@ pub(crate) enum Following {
 impl View {
     /// Creates a view. The first [`Self::handle_timeout`] connects.
     pub fn new(config: Config) -> Self {
-        let kept = Kept::read(&config.kept);
+        let kept = SavedState::read(&config.kept);
         let left: Vec<Note> =
             config.client.journal.iter().flat_map(client::Journal::notes).collect();
         let mut view = Self {
             client: Client::new(config.client, config.seed),
             now: Time::default(),
             landing: config.landing,
-            last_ticket: TICKETS,
+            last_ticket: FIRST_TICKET,
             last_line: 0,
             visits: 0,
             conversations: BTreeMap::new(),
-            taken_off: BTreeSet::new(),
+            closed_directs: BTreeSet::new(),
             opened_groups: BTreeSet::new(),
-            front: None,
+            active: None,
             back_to: None,
-            ahead: None,
-            seeks_new: None,
+            type_ahead_buffer: None,
+            seeking_unread: None,
             lowest: None,
-            homeless: String::new(),
-            early: Vec::new(),
-            called_before: String::new(),
-            sees: Visibility::Visible,
-            following: Following::Asked,
+            initial_draft: String::new(),
+            early_notes: Vec::new(),
+            previous_nick: String::new(),
+            visibility: Visibility::Visible,
+            following: Following::Requested,
             follow: Ticket::default(),
             awaited: BTreeSet::new(),
             settings: Vec::new(),
             servers: Vec::new(),
-            troubles: Troubles::default(),
+            connection: ConnectionTracker::default(),
             account: None,
             renewals: 0,
             device: "a chat window".to_owned(),
             away: None,
             is_seen_away: false,
-            affairs: AccountState::default(),
+            account_state: AccountState::default(),
             link: None,
-            asked: BTreeMap::new(),
+            requests: BTreeMap::new(),
             saying: BTreeMap::new(),
-            left_behind: Vec::new(),
+            orphaned: Vec::new(),
             cut_short: 0,
             unsaid: 0,
             mark_at: None,
-            keep_at: None,
+            save_at: None,
             changed: true,
             outputs: VecDeque::new(),
         };
-        view.take_up(kept, left);
+        view.restore_state(kept, left);
         view
     }
 
@@ -222,12 +222,12 @@ impl View {
 
     /// Shows the user a response from the front end itself.
     pub fn answer(&mut self, text: String) {
-        self.tell_front(EntryKind::Info, text);
+        self.show_in_active(EntryKind::Info, text);
     }
 
     /// Shows the user an error from the front end itself.
     pub fn trouble(&mut self, text: String) {
-        self.tell_front(EntryKind::Error, text);
+        self.show_in_active(EntryKind::Error, text);
     }
 
     /// The client state machine, for queries.
@@ -237,7 +237,7 @@ impl View {
 
     /// The key and message ID of an entry of the active conversation. `None` for local notes.
     pub fn place(&self, line: EntryId) -> Option<(Key, Option<Mid>)> {
-        let entry = self.conversations.get(&self.front?)?.lines.get(line)?;
+        let entry = self.conversations.get(&self.active?)?.lines.get(line)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
@@ -280,7 +280,7 @@ impl View {
                 self.act(act);
             }
             Input::Visibility(sees) => {
-                self.look_up(sees);
+                self.set_visibility(sees);
                 self.changed = true;
             }
         }
@@ -290,13 +290,13 @@ impl View {
     /// Fires every timer due at `now`. Calling early does nothing.
     pub fn handle_timeout(&mut self, now: Time) {
         self.now = now;
-        self.troubles.begin(now);
+        self.connection.begin(now);
         self.client.handle_timeout(now);
         if self.mark_at.is_some_and(|at| at <= now) {
             self.mark_at = None;
-            self.mark();
+            self.send_marks();
         }
-        if self.keep_at.is_some_and(|at| at <= now) {
+        if self.save_at.is_some_and(|at| at <= now) {
             self.keep();
         }
         self.drain();
@@ -304,7 +304,7 @@ impl View {
 
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
-        [self.client.next_deadline(), self.mark_at, self.keep_at].into_iter().flatten().min()
+        [self.client.next_deadline(), self.mark_at, self.save_at].into_iter().flatten().min()
     }
 
     /// The next output to handle.
@@ -321,19 +321,19 @@ impl View {
             match output {
                 client::Output::Emit(event) => {
                     self.on_event(event.clone());
-                    crate::passwords::observe(&mut self.affairs, &event, self.client.token());
+                    crate::passwords::observe(&mut self.account_state, &event, self.client.token());
                     self.outputs.push_back(Output::Net(client::Output::Emit(event)));
                 }
-                client::Output::Tell(fact) => self.on_fact(&fact),
+                client::Output::Tell(fact) => self.on_update(&fact),
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }
-        self.look_on();
+        self.refresh_read_position();
     }
 
     // Helpers shared by child and sibling modules.
 
-    pub(crate) const fn line_id(&mut self) -> EntryId {
+    pub(crate) const fn next_entry_id(&mut self) -> EntryId {
         self.last_line += 1;
         EntryId(self.last_line)
     }
@@ -346,11 +346,11 @@ impl View {
     /// Returns a conversation, adding it to the list if necessary.
     pub(crate) fn conversation(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
         if let ConversationId::Person(account) = conv {
-            self.taken_off.remove(&account);
+            self.closed_directs.remove(&account);
         }
         if self.conversations.len() >= CONVERSATIONS_MAX && !self.conversations.contains_key(&conv)
         {
-            let idle = self.conversations.iter().filter(|(conv, _)| Some(**conv) != self.front);
+            let idle = self.conversations.iter().filter(|(conv, _)| Some(**conv) != self.active);
             let idle = idle.min_by_key(|(_, c)| (!c.draft.is_empty(), c.visited));
             if let Some(idle) = idle.map(|(conv, _)| *conv) {
                 self.forget(idle);
@@ -368,35 +368,44 @@ impl View {
     }
 
     /// Sends a request on behalf of a conversation.
-    pub(crate) fn ask(&mut self, conv: ConversationId, asked: Asked, ask: client::Ask) {
+    pub(crate) fn request(
+        &mut self,
+        conv: ConversationId,
+        asked: RequestPurpose,
+        ask: client::Ask,
+    ) {
         let ticket = self.ticket();
-        self.asked.insert(ticket, (conv, asked));
+        self.requests.insert(ticket, (conv, asked));
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask }));
     }
 
     /// Sends a numbered feature request on behalf of a conversation.
-    pub(crate) fn ask_feature<F>(&mut self, conv: ConversationId, asked: Asked, feature: &F)
-    where
+    pub(crate) fn request_feature<F>(
+        &mut self,
+        conv: ConversationId,
+        asked: RequestPurpose,
+        feature: &F,
+    ) where
         F: chatty_core::chat::features::Feature,
     {
         let ticket = self.ticket();
-        self.asked.insert(ticket, (conv, asked));
+        self.requests.insert(ticket, (conv, asked));
         self.client.ask(self.now, ticket, feature);
     }
 
     /// Adds a local note to a conversation.
-    pub(crate) fn tell(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
-        let entry = line::note(self.line_id(), kind, text, self.clock_ms());
+    pub(crate) fn show_note(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
+        let entry = entry_text::note(self.next_entry_id(), kind, text, self.clock_ms());
         if let Some(conversation) = self.conversations.get_mut(&conv) {
             conversation.lines.note(entry);
         }
         self.changed = true;
     }
 
-    pub(crate) fn tell_front(&mut self, kind: EntryKind, text: String) {
-        match self.front {
-            Some(front) => self.tell(front, kind, text),
-            None if self.early.len() < EARLY_MAX => self.early.push((kind, text)),
+    pub(crate) fn show_in_active(&mut self, kind: EntryKind, text: String) {
+        match self.active {
+            Some(front) => self.show_note(front, kind, text),
+            None if self.early_notes.len() < EARLY_MAX => self.early_notes.push((kind, text)),
             None => {}
         }
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::time::{Now, Time};
 use chatty_simulations::maelstrom::message::LINE_BYTES_MAX;
-use chatty_simulations::maelstrom::node::{Node, Options, Said};
+use chatty_simulations::maelstrom::node::{Node, NodeOutput, Options};
 use clap::Parser;
 
 /// The capacity of the input queue. When it is full, reading blocks.
@@ -31,7 +31,7 @@ struct Cli {
 }
 
 /// A line read from standard input.
-enum Came {
+enum InputLine {
     Line(String),
     /// A line that is too long or is not UTF-8.
     Unusable(&'static str),
@@ -52,7 +52,7 @@ fn main() -> ExitCode {
 }
 
 /// Reads lines from standard input until it ends.
-fn read_lines(to: &SyncSender<Came>) {
+fn read_lines(to: &SyncSender<InputLine>) {
     let mut input = std::io::stdin().lock();
     loop {
         let mut bytes = Vec::new();
@@ -63,11 +63,11 @@ fn read_lines(to: &SyncSender<Came>) {
                 if input.skip_until(b'\n').is_err() {
                     return;
                 }
-                Came::Unusable("a line over 8 MiB")
+                InputLine::Unusable("a line over 8 MiB")
             }
             Ok(_) => match String::from_utf8(bytes) {
-                Ok(line) => Came::Line(line),
-                Err(_) => Came::Unusable("a line that is no UTF-8"),
+                Ok(line) => InputLine::Line(line),
+                Err(_) => InputLine::Unusable("a line that is no UTF-8"),
             },
         };
         if to.send(came).is_err() {
@@ -79,7 +79,7 @@ fn read_lines(to: &SyncSender<Came>) {
 /// Runs until standard input ends. Each iteration handles all pending input, then writes all
 /// output.
 #[expect(clippy::disallowed_methods, reason = "a process of its own, in real time")]
-fn serve(options: Options, lines: &Receiver<Came>) -> std::io::Result<()> {
+fn serve(options: Options, lines: &Receiver<InputLine>) -> std::io::Result<()> {
     let began = Instant::now();
     let clock = || Now {
         time: Time::from_micros(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX)),
@@ -103,15 +103,15 @@ fn serve(options: Options, lines: &Receiver<Came>) -> std::io::Result<()> {
         let ready = std::iter::from_fn(|| lines.try_recv().ok()).take(LINES_MAX);
         for came in first.into_iter().chain(ready) {
             match came {
-                Came::Line(line) => node.line(now, &line),
-                Came::Unusable(what) => eprintln!("ignored {what}"),
+                InputLine::Line(line) => node.handle_line(now, &line),
+                InputLine::Unusable(what) => eprintln!("ignored {what}"),
             }
         }
         node.flush(now);
         while let Some(said) = node.poll() {
             match said {
-                Said::Line(line) => writeln!(out, "{line}")?,
-                Said::Complaint(what) => eprintln!("{what}"),
+                NodeOutput::Line(line) => writeln!(out, "{line}")?,
+                NodeOutput::Diagnostic(what) => eprintln!("{what}"),
             }
         }
         out.flush()?;

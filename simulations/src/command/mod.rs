@@ -11,19 +11,19 @@ pub use run::Command as RunCommand;
 
 use std::path::Path;
 
-use crate::schedule::text::Written;
+use crate::schedule::text::ScheduleFile;
 use crate::world::{Failure, World};
 
 /// Runs a world with tracing and renders its HTML report.
-fn draw(title: &str, world: &mut World) -> (String, Option<Failure>) {
-    world.tape();
-    let failure = crate::live(world).err();
-    (crate::page::page(title, world, failure.as_ref()), failure)
+fn render_report(title: &str, world: &mut World) -> (String, Option<Failure>) {
+    world.trace();
+    let failure = crate::run_world(world).err();
+    (crate::html_report::render(title, world, failure.as_ref()), failure)
 }
 
-fn read(path: &Path) -> Result<Written, String> {
+fn read(path: &Path) -> Result<ScheduleFile, String> {
     let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
-    Written::parse(&text).map_err(|error| format!("{}: {error}", path.display()))
+    ScheduleFile::parse(&text).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 fn write(path: &Path, text: &str) -> Result<(), String> {
@@ -34,6 +34,6 @@ fn write(path: &Path, text: &str) -> Result<(), String> {
 }
 
 /// Describes a failure and its time.
-fn words(failure: &Failure) -> String {
+fn describe_failure(failure: &Failure) -> String {
     format!("after {:.6} s of its world: {}", failure.at.as_micros() as f64 / 1e6, failure.what)
 }

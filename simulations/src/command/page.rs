@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use super::{draw, read, words, write};
+use super::{describe_failure, read, render_report, write};
 use crate::world::World;
 
 /// Draw a run as one HTML page that needs nothing else.
@@ -32,13 +32,13 @@ impl Command {
                 }
             },
         };
-        let (page, failure) = draw(&title, &mut world);
+        let (page, failure) = render_report(&title, &mut world);
         if let Err(error) = write(&self.out, &page) {
             eprintln!("{error}");
             return ExitCode::from(2);
         }
         match failure {
-            Some(failure) => println!("{title} fails {}", words(&failure)),
+            Some(failure) => println!("{title} fails {}", describe_failure(&failure)),
             None => println!("{title} keeps all rules"),
         }
         println!("{}", self.out.display());

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use super::{read, words};
+use super::{describe_failure, read};
 use crate::world::World;
 
 /// Live through schedules again.
@@ -51,7 +51,7 @@ impl Command {
         if self.narrate {
             world.narrate();
         }
-        let result = crate::live(&mut world);
+        let result = crate::run_world(&mut world);
         if self.history {
             print!("{}", world.history());
         }
@@ -59,12 +59,12 @@ impl Command {
             (Ok(_), None) => Ok(format!("keeps all rules ({})", written.why)),
             (Ok(_), Some(kind)) => Err(format!("keeps all rules, and was to fail: {kind}")),
             (Err(failure), Some(kind)) if failure.kind() == kind => {
-                Ok(format!("fails as it says, {}", words(&failure)))
+                Ok(format!("fails as it says, {}", describe_failure(&failure)))
             }
             (Err(failure), Some(kind)) => {
-                Err(format!("was to fail: {kind}; it fails {}", words(&failure)))
+                Err(format!("was to fail: {kind}; it fails {}", describe_failure(&failure)))
             }
-            (Err(failure), None) => Err(format!("FAILS {}", words(&failure))),
+            (Err(failure), None) => Err(format!("FAILS {}", describe_failure(&failure))),
         }
     }
 }

@@ -9,20 +9,20 @@ use std::time::Instant;
 
 use clap::Args;
 
-use super::{draw, words, write};
+use super::{describe_failure, render_report, write};
 use crate::faults::{Counts, Fault};
 use crate::history::Rule;
-use crate::scenes::Scene;
+use crate::scenarios::Scene;
 use crate::schedule::Schedule;
 use crate::schedule::shrink::shrink;
-use crate::schedule::text::Written;
+use crate::schedule::text::ScheduleFile;
 use crate::world::{Failure, Report, World};
 
 /// The maximum number of failing seeds that are shrunk and saved.
 const WRITTEN_MAX: usize = 3;
 
 /// With this many seeds, every history rule must have been exercised.
-const JUDGES_ALL_SEEDS: u64 = 500;
+const FULL_COVERAGE_SEEDS: u64 = 500;
 
 /// Run seeds; each that breaks a rule is named with the command that repeats it, and the first ones
 /// are made short, written down and drawn.
@@ -77,10 +77,10 @@ impl Command {
     fn narrate(&self) -> ExitCode {
         let mut world = World::new(self.first);
         world.narrate();
-        match crate::live(&mut world) {
+        match crate::run_world(&mut world) {
             Ok(_) => ExitCode::SUCCESS,
             Err(failure) => {
-                eprintln!("seed {} failed {}", self.first, words(&failure));
+                eprintln!("seed {} failed {}", self.first, describe_failure(&failure));
                 ExitCode::FAILURE
             }
         }
@@ -143,31 +143,33 @@ impl Command {
     /// Shrinks a failing seed's schedule, then saves and renders it.
     fn write_seed(&self, seed: u64) -> Result<String, String> {
         let mut world = World::new(seed);
-        let Err(first) = crate::live(&mut world) else { return Err("it does not fail".into()) };
+        let Err(first) = crate::run_world(&mut world) else {
+            return Err("it does not fail".into());
+        };
         // Start from the faults that actually happened, which involve no randomness. If those fail
         // differently, start from the generated schedule.
-        let lived = shrink(&world.lived(), self.shrink)
+        let lived = shrink(&world.realized_schedule(), self.shrink)
             .filter(|shrunk| shrunk.failure.kind() == first.kind());
         let shrunk = match lived {
             Some(shrunk) => shrunk,
             None => shrink(&Schedule::draw(seed), self.shrink).ok_or("it does not fail twice")?,
         };
-        let (strikes, entries) = (shrunk.schedule.strikes(), shrunk.schedule.entries.len());
+        let (strikes, entries) = (shrunk.schedule.injections(), shrunk.schedule.entries.len());
         let why = format!("seed {seed}: {}", shrunk.failure.what);
         let fails = Some(shrunk.failure.kind());
-        let written = Written { schedule: shrunk.schedule, why, fails };
+        let written = ScheduleFile { schedule: shrunk.schedule, why, fails };
         let file = self.out.join(format!("seed-{seed}.toml"));
         let page = self.out.join(format!("seed-{seed}.html"));
         write(&file, &written.write())?;
         let title = format!("Seed {seed}, made short");
-        write(&page, &draw(&title, &mut World::of(&written.schedule)).0)?;
+        write(&page, &render_report(&title, &mut World::of(&written.schedule)).0)?;
         Ok(format!(
             "  {} faults and {} things done are left after {} runs; it fails {}\n  replay it: \
              chatty-simulations replay {}\n  look at it: {}",
             strikes,
             entries - strikes,
             shrunk.runs,
-            words(&shrunk.failure),
+            describe_failure(&shrunk.failure),
             file.display(),
             page.display()
         ))
@@ -214,8 +216,8 @@ impl Command {
         if !rare.is_empty() {
             println!("too rare (under {}): {}", self.each_fault, rare.join(", "));
         }
-        let idle = total.idle_rules();
-        if !idle.is_empty() && total.seeds >= JUDGES_ALL_SEEDS {
+        let idle = total.unexercised_rules();
+        if !idle.is_empty() && total.seeds >= FULL_COVERAGE_SEEDS {
             println!("rules that had nothing to judge: {}", idle.join(", "));
             return ExitCode::FAILURE;
         }
@@ -226,7 +228,7 @@ impl Command {
 impl Total {
     /// The history rules that were never exercised, and so have proven nothing. The rules on direct
     /// messages and shared settings are excluded, because the world checks those itself.
-    fn idle_rules(&self) -> Vec<String> {
+    fn unexercised_rules(&self) -> Vec<String> {
         let elsewhere = [Rule::Overheard, Rule::Shared];
         let idle = Rule::ALL
             .iter()
@@ -244,14 +246,14 @@ impl Total {
                 self.settled_ms.push(report.settled.as_millis());
                 for (all, counts) in [
                     (&mut self.faults, report.faults),
-                    (&mut self.idle, report.idle),
+                    (&mut self.idle, report.ineffective),
                     (&mut self.missed, report.missed),
                 ] {
                     for (fault, count) in counts {
                         *all.entry(fault).or_insert(0) += count;
                     }
                 }
-                for (rule, count) in report.judged {
+                for (rule, count) in report.exercised {
                     *self.judged.entry(rule).or_insert(0) += count;
                 }
                 for (scene, count) in report.played {
@@ -265,7 +267,7 @@ impl Total {
                 eprintln!(
                     "seed {seed} FAILED {}\n  repeat it: cargo run --release -p \
                      chatty-simulations -- run --seeds 1 --first {seed}\n  {}",
-                    words(&failure),
+                    describe_failure(&failure),
                     World::new(seed).swarm()
                 );
                 self.failed.push(seed);

@@ -8,7 +8,7 @@ mod swarm;
 
 use std::collections::BTreeMap;
 
-pub use swarm::{BOUNDS, Bound, Swarm};
+pub use swarm::{NamedLimit, RANDOM_LIMITS, Swarm};
 
 macro_rules! faults {
     ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {

@@ -3,7 +3,7 @@
 use std::num::NonZeroU8;
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Limits, Mesh, Start};
+use chatty_core::config::{Feeds, InitialPush, Limits, Mesh};
 use chatty_core::event::Retention;
 use chatty_core::rng::Rng;
 
@@ -21,15 +21,15 @@ pub struct Swarm {
     /// The total number of messages sent.
     pub messages: usize,
     /// How long messages and faults occur before everything is healed.
-    pub turmoil: Duration,
+    pub fault_period: Duration,
     /// The enabled faults, each with its maximum strength from 1 to 100.
     pub faults: Vec<(Fault, u8)>,
     /// How many faults are injected.
-    pub strikes: usize,
+    pub injections: usize,
     /// The minimum one-way delay and the added jitter, in microseconds.
     pub delay_micros: (u64, u64),
     /// How much the links between servers vary: each is up to this many times slower.
-    pub unlike: u8,
+    pub delay_spread: u8,
     /// The maximum baseline skew of a server's clock.
     pub clocks_ms: u64,
     /// The minimum duration of an fsync and the added jitter, in microseconds.
@@ -45,10 +45,10 @@ pub struct Swarm {
 }
 
 /// A randomized limit: its name and an accessor.
-pub type Bound = (&'static str, fn(&mut Limits) -> &mut usize);
+pub type NamedLimit = (&'static str, fn(&mut Limits) -> &mut usize);
 
 /// All randomized limits.
-pub const BOUNDS: &[Bound] = &[
+pub const RANDOM_LIMITS: &[NamedLimit] = &[
     ("tail_events", |limits| &mut limits.tail_events),
     ("buffer_events", |limits| &mut limits.buffer_events),
     ("buffer_bytes", |limits| &mut limits.buffer_bytes),
@@ -80,14 +80,14 @@ impl std::fmt::Display for Swarm {
             self.servers,
             self.clients,
             self.rooms,
-            self.strikes,
+            self.injections,
             faults.join(", ")
         )?;
         if !self.retention.is_for_ever() {
             write!(f, ", {:?}", self.retention)?;
         }
         let (mut drawn, mut usual) = (self.limits.clone(), Limits::default());
-        for (name, of) in BOUNDS {
+        for (name, of) in RANDOM_LIMITS {
             if of(&mut drawn) != of(&mut usual) {
                 write!(f, ", {} {}", name.replace('_', " "), of(&mut drawn))?;
             }
@@ -104,11 +104,11 @@ impl Swarm {
             clients,
             rooms: 1,
             messages: 0,
-            turmoil: Duration::ZERO,
+            fault_period: Duration::ZERO,
             faults: Vec::new(),
-            strikes: 0,
+            injections: 0,
             delay_micros: (200, 300),
-            unlike: 1,
+            delay_spread: 1,
             clocks_ms: 0,
             fsync_micros: (100, 200),
             feeds: Feeds::DEFAULT,
@@ -132,17 +132,17 @@ impl Swarm {
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,
-            turmoil: Duration::from_millis(2000 + rng.below(8000)),
-            strikes: 2 + rng.below(8) as usize,
+            fault_period: Duration::from_millis(2000 + rng.below(8000)),
+            injections: 2 + rng.below(8) as usize,
             faults,
             delay_micros: (50 + rng.below(2000), 1 + rng.below(5000)),
-            unlike: if rng.one_in(2) { 1 } else { 2 + rng.below(12) as u8 },
+            delay_spread: if rng.one_in(2) { 1 } else { 2 + rng.below(12) as u8 },
             clocks_ms: if rng.one_in(2) { 0 } else { rng.below(400) },
             fsync_micros: (50 + rng.below(500), 1 + rng.below(10_000)),
             feeds: feeds(rng),
             mesh: Mesh { start: start(rng), ..Mesh::default() },
             retention: retention(rng),
-            limits: together(attach_lag(limits(rng), rng.clone()), rng.clone()),
+            limits: aggregate_limits(attach_lag(limits(rng), rng.clone()), rng.clone()),
         }
     }
 
@@ -162,11 +162,11 @@ impl Swarm {
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,
-            turmoil: Duration::from_millis(2000 + rng.below(8000)),
-            strikes: 1 + rng.below(6) as usize,
+            fault_period: Duration::from_millis(2000 + rng.below(8000)),
+            injections: 1 + rng.below(6) as usize,
             faults,
             delay_micros: (50 + rng.below(2000), 1 + rng.below(5000)),
-            unlike: 1,
+            delay_spread: 1,
             clocks_ms: 0,
             fsync_micros: (50 + rng.below(500), 1 + rng.below(10_000)),
             feeds,
@@ -198,7 +198,7 @@ fn attach_lag(mut limits: Limits, mut rng: Rng) -> Limits {
 
 /// Randomizes the memory limits across all logs and all clients, with a copy of the generator like
 /// [`attach_lag`].
-fn together(mut limits: Limits, mut rng: Rng) -> Limits {
+fn aggregate_limits(mut limits: Limits, mut rng: Rng) -> Limits {
     rng.bits(); // not by the same luck
     if rng.one_in(3) {
         limits.tails_bytes = 500 + rng.below(5000) as usize;
@@ -217,8 +217,8 @@ fn together(mut limits: Limits, mut rng: Rng) -> Limits {
 }
 
 /// Starts with every server pushing every log, or with the mesh already pruned.
-fn start(rng: &mut Rng) -> Start {
-    if rng.one_in(2) { Start::Pruned } else { Start::Flooded }
+fn start(rng: &mut Rng) -> InitialPush {
+    if rng.one_in(2) { InitialPush::Pruned } else { InitialPush::Flooded }
 }
 
 /// Usually retains everything, otherwise so little that retention cutoffs advance in a short run.

@@ -9,12 +9,12 @@
 //! A recorder must add each session's operations in the order in which its program performed and
 //! received them, and a [`ClientOp::Sent`] before anything that it caused.
 
-mod facts;
-mod figures;
+mod index;
+mod stats;
 mod rules;
 #[cfg(test)]
 mod tests;
-mod write;
+mod display;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,8 +24,8 @@ use chatty_core::id::{AccountId, Mid, Origin, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::{Hlc, Key, Time};
 
-pub use figures::{Figures, Quantiles, Stall, figures};
-pub use rules::{Verdict, check, judge};
+pub use rules::{Verdict, check, evaluate};
+pub use stats::{HistoryStats, Quantiles, Stall, stats};
 
 /// A server, as an index into [`History::servers`]. All of them vote.
 pub type Server = usize;
@@ -45,9 +45,9 @@ pub struct History {
     /// The rooms of direct conversations, with their two accounts.
     pub directs: BTreeMap<RoomId, [AccountId; 2]>,
     /// Messages that a session with the room open may legitimately have missed.
-    pub unshown: BTreeSet<(RoomId, Mid)>,
+    pub may_be_undelivered: BTreeSet<(RoomId, Mid)>,
     /// Runs that two machines continued at once.
-    pub twice: BTreeSet<Origin>,
+    pub forked_runs: BTreeSet<Origin>,
     /// The true start time of the run, in Unix milliseconds.
     pub began_ms: u64,
     /// The operations, in recording order.
@@ -67,10 +67,10 @@ impl History {
         let mut rooms = BTreeMap::new();
         for op in &self.ops {
             match &op.what {
-                What::Client(session, Did::Sent { ticket, room }) => {
+                OpKind::Client(session, ClientOp::Sent { ticket, room }) => {
                     rooms.insert((*session, *ticket), *room);
                 }
-                What::Client(session, Did::Answered { ticket, mid, .. })
+                OpKind::Client(session, ClientOp::Answered { ticket, mid, .. })
                     if rooms.get(&(*session, *ticket)).is_some_and(|room| !keeps(room, *mid)) =>
                 {
                     gone.insert((*session, *ticket));
@@ -79,15 +79,16 @@ impl History {
             }
         }
         self.ops.retain_mut(|op| match &mut op.what {
-            What::Client(_, Did::Saw { room, line, .. }) => keeps(room, line.mid),
-            What::Client(
+            OpKind::Client(_, ClientOp::Saw { room, line, .. }) => keeps(room, line.mid),
+            OpKind::Client(
                 session,
-                Did::Sent { ticket, .. }
-                | Did::Answered { ticket, .. }
-                | Did::Refused { ticket, .. }
-                | Did::Doubted { ticket, .. },
+                ClientOp::Sent { ticket, .. }
+                | ClientOp::Answered { ticket, .. }
+                | ClientOp::Refused { ticket, .. }
+                | ClientOp::Indeterminate { ticket, .. },
             ) => !gone.contains(&(*session, *ticket)),
-            What::Client(_, Did::Read { room, lines, .. }) | What::Final(_, room, lines) => {
+            OpKind::Client(_, ClientOp::Read { room, lines, .. })
+            | OpKind::Final(_, room, lines) => {
                 lines.retain(|line| keeps(room, line.mid));
                 true
             }
@@ -102,14 +103,14 @@ pub struct Op {
     /// The time since the run started, by one global clock.
     pub at: Time,
     /// The operation.
-    pub what: What,
+    pub what: OpKind,
 }
 
 /// The kinds of operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum OpKind {
     /// A session did or received something.
-    Client(Session, Did),
+    Client(Session, ClientOp),
     /// From now on, only servers on the same side can reach each other.
     Cut(Vec<BTreeSet<Server>>),
     /// All servers can reach each other again. It is recorded when the first packet can pass.
@@ -122,14 +123,14 @@ pub enum What {
     DiskLost(Server),
     /// A room's whole timeline on one server after the run has settled. The last one per server and
     /// room counts.
-    Final(Server, RoomId, Vec<Shown>),
+    Final(Server, RoomId, Vec<SeenMessage>),
     /// The rest of a room's state on one server after the run has settled. The last one counts.
-    State(Server, RoomId, State),
+    RoomState(Server, RoomId, RoomState),
 }
 
 /// A room's state besides its timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct State {
+pub struct RoomState {
     /// Its topic; empty if none.
     pub topic: String,
     /// Its members and their names.
@@ -147,7 +148,7 @@ pub enum Subject {
 
 /// Something that a session does or receives.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Did {
+pub enum ClientOp {
     /// It attached to a server.
     Attached {
         /// Its account.
@@ -196,7 +197,7 @@ pub enum Did {
         why: String,
     },
     /// It is unknown whether one of its messages was accepted.
-    Doubted {
+    Indeterminate {
         /// The message's ticket.
         ticket: u64,
         /// The reason given.
@@ -207,7 +208,7 @@ pub enum Did {
         /// The room.
         room: RoomId,
         /// The message.
-        line: Shown,
+        line: SeenMessage,
         /// Whether it was marked as late.
         late: bool,
     },
@@ -220,7 +221,7 @@ pub enum Did {
         /// The page's exclusive upper bound.
         before: Option<Key>,
         /// Oldest first.
-        lines: Vec<Shown>,
+        lines: Vec<SeenMessage>,
         /// Whether older ones may exist.
         more: bool,
         /// Whether the server claimed that no server had more a few seconds earlier.
@@ -266,7 +267,7 @@ pub enum Did {
 
 /// A message as a client receives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Shown {
+pub struct SeenMessage {
     /// Its author.
     pub account: AccountId,
     /// Its ID.
@@ -277,7 +278,7 @@ pub struct Shown {
     pub body: u64,
 }
 
-impl Shown {
+impl SeenMessage {
     /// The message's identity.
     pub const fn identity(&self, room: RoomId) -> Identity {
         Identity { room, account: self.account, mid: self.mid }
@@ -396,6 +397,6 @@ pub struct Violation {
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { rule, at, what } = self;
-        write!(f, "{rule}, at {}: {what}", write::seconds(*at))
+        write!(f, "{rule}, at {}: {what}", display::seconds(*at))
     }
 }

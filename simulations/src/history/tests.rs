@@ -8,7 +8,7 @@ use chatty_core::id::{AccountId, Mid, Origin, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::{Hlc, Key, Time};
 
-use super::{Did, History, Op, Quantiles, Rule, Shown, What, check, figures};
+use super::{ClientOp, History, Op, OpKind, Quantiles, Rule, SeenMessage, check, stats};
 
 mod mixed;
 
@@ -22,98 +22,101 @@ fn key_of(hlc: u64, origin: u128) -> Key {
 }
 
 /// The `n`th message, by Ann if `n` is odd and by Bob if it is even. Its position follows `n`.
-fn line(n: u64) -> Shown {
+fn line(n: u64) -> SeenMessage {
     line_at(n, key_of(n * 10, 1))
 }
 
-fn line_at(n: u64, key: Key) -> Shown {
+fn line_at(n: u64, key: Key) -> SeenMessage {
     let account = AccountId::new(if n % 2 == 1 { 100 } else { 101 });
-    Shown { account, mid: Mid::new(u128::from(n)), key, body: n }
+    SeenMessage { account, mid: Mid::new(u128::from(n)), key, body: n }
 }
 
-fn did(session: usize, did: Did) -> What {
-    What::Client(session, did)
+fn did(session: usize, did: ClientOp) -> OpKind {
+    OpKind::Client(session, did)
 }
 
-fn attached(session: usize, server: usize) -> What {
+fn attached(session: usize, server: usize) -> OpKind {
     let account = AccountId::new(100 + session as u128);
-    did(session, Did::Attached { account, server, stale: BTreeSet::new() })
+    did(session, ClientOp::Attached { account, server, stale: BTreeSet::new() })
 }
 
-fn sent(session: usize, n: u64) -> What {
-    did(session, Did::Sent { ticket: n, room: ROOM })
+fn sent(session: usize, n: u64) -> OpKind {
+    did(session, ClientOp::Sent { ticket: n, room: ROOM })
 }
 
-fn answered(session: usize, n: u64, level: Level) -> What {
+fn answered(session: usize, n: u64, level: Level) -> OpKind {
     let (mid, key) = (Mid::new(u128::from(n)), Some(line(n).key));
-    did(session, Did::Answered { ticket: n, mid, key, level, server: session })
+    did(session, ClientOp::Answered { ticket: n, mid, key, level, server: session })
 }
 
 /// Opens the room at this time on the server's clock.
-fn opened(session: usize, clock: u64) -> What {
-    did(session, Did::Opened { room: ROOM, since: Hlc::from_bits(clock) })
+fn opened(session: usize, clock: u64) -> OpKind {
+    did(session, ClientOp::Opened { room: ROOM, since: Hlc::from_bits(clock) })
 }
 
-fn saw(session: usize, line: Shown) -> What {
-    did(session, Did::Saw { room: ROOM, line, late: false })
+fn saw(session: usize, line: SeenMessage) -> OpKind {
+    did(session, ClientOp::Saw { room: ROOM, line, late: false })
 }
 
 /// A page requested at this time, with older messages remaining.
-fn read(session: usize, asked: u64, lines: &[Shown]) -> What {
+fn read(session: usize, asked: u64, lines: &[SeenMessage]) -> OpKind {
     let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
-    did(session, Did::Read { room: ROOM, asked, before: None, lines, more: true, complete: false })
+    did(
+        session,
+        ClientOp::Read { room: ROOM, asked, before: None, lines, more: true, complete: false },
+    )
 }
 
 /// The same, claiming to be complete.
-fn complete(session: usize, asked: u64, lines: &[Shown]) -> What {
+fn complete(session: usize, asked: u64, lines: &[SeenMessage]) -> OpKind {
     let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
     let (before, more) = (None, true);
-    did(session, Did::Read { room: ROOM, asked, before, lines, more, complete: true })
+    did(session, ClientOp::Read { room: ROOM, asked, before, lines, more, complete: true })
 }
 
-fn all_read(lines: &[Shown]) -> Vec<What> {
-    (0..3).map(|server| What::Final(server, ROOM, lines.to_vec())).collect()
+fn all_read(lines: &[SeenMessage]) -> Vec<OpKind> {
+    (0..3).map(|server| OpKind::Final(server, ROOM, lines.to_vec())).collect()
 }
 
 /// Ann at s1, Bob at s2 and Eve at s3 chat. The operation with index n is at n · 1000 µs.
-fn good() -> Vec<What> {
+fn good() -> Vec<OpKind> {
     let mut ops = vec![
         attached(ANN, 0),
         attached(BOB, 1),
         attached(EVE, 2),
         opened(ANN, 0),
         opened(BOB, 0),
-        sent(ANN, 1),                               // 5
-        answered(ANN, 1, Level::Stored),            // 6
-        saw(ANN, line(1)),                          // 7
-        saw(BOB, line(1)),                          // 8
-        answered(ANN, 1, Level::Replicated),        // 9
-        sent(BOB, 2),                               // 10
-        answered(BOB, 2, Level::Replicated),        // 11
-        read(BOB, 11_000, &[line(1), line(2)]),     // 12
-        saw(BOB, line(2)),                          // 13
-        saw(ANN, line(2)),                          // 14
-        read(ANN, 15_000, &[line(1), line(2)]),     // 15
-        What::Cut(vec![[0, 1].into(), [2].into()]), // 16
-        sent(ANN, 3),                               // 17
-        answered(ANN, 3, Level::Replicated),        // 18
-        What::Healed,                               // 19
-        saw(ANN, line(3)),                          // 20
-        saw(BOB, line(3)),                          // 21
+        sent(ANN, 1),                                 // 5
+        answered(ANN, 1, Level::Stored),              // 6
+        saw(ANN, line(1)),                            // 7
+        saw(BOB, line(1)),                            // 8
+        answered(ANN, 1, Level::Replicated),          // 9
+        sent(BOB, 2),                                 // 10
+        answered(BOB, 2, Level::Replicated),          // 11
+        read(BOB, 11_000, &[line(1), line(2)]),       // 12
+        saw(BOB, line(2)),                            // 13
+        saw(ANN, line(2)),                            // 14
+        read(ANN, 15_000, &[line(1), line(2)]),       // 15
+        OpKind::Cut(vec![[0, 1].into(), [2].into()]), // 16
+        sent(ANN, 3),                                 // 17
+        answered(ANN, 3, Level::Replicated),          // 18
+        OpKind::Healed,                               // 19
+        saw(ANN, line(3)),                            // 20
+        saw(BOB, line(3)),                            // 21
     ];
     ops.extend(all_read(&[line(1), line(2), line(3)]));
     ops
 }
 
-fn history(ops: Vec<What>) -> History {
+fn history(ops: Vec<OpKind>) -> History {
     let at = |(n, what)| Op { at: Time::from_micros(n as u64 * 1000), what };
     History {
         servers: ["s1", "s2", "s3"].map(str::to_owned).into(),
         sessions: ["ann", "bob", "eve"].map(str::to_owned).into(),
         rooms: [(ROOM, "lobby".to_owned())].into(),
         directs: [].into(),
-        unshown: [].into(),
-        twice: [].into(),
+        may_be_undelivered: [].into(),
+        forked_runs: [].into(),
         began_ms: 0,
         ops: ops.into_iter().enumerate().map(at).collect(),
     }
@@ -121,7 +124,7 @@ fn history(ops: Vec<What>) -> History {
 
 /// The good history with operations inserted before this index. They take no time, so all other
 /// times stay the same.
-fn with(index: usize, put_in: Vec<What>) -> History {
+fn with(index: usize, put_in: Vec<OpKind>) -> History {
     let mut history = history(good());
     let at = history.ops.get(index).map_or(Time::from_micros(99_000), |op| op.at);
     let put_in = put_in.into_iter().map(|what| Op { at, what });
@@ -131,7 +134,7 @@ fn with(index: usize, put_in: Vec<What>) -> History {
 
 /// Asserts that exactly these operations violate this rule, and no other.
 #[track_caller]
-fn breaks(rule: Rule, words: &str, index: usize, put_in: Vec<What>) {
+fn assert_violates(rule: Rule, words: &str, index: usize, put_in: Vec<OpKind>) {
     assert_eq!(check(&history(good())), [], "without them all is well");
     let found = check(&with(index, put_in));
     assert!(!found.is_empty(), "nothing was found");
@@ -142,7 +145,7 @@ fn breaks(rule: Rule, words: &str, index: usize, put_in: Vec<What>) {
 }
 
 #[track_caller]
-fn keeps_all(index: usize, put_in: Vec<What>) {
+fn assert_valid(index: usize, put_in: Vec<OpKind>) {
     assert_eq!(check(&with(index, put_in)), []);
 }
 
@@ -169,25 +172,26 @@ fn expired_messages_are_not_missed() {
 #[test]
 fn an_acknowledged_message_that_a_server_does_not_have_is_lost() {
     let both = |level| vec![sent(EVE, 9), answered(EVE, 9, level)];
-    breaks(Rule::Lost, "acknowledged as replicated", 15, both(Level::Replicated));
-    breaks(Rule::Lost, "is not on s1, s2, s3", 15, both(Level::Stored));
+    assert_violates(Rule::Lost, "acknowledged as replicated", 15, both(Level::Replicated));
+    assert_violates(Rule::Lost, "is not on s1, s2, s3", 15, both(Level::Stored));
 }
 
 #[test]
 fn only_stored_messages_may_be_lost_with_their_disk() {
-    let lost = |level, server| vec![sent(EVE, 9), answered(EVE, 9, level), What::DiskLost(server)];
-    keeps_all(15, lost(Level::Stored, EVE));
-    breaks(Rule::Lost, "stored", 15, lost(Level::Stored, ANN));
-    breaks(Rule::Lost, "replicated", 15, lost(Level::Replicated, EVE));
+    let lost =
+        |level, server| vec![sent(EVE, 9), answered(EVE, 9, level), OpKind::DiskLost(server)];
+    assert_valid(15, lost(Level::Stored, EVE));
+    assert_violates(Rule::Lost, "stored", 15, lost(Level::Stored, ANN));
+    assert_violates(Rule::Lost, "replicated", 15, lost(Level::Replicated, EVE));
     let mut before = lost(Level::Stored, EVE);
     before.rotate_right(1);
-    breaks(Rule::Lost, "stored", 15, before);
+    assert_violates(Rule::Lost, "stored", 15, before);
     // The answer was either in flight or came from the new disk.
     let mut during = lost(Level::Stored, EVE);
     during.swap(1, 2);
-    keeps_all(15, during.clone());
+    assert_valid(15, during.clone());
     during.insert(2, attached(EVE, EVE));
-    breaks(Rule::Lost, "stored", 15, during);
+    assert_violates(Rule::Lost, "stored", 15, during);
 }
 
 #[test]
@@ -195,62 +199,67 @@ fn acknowledged_event_replaced_by_resend_is_lost() {
     // Acknowledged with a key below the message's final position.
     let below = |level| {
         let (mid, key) = (line(3).mid, Some(key_of(25, 3)));
-        did(ANN, Did::Answered { ticket: 3, mid, key, level, server: 0 })
+        did(ANN, ClientOp::Answered { ticket: 3, mid, key, level, server: 0 })
     };
-    breaks(Rule::Lost, "repetition is there", 18, vec![below(Level::Stored)]);
-    breaks(Rule::Lost, "repetition is there", 18, vec![below(Level::Replicated)]);
-    keeps_all(18, vec![below(Level::Stored), What::DiskLost(0)]);
-    let found = figures(&with(18, vec![below(Level::Stored)]));
+    assert_violates(Rule::Lost, "repetition is there", 18, vec![below(Level::Stored)]);
+    assert_violates(Rule::Lost, "repetition is there", 18, vec![below(Level::Replicated)]);
+    assert_valid(18, vec![below(Level::Stored), OpKind::DiskLost(0)]);
+    let found = stats(&with(18, vec![below(Level::Stored)]));
     assert_eq!((found.repaired, found.replicated_lost), (1, 0));
 }
 
 #[test]
 fn message_delivered_twice_is_duplicated() {
-    breaks(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, line(1))]);
+    assert_violates(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, line(1))]);
     let alias = line_at(1, key_of(11, 2));
-    breaks(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, alias)]);
+    assert_violates(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, alias)]);
 }
 
 #[test]
 fn a_message_twice_on_a_page_or_in_a_timeline_is_duplicated() {
     let alias = line_at(1, key_of(15, 2));
-    breaks(Rule::Duplicated, "a page with", 21, vec![read(EVE, 0, &[line(1), alias])]);
+    assert_violates(Rule::Duplicated, "a page with", 21, vec![read(EVE, 0, &[line(1), alias])]);
     let doubled = all_read(&[line(1), alias, line(2), line(3)]);
-    breaks(Rule::Duplicated, "stands twice in lobby on s", END, doubled);
+    assert_violates(Rule::Duplicated, "stands twice in lobby on s", END, doubled);
 }
 
 #[test]
 fn delivered_message_missing_at_end_is_dirty_read() {
-    breaks(Rule::DirtyRead, "eve was shown", 21, vec![saw(EVE, line(8))]);
-    breaks(Rule::DirtyRead, "by s3", 21, vec![read(EVE, 0, &[line(8)])]);
-    keeps_all(21, vec![saw(EVE, line(8)), What::DiskLost(2)]);
+    assert_violates(Rule::DirtyRead, "eve was shown", 21, vec![saw(EVE, line(8))]);
+    assert_violates(Rule::DirtyRead, "by s3", 21, vec![read(EVE, 0, &[line(8)])]);
+    assert_valid(21, vec![saw(EVE, line(8)), OpKind::DiskLost(2)]);
 }
 
 #[test]
 fn message_moving_later_is_reordered() {
     let earlier = line_at(3, key_of(5, 2));
-    breaks(Rule::Reordered, "eve saw", 21, vec![saw(EVE, earlier)]);
+    assert_violates(Rule::Reordered, "eve saw", 21, vec![saw(EVE, earlier)]);
     let same_log = line_at(3, key_of(35, 1));
-    breaks(Rule::Reordered, "the same log", 21, vec![saw(EVE, same_log)]);
+    assert_violates(Rule::Reordered, "the same log", 21, vec![saw(EVE, same_log)]);
 }
 
 #[test]
 fn message_from_lost_disk_may_move_to_its_resend() {
     let earlier = || saw(EVE, line_at(3, key_of(5, 2)));
-    keeps_all(21, vec![earlier(), What::DiskLost(2)]);
-    keeps_all(21, vec![What::DiskLost(2), earlier()]); // it was under way
-    breaks(Rule::Reordered, "eve saw", 21, vec![What::DiskLost(2), attached(EVE, 2), earlier()]);
+    assert_valid(21, vec![earlier(), OpKind::DiskLost(2)]);
+    assert_valid(21, vec![OpKind::DiskLost(2), earlier()]); // it was under way
+    assert_violates(
+        Rule::Reordered,
+        "eve saw",
+        21,
+        vec![OpKind::DiskLost(2), attached(EVE, 2), earlier()],
+    );
 }
 
 #[test]
 fn message_may_move_earlier_to_same_id() {
-    keeps_all(21, vec![saw(EVE, line_at(3, key_of(35, 2)))]);
+    assert_valid(21, vec![saw(EVE, line_at(3, key_of(35, 2)))]);
 }
 
 #[test]
 fn two_messages_with_one_key_are_reordered() {
     let squeezed = line_at(2, line(3).key);
-    let both = vec![saw(EVE, line(3)), saw(EVE, Shown { key: line(3).key, ..squeezed })];
+    let both = vec![saw(EVE, line(3)), saw(EVE, SeenMessage { key: line(3).key, ..squeezed })];
     let found = check(&with(21, both));
     assert!(found.iter().all(|v| v.rule == Rule::Reordered), "{found:?}");
     assert!(found.iter().any(|v| v.what.contains("the same place")), "{found:?}");
@@ -259,37 +268,47 @@ fn two_messages_with_one_key_are_reordered() {
 #[test]
 fn unsorted_final_timeline_is_reordered() {
     let swapped = all_read(&[line(2), line(1), line(3)]);
-    breaks(Rule::Reordered, "does not rise", END, swapped);
+    assert_violates(Rule::Reordered, "does not rise", END, swapped);
 }
 
 #[test]
 fn page_missing_own_write_violates_read_your_writes() {
-    breaks(Rule::ReadYourWrites, "bob asked", 12, vec![read(BOB, 11_500, &[line(1)])]);
+    assert_violates(Rule::ReadYourWrites, "bob asked", 12, vec![read(BOB, 11_500, &[line(1)])]);
     // The page was requested before the answer, or covers an earlier part of the timeline.
-    keeps_all(12, vec![read(BOB, 10_500, &[line(1)])]);
+    assert_valid(12, vec![read(BOB, 10_500, &[line(1)])]);
     let (asked, before) = (Time::from_micros(11_500), Some(line(2).key));
     let lines = vec![line(1)];
-    let older = Did::Read { room: ROOM, asked, before, lines, more: true, complete: false };
-    keeps_all(12, vec![did(BOB, older)]);
+    let older = ClientOp::Read { room: ROOM, asked, before, lines, more: true, complete: false };
+    assert_valid(12, vec![did(BOB, older)]);
 }
 
 #[test]
 fn page_missing_seen_message_violates_monotonic_reads() {
-    breaks(Rule::MonotonicReads, "ann asked", 16, vec![read(ANN, 16_000, &[line(1)])]);
-    keeps_all(16, vec![read(ANN, 13_500, &[line(1)])]);
+    assert_violates(Rule::MonotonicReads, "ann asked", 16, vec![read(ANN, 16_000, &[line(1)])]);
+    assert_valid(16, vec![read(ANN, 13_500, &[line(1)])]);
 }
 
 #[test]
 fn complete_page_must_include_acknowledged_messages() {
     let (late, asked) = (END, 3_022_000);
     // Eve knows nothing. The last message is acknowledged at 18.
-    breaks(Rule::Incomplete, "eve asked", late, vec![complete(EVE, asked, &[line(1), line(2)])]);
-    keeps_all(late, vec![read(EVE, asked, &[line(1), line(2)])]);
-    keeps_all(late, vec![complete(EVE, 3_017_000, &[line(1), line(2)])]);
-    keeps_all(late, vec![complete(EVE, asked, &[line(1), line(2), line(3)])]);
+    assert_violates(
+        Rule::Incomplete,
+        "eve asked",
+        late,
+        vec![complete(EVE, asked, &[line(1), line(2)])],
+    );
+    assert_valid(late, vec![read(EVE, asked, &[line(1), line(2)])]);
+    assert_valid(late, vec![complete(EVE, 3_017_000, &[line(1), line(2)])]);
+    assert_valid(late, vec![complete(EVE, asked, &[line(1), line(2), line(3)])]);
     // The page was too small for all messages.
-    keeps_all(late, vec![complete(EVE, asked, &[line(2), line(3)])]);
-    breaks(Rule::Incomplete, "eve asked", late, vec![complete(EVE, asked, &[line(1), line(3)])]);
+    assert_valid(late, vec![complete(EVE, asked, &[line(2), line(3)])]);
+    assert_violates(
+        Rule::Incomplete,
+        "eve asked",
+        late,
+        vec![complete(EVE, asked, &[line(1), line(3)])],
+    );
 }
 
 #[test]
@@ -299,10 +318,10 @@ fn late_message_must_be_marked() {
     let found = |ms: u64, late: bool| {
         let newer = line_at(5, key_of(ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
-        let answered = Did::Answered { ticket: 5, mid, key, level, server: ANN };
+        let answered = ClientOp::Answered { ticket: 5, mid, key, level, server: ANN };
         let put_in = vec![sent(ANN, 5), did(ANN, answered), saw(ANN, newer), saw(BOB, newer)];
         let mut history = with(21, put_in);
-        history.ops[25].what = did(BOB, Did::Saw { room: ROOM, line: line(3), late });
+        history.ops[25].what = did(BOB, ClientOp::Saw { room: ROOM, line: line(3), late });
         let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
         history.ops.extend(all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history)
@@ -320,16 +339,19 @@ fn stale_server_may_lack_reported_logs() {
     let account = AccountId::new(100);
     let moved = |origin| {
         let stale = [Origin::new(origin)].into();
-        vec![did(ANN, Did::Attached { account, server: 2, stale }), read(ANN, 16_000, &[line(1)])]
+        vec![
+            did(ANN, ClientOp::Attached { account, server: 2, stale }),
+            read(ANN, 16_000, &[line(1)]),
+        ]
     };
-    keeps_all(16, moved(1));
-    breaks(Rule::MonotonicReads, "ann asked", 16, moved(2));
+    assert_valid(16, moved(1));
+    assert_violates(Rule::MonotonicReads, "ann asked", 16, moved(2));
 }
 
 #[test]
 fn message_before_seen_one_violates_writes_follow_reads() {
-    let reads = |lines: &[Shown]| vec![read(ANN, 16_500, lines)];
-    let fourth = Shown { account: AccountId::new(102), ..line(4) };
+    let reads = |lines: &[SeenMessage]| vec![read(ANN, 16_500, lines)];
+    let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
     let below = eve_said_and_then(Level::Stored, vec![], reads(&[line(1), line(2)]));
     assert_eq!(check(&below), []);
     let above = eve_said_and_then(Level::Stored, vec![], reads(&[line(1), line(2), fourth]));
@@ -341,10 +363,10 @@ fn message_before_seen_one_violates_writes_follow_reads() {
 
 #[test]
 fn stale_logs_are_exempt_from_writes_follow_reads() {
-    let fourth = Shown { account: AccountId::new(102), ..line(4) };
+    let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
     let moves = |lacks: u128| {
         let stale = BTreeSet::from([Origin::new(lacks)]);
-        let moved = Did::Attached { account: AccountId::new(100), server: 1, stale };
+        let moved = ClientOp::Attached { account: AccountId::new(100), server: 1, stale };
         let after = vec![read(ANN, 16_500, &[line(1), line(2), fourth]), did(ANN, moved)];
         check(&eve_said_and_then(Level::Stored, vec![], after))
     };
@@ -354,13 +376,13 @@ fn stale_logs_are_exempt_from_writes_follow_reads() {
 
 /// The good history in which Eve sends a fourth message during the partition, with more operations
 /// inserted before it.
-fn eve_said(level: Level, put_in: Vec<What>) -> History {
+fn eve_said(level: Level, put_in: Vec<OpKind>) -> History {
     eve_said_and_then(level, put_in, vec![])
 }
 
 /// The same, with more operations inserted after it.
-fn eve_said_and_then(level: Level, before: Vec<What>, after: Vec<What>) -> History {
-    let fourth = Shown { account: AccountId::new(102), ..line(4) };
+fn eve_said_and_then(level: Level, before: Vec<OpKind>, after: Vec<OpKind>) -> History {
+    let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
     let mut said = before;
     said.extend([sent(EVE, 4), answered(EVE, 4, level)]);
     said.extend(after);
@@ -375,10 +397,10 @@ fn eve_said_and_then(level: Level, before: Vec<What>, after: Vec<What>) -> Histo
 fn minority_must_not_report_replicated() {
     assert_eq!(check(&eve_said(Level::Stored, vec![])), []);
     // Eve's message, and the event in its answer, have a timestamp of this millisecond.
-    let made_at = |ms: u64, before: Vec<What>| {
+    let made_at = |ms: u64, before: Vec<OpKind>| {
         let mut history = eve_said(Level::Replicated, before);
         for op in &mut history.ops {
-            if let What::Client(EVE, Did::Answered { key: Some(key), .. }) = &mut op.what {
+            if let OpKind::Client(EVE, ClientOp::Answered { key: Some(key), .. }) = &mut op.what {
                 key.hlc = Hlc::at_ms(ms);
             }
         }
@@ -388,55 +410,60 @@ fn minority_must_not_report_replicated() {
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].rule, Rule::MinorityReplicated);
     assert!(found[0].what.contains("by s3"), "{}", found[0]);
-    assert_eq!(made_at(99, vec![What::Healed]), [], "the heal came first");
+    assert_eq!(made_at(99, vec![OpKind::Healed]), [], "the heal came first");
     // Eve resends a message that was replicated before the partition.
     assert_eq!(check(&eve_said(Level::Replicated, vec![])), []);
 }
 
 #[test]
 fn timelines_that_are_not_the_same_on_all_servers_diverge() {
-    let other = Shown { body: 99, ..line(2) };
-    let put_in = vec![What::Final(2, ROOM, vec![line(1), other, line(3)])];
-    breaks(Rule::Diverged, "the first difference is line 2", END, put_in);
+    let other = SeenMessage { body: 99, ..line(2) };
+    let put_in = vec![OpKind::Final(2, ROOM, vec![line(1), other, line(3)])];
+    assert_violates(Rule::Diverged, "the first difference is line 2", END, put_in);
 }
 
 #[test]
 fn delivered_content_must_match_final_content() {
-    let other = Shown { body: 99, ..line(2) };
-    breaks(Rule::Diverged, "another content", 21, vec![saw(EVE, other)]);
+    let other = SeenMessage { body: 99, ..line(2) };
+    assert_violates(Rule::Diverged, "another content", 21, vec![saw(EVE, other)]);
 }
 
 #[test]
 fn nothing_is_delivered_after_room_closed() {
-    let out = vec![did(EVE, Did::Closed(ROOM)), saw(EVE, line(3))];
-    breaks(Rule::KickedHeard, "eve was shown", 21, out);
-    let back = vec![did(EVE, Did::Closed(ROOM)), opened(EVE, 0), saw(EVE, line(3))];
-    keeps_all(21, back);
+    let out = vec![did(EVE, ClientOp::Closed(ROOM)), saw(EVE, line(3))];
+    assert_violates(Rule::KickedHeard, "eve was shown", 21, out);
+    let back = vec![did(EVE, ClientOp::Closed(ROOM)), opened(EVE, 0), saw(EVE, line(3))];
+    assert_valid(21, back);
 }
 
 /// Ann learns of a kick with timestamp `at` in this origin's log.
-fn kick(account: u128, at: u64, origin: u128) -> What {
+fn kick(account: u128, at: u64, origin: u128) -> OpKind {
     let (account, key) = (AccountId::new(account), key_of(at, origin));
-    did(ANN, Did::Kicked { room: ROOM, account, key })
+    did(ANN, ClientOp::Kicked { room: ROOM, account, key })
 }
 
-fn join(account: u128, at: u64) -> What {
+fn join(account: u128, at: u64) -> OpKind {
     let (account, key) = (AccountId::new(account), key_of(at, 1));
-    did(EVE, Did::Joined { room: ROOM, account, key })
+    did(EVE, ClientOp::Joined { room: ROOM, account, key })
 }
 
 #[test]
 fn kicked_user_receives_nothing_later_in_same_log() {
     let hears = || saw(EVE, line(3));
-    keeps_all(21, vec![hears()]);
-    breaks(Rule::KickedHeard, "eve was shown", 21, vec![kick(102, 25, 1), hears()]);
-    breaks(Rule::KickedHeard, "eve was shown", 21, vec![join(102, 24), kick(102, 25, 1), hears()]);
+    assert_valid(21, vec![hears()]);
+    assert_violates(Rule::KickedHeard, "eve was shown", 21, vec![kick(102, 25, 1), hears()]);
+    assert_violates(
+        Rule::KickedHeard,
+        "eve was shown",
+        21,
+        vec![join(102, 24), kick(102, 25, 1), hears()],
+    );
     // The kick is in another server's log or in a forked one, or the user has rejoined.
-    keeps_all(21, vec![kick(102, 25, 2), hears()]);
+    assert_valid(21, vec![kick(102, 25, 2), hears()]);
     let mut cloned = with(21, vec![kick(102, 25, 1), hears()]);
-    cloned.twice.insert(key_of(25, 1).origin);
+    cloned.forked_runs.insert(key_of(25, 1).origin);
     assert_eq!(check(&cloned), []);
-    keeps_all(21, vec![kick(102, 25, 1), join(102, 26), hears()]);
+    assert_valid(21, vec![kick(102, 25, 1), join(102, 26), hears()]);
 }
 
 #[test]
@@ -453,40 +480,40 @@ fn kicked_user_posts_nothing_later_in_same_log() {
 
 #[test]
 fn undelivered_message_in_open_room_is_missed() {
-    breaks(Rule::Missed, "eve had lobby open", 4, vec![opened(EVE, 0)]);
+    assert_violates(Rule::Missed, "eve had lobby open", 4, vec![opened(EVE, 0)]);
     // The room was opened later, or the session ended early.
-    keeps_all(6, vec![opened(EVE, 0)]);
-    keeps_all(4, vec![opened(EVE, 0), did(EVE, Did::Ended)]);
+    assert_valid(6, vec![opened(EVE, 0)]);
+    assert_valid(4, vec![opened(EVE, 0), did(EVE, ClientOp::Ended)]);
 }
 
 #[test]
 fn message_nobody_sent_is_invented() {
-    let nobodys = Shown { account: AccountId::new(109), ..line(4) };
+    let nobodys = SeenMessage { account: AccountId::new(109), ..line(4) };
     let found = all_read(&[line(1), line(2), line(3), nobodys]);
     let seen = vec![saw(ANN, nobodys), saw(BOB, nobodys)];
     let put_in: Vec<_> = seen.into_iter().chain(found).collect();
-    breaks(Rule::Invented, "nobody said it", END, put_in);
+    assert_violates(Rule::Invented, "nobody said it", END, put_in);
 }
 
 #[test]
 fn unanswered_message_may_exist_but_refused_may_not() {
-    let fourth = Shown { account: AccountId::new(102), ..line(4) };
-    let there = |mut before: Vec<What>| {
+    let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
+    let there = |mut before: Vec<OpKind>| {
         before.extend([saw(ANN, fourth), saw(BOB, fourth)]);
         before.extend(all_read(&[line(1), line(2), line(3), fourth]));
         before
     };
-    keeps_all(END, there(vec![sent(EVE, 4)]));
-    let refused = did(EVE, Did::Refused { ticket: 4, why: "too long".into() });
-    breaks(Rule::Invented, "refused", END, there(vec![sent(EVE, 4), refused]));
+    assert_valid(END, there(vec![sent(EVE, 4)]));
+    let refused = did(EVE, ClientOp::Refused { ticket: 4, why: "too long".into() });
+    assert_violates(Rule::Invented, "refused", END, there(vec![sent(EVE, 4), refused]));
 }
 
 #[test]
 fn a_room_that_was_not_read_from_every_server_proves_nothing() {
     let other = RoomId::new(8);
-    let spoken = did(EVE, Did::Sent { ticket: 9, room: other });
-    breaks(Rule::Unread, "s1, s2, s3", 21, vec![spoken]);
-    breaks(Rule::Unread, "s2, s3", 21, vec![What::Final(0, other, vec![])]);
+    let spoken = did(EVE, ClientOp::Sent { ticket: 9, room: other });
+    assert_violates(Rule::Unread, "s1, s2, s3", 21, vec![spoken]);
+    assert_violates(Rule::Unread, "s2, s3", 21, vec![OpKind::Final(0, other, vec![])]);
 }
 
 #[test]
@@ -499,25 +526,25 @@ fn every_rule_is_tested_here_by_name() {
 
 #[test]
 fn stats_count_operations() {
-    let found = figures(&eve_said(Level::Stored, vec![]));
+    let found = stats(&eve_said(Level::Stored, vec![]));
     assert_eq!((found.sent, found.replicated, found.stored_only), (4, 3, 1));
     assert_eq!((found.refused, found.unknown, found.pages), (0, 0, 2));
     assert_eq!((found.replicated_lost, found.stored_lost), (0, 0));
     assert_eq!(found.shown, 8);
-    let lost = figures(&with(15, vec![sent(EVE, 9), answered(EVE, 9, Level::Stored)]));
+    let lost = stats(&with(15, vec![sent(EVE, 9), answered(EVE, 9, Level::Stored)]));
     assert_eq!((lost.replicated_lost, lost.stored_lost), (0, 1));
 }
 
 #[test]
 fn stats_report_longest_wait_and_silence() {
-    let found = figures(&history(good()));
+    let found = stats(&history(good()));
     let ms = Duration::from_millis;
     assert_eq!(found.answered.max, ms(1));
     assert_eq!(found.until_replicated, Quantiles { count: 3, p50: ms(1), p99: ms(4), max: ms(4) });
     // Bob receives nothing from 13 to 21, and the last message is sent at 17.
     assert_eq!(found.stalls[&BOB].silence, ms(8));
     assert_eq!(found.stalls[&BOB].answer, ms(1));
-    let waits = figures(&with(15, vec![sent(EVE, 9)]));
+    let waits = stats(&with(15, vec![sent(EVE, 9)]));
     assert_eq!(waits.stalls[&EVE].answer, ms(9), "unanswered until the end");
 }
 

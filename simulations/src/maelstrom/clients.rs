@@ -16,11 +16,11 @@ use serde_json::json;
 use super::message::Message;
 
 /// How long a client waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The kind of a client's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Asked {
+enum RequestKind {
     Init,
     Topology,
     Broadcast(u64),
@@ -30,7 +30,7 @@ enum Asked {
 
 /// What was observed about a broadcast value.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Fate {
+pub struct ValueStatus {
     /// When a client first knew of it.
     pub known: Option<Time>,
     /// When the last read without it started.
@@ -48,13 +48,13 @@ pub struct Clients {
     last_id: u64,
     next_value: u64,
     /// Unanswered requests by ID, with their node and start time.
-    open: BTreeMap<u64, (Asked, usize, Time)>,
-    fates: BTreeMap<u64, Fate>,
+    open: BTreeMap<u64, (RequestKind, usize, Time)>,
+    statuses: BTreeMap<u64, ValueStatus>,
     broadcasts: u64,
     reads: u64,
     timed_out: u64,
     /// The problems found in the answers.
-    wrong: Vec<String>,
+    errors: Vec<String>,
 }
 
 impl Clients {
@@ -67,26 +67,26 @@ impl Clients {
             last_id: 0,
             next_value: 0,
             open: BTreeMap::new(),
-            fates: BTreeMap::new(),
+            statuses: BTreeMap::new(),
             broadcasts: 0,
             reads: 0,
             timed_out: 0,
-            wrong: Vec::new(),
+            errors: Vec::new(),
         }
     }
 
-    fn ask(&mut self, now: Time, to: usize, asked: Asked) -> (usize, String) {
+    fn ask(&mut self, now: Time, to: usize, asked: RequestKind) -> (usize, String) {
         self.last_id += 1;
         let mut body = match asked {
-            Asked::Init => json!({
+            RequestKind::Init => json!({
                 "type": "init", "node_id": self.nodes[to], "node_ids": self.nodes,
             }),
             // Maelstrom offers a grid. A line is enough for a node that ignores the topology.
-            Asked::Topology => json!({"type": "topology", "topology": {
+            RequestKind::Topology => json!({"type": "topology", "topology": {
                 &self.nodes[to]: [self.nodes[(to + 1) % self.nodes.len()]],
             }}),
-            Asked::Broadcast(value) => json!({"type": "broadcast", "message": value}),
-            Asked::Read | Asked::FinalRead => json!({"type": "read"}),
+            RequestKind::Broadcast(value) => json!({"type": "broadcast", "message": value}),
+            RequestKind::Read | RequestKind::FinalRead => json!({"type": "read"}),
         };
         body["msg_id"] = self.last_id.into();
         let body = body.as_object().cloned().unwrap_or_default();
@@ -98,8 +98,8 @@ impl Clients {
     /// Sends every node its identity and its topology.
     pub fn begin(&mut self, now: Time) -> Vec<(usize, String)> {
         let all = 0..self.nodes.len();
-        let inits: Vec<_> = all.clone().map(|n| self.ask(now, n, Asked::Init)).collect();
-        inits.into_iter().chain(all.map(|n| self.ask(now, n, Asked::Topology))).collect()
+        let inits: Vec<_> = all.clone().map(|n| self.ask(now, n, RequestKind::Init)).collect();
+        inits.into_iter().chain(all.map(|n| self.ask(now, n, RequestKind::Topology))).collect()
     }
 
     /// Returns the next operation, or `None` if every client is busy, and the delay until the one
@@ -114,13 +114,13 @@ impl Clients {
         };
         let asked = if self.rng.one_in(2) {
             self.reads += 1;
-            Asked::Read
+            RequestKind::Read
         } else {
             let value = self.next_value;
             self.next_value += 1;
             self.broadcasts += 1;
-            self.fates.insert(value, Fate::default());
-            Asked::Broadcast(value)
+            self.statuses.insert(value, ValueStatus::default());
+            RequestKind::Broadcast(value)
         };
         (Some(self.ask(now, to, asked)), pause)
     }
@@ -128,45 +128,45 @@ impl Clients {
     /// Sends the final reads.
     pub fn end(&mut self, now: Time) -> Vec<(usize, String)> {
         self.reads += self.nodes.len() as u64;
-        (0..self.nodes.len()).map(|n| self.ask(now, n, Asked::FinalRead)).collect()
+        (0..self.nodes.len()).map(|n| self.ask(now, n, RequestKind::FinalRead)).collect()
     }
 
     /// Handles an answer.
     pub fn answer(&mut self, now: Time, message: &Message) {
-        let open = message.answers().and_then(|id| self.open.remove(&id));
+        let open = message.in_reply_to().and_then(|id| self.open.remove(&id));
         let Some((asked, node, since)) = open else {
-            self.wrong.push(format!("an answer to nothing: {}", message.line()));
+            self.errors.push(format!("an answer to nothing: {}", message.line()));
             return;
         };
         let expected = match asked {
-            Asked::Init => "init_ok",
-            Asked::Topology => "topology_ok",
-            Asked::Broadcast(_) => "broadcast_ok",
-            Asked::Read | Asked::FinalRead => "read_ok",
+            RequestKind::Init => "init_ok",
+            RequestKind::Topology => "topology_ok",
+            RequestKind::Broadcast(_) => "broadcast_ok",
+            RequestKind::Read | RequestKind::FinalRead => "read_ok",
         };
         if message.kind() != expected || message.src != self.nodes[node] {
-            self.wrong.push(format!("no answer to {asked:?}: {}", message.line()));
+            self.errors.push(format!("no answer to {asked:?}: {}", message.line()));
             return;
         }
         match asked {
-            Asked::Init | Asked::Topology => {}
-            Asked::Broadcast(value) => {
-                self.fates.entry(value).or_default().known.get_or_insert(now);
+            RequestKind::Init | RequestKind::Topology => {}
+            RequestKind::Broadcast(value) => {
+                self.statuses.entry(value).or_default().known.get_or_insert(now);
             }
-            Asked::Read | Asked::FinalRead => {
+            RequestKind::Read | RequestKind::FinalRead => {
                 let values = message.body.get("messages").and_then(|m| m.as_array());
                 let values: Option<BTreeSet<u64>> =
                     values.and_then(|all| all.iter().map(|value| value.as_u64()).collect());
                 match values {
-                    Some(values) => self.read(now, since, &values, asked == Asked::FinalRead),
-                    None => self.wrong.push(format!("no list of numbers: {}", message.line())),
+                    Some(values) => self.read(now, since, &values, asked == RequestKind::FinalRead),
+                    None => self.errors.push(format!("no list of numbers: {}", message.line())),
                 }
             }
         }
     }
 
     fn read(&mut self, now: Time, since: Time, values: &BTreeSet<u64>, last: bool) {
-        for (value, fate) in &mut self.fates {
+        for (value, fate) in &mut self.statuses {
             if values.contains(value) {
                 fate.known.get_or_insert(now);
                 fate.finals += usize::from(last);
@@ -174,15 +174,15 @@ impl Clients {
                 fate.absent = fate.absent.max(Some(since));
             }
         }
-        for value in values.iter().filter(|value| !self.fates.contains_key(value)) {
-            self.wrong.push(format!("{value} was read and never sent"));
+        for value in values.iter().filter(|value| !self.statuses.contains_key(value)) {
+            self.errors.push(format!("{value} was read and never sent"));
         }
     }
 
     /// Times out requests that have waited too long.
     pub fn expire(&mut self, now: Time) {
         let before = self.open.len();
-        self.open.retain(|_, (_, _, since)| now.since(*since) < PATIENCE);
+        self.open.retain(|_, (_, _, since)| now.since(*since) < TIMEOUT);
         self.timed_out += (before - self.open.len()) as u64;
     }
 
@@ -197,8 +197,8 @@ impl Clients {
     }
 
     /// The status of every value.
-    pub const fn fates(&self) -> &BTreeMap<u64, Fate> {
-        &self.fates
+    pub const fn statuses(&self) -> &BTreeMap<u64, ValueStatus> {
+        &self.statuses
     }
 
     /// The number of operations that timed out.
@@ -207,13 +207,13 @@ impl Clients {
     }
 
     /// Descriptions of the invalid answers.
-    pub fn wrong(&self) -> &[String] {
-        &self.wrong
+    pub fn errors(&self) -> &[String] {
+        &self.errors
     }
 }
 
 /// How long a known value took to become stable, according to the reads.
-pub fn stable_after(fate: &Fate) -> Option<Duration> {
+pub fn stable_after(fate: &ValueStatus) -> Option<Duration> {
     let known = fate.known?;
     Some(fate.absent.map_or(Duration::ZERO, |absent| absent.since(known)))
 }

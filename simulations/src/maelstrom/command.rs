@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use super::drive::{self, Scenario};
-use super::network::{Cut, Latency};
+use super::network::{Latency, PartitionKind};
 use super::node::{NODES_MAX, Options};
 use super::processes;
+use super::workload::{self, Scenario};
 
 /// What the command line says. The defaults are the published challenge.
 #[derive(Args, Clone, Debug)]
@@ -71,13 +71,13 @@ enum Kind {
 }
 
 impl Kind {
-    fn cuts(self) -> Vec<Cut> {
+    fn cuts(self) -> Vec<PartitionKind> {
         match self {
-            Self::One => vec![Cut::One],
-            Self::MinorityThird => vec![Cut::MinorityThird],
-            Self::Majority => vec![Cut::Majority],
-            Self::MajoritiesRing => vec![Cut::MajoritiesRing],
-            Self::Any => Cut::ALL.to_vec(),
+            Self::One => vec![PartitionKind::One],
+            Self::MinorityThird => vec![PartitionKind::MinorityThird],
+            Self::Majority => vec![PartitionKind::Majority],
+            Self::MajoritiesRing => vec![PartitionKind::MajoritiesRing],
+            Self::Any => PartitionKind::ALL.to_vec(),
         }
     }
 }
@@ -106,7 +106,7 @@ impl Command {
     pub fn run(&self) -> ExitCode {
         let scenario = self.scenario();
         let report = match &self.bin {
-            None => drive::run(&scenario),
+            None => workload::run(&scenario),
             Some(program) => match processes::run(&scenario, program) {
                 Ok(report) => report,
                 Err(error) => {
@@ -116,6 +116,6 @@ impl Command {
             },
         };
         println!("{report}");
-        if report.is_right() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+        if report.is_correct() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
 }

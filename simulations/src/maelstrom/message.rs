@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use chatty_core::types::hex;
+use chatty_core::types::strings::hex;
 use chatty_core::wire::Wire;
 use chatty_core::wire::frame::Frame;
 use serde_json::{Map, Value, json};
@@ -103,13 +103,13 @@ impl Message {
     }
 
     /// The ID of the request that this replies to.
-    pub fn answers(&self) -> Option<u64> {
+    pub fn in_reply_to(&self) -> Option<u64> {
         self.body.get("in_reply_to")?.as_u64()
     }
 }
 
 /// Builds the body that carries one batch of frames from one node to another.
-pub fn carry(frames: &[impl AsRef<Frame>]) -> Map<String, Value> {
+pub fn encode_frames(frames: &[impl AsRef<Frame>]) -> Map<String, Value> {
     let frames: Vec<Value> = frames
         .iter()
         .map(|frame| {
@@ -128,7 +128,7 @@ pub fn carry(frames: &[impl AsRef<Frame>]) -> Map<String, Value> {
 ///
 /// # Errors
 /// The error of the first frame that cannot be decoded.
-pub fn carried(body: &Map<String, Value>) -> Result<Vec<Frame>, Malformed> {
+pub fn decode_frames(body: &Map<String, Value>) -> Result<Vec<Frame>, Malformed> {
     let Some(Value::Array(frames)) = body.get("frames") else {
         return Err(Malformed::Field("frames"));
     };
@@ -152,11 +152,11 @@ mod tests {
     #[test]
     fn frames_round_trip() {
         let frames = [Frame::Digest(Digest { hash: 7 }), Frame::Prune(Logs { logs: vec![] })];
-        let body = carry(&frames.clone().map(Arc::new));
+        let body = encode_frames(&frames.clone().map(Arc::new));
         let message = Message { src: "n1".into(), dest: "n2".into(), body };
         let read = Message::parse(&message.line()).unwrap();
         assert_eq!(read, message);
-        assert_eq!(carried(&read.body).unwrap(), frames);
+        assert_eq!(decode_frames(&read.body).unwrap(), frames);
     }
 
     #[test]
@@ -186,7 +186,7 @@ mod tests {
             (r#"{"frames":["03"]}"#, "cannot be read"),
         ] {
             let body = serde_json::from_str(frames).unwrap();
-            let error = carried(&body).unwrap_err().to_string();
+            let error = decode_frames(&body).unwrap_err().to_string();
             assert!(error.contains(why), "{frames}: {error}");
         }
     }

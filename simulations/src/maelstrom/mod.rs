@@ -14,7 +14,7 @@
 
 pub mod clients;
 pub mod command;
-pub mod drive;
+pub mod workload;
 pub mod message;
 pub mod network;
 pub mod node;

@@ -46,7 +46,7 @@ fn unit(rng: &mut Rng) -> f64 {
 
 /// The shape of a partition, with Jepsen's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Cut {
+pub enum PartitionKind {
     /// One node is separated from all others.
     One,
     /// Less than a third is separated from all others.
@@ -57,7 +57,7 @@ pub enum Cut {
     MajoritiesRing,
 }
 
-impl Cut {
+impl PartitionKind {
     /// All shapes.
     pub const ALL: [Self; 4] =
         [Self::One, Self::MinorityThird, Self::Majority, Self::MajoritiesRing];
@@ -87,7 +87,7 @@ impl Cut {
 
 /// A network's traffic counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-pub struct Carried {
+pub struct TrafficCounts {
     /// Messages sent between nodes, including lost ones.
     pub servers: u64,
     /// Their bytes.
@@ -100,7 +100,7 @@ pub struct Carried {
 
 /// A message in flight to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct Packet {
     /// The index of the sending node, or `None` for a client.
     pub from: Option<usize>,
     /// The index of the receiving node.
@@ -115,9 +115,9 @@ pub struct Network {
     /// The loss between nodes, in parts per million.
     loss_ppm: u64,
     cut: BTreeSet<(usize, usize)>,
-    under_way: BTreeMap<(Time, u64), Line>,
+    in_flight: BTreeMap<(Time, u64), Packet>,
     sent: u64,
-    carried: Carried,
+    traffic: TrafficCounts,
     rng: Rng,
 }
 
@@ -128,39 +128,39 @@ impl Network {
             latency,
             loss_ppm,
             cut: BTreeSet::new(),
-            under_way: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             sent: 0,
-            carried: Carried { servers: 0, bytes: 0, clients: 0, lost: 0 },
+            traffic: TrafficCounts { servers: 0, bytes: 0, clients: 0, lost: 0 },
             rng,
         }
     }
 
     /// Sends a message.
-    pub fn send(&mut self, now: Time, line: Line) {
+    pub fn send(&mut self, now: Time, line: Packet) {
         let between_nodes = line.from.is_some();
         if between_nodes {
-            self.carried.servers += 1;
-            self.carried.bytes += line.text.len() as u64 + 1;
+            self.traffic.servers += 1;
+            self.traffic.bytes += line.text.len() as u64 + 1;
         } else {
-            self.carried.clients += 1;
+            self.traffic.clients += 1;
         }
         if between_nodes && self.rng.below(1_000_000) < self.loss_ppm {
-            self.carried.lost += 1;
+            self.traffic.lost += 1;
             return;
         }
         let delay = if between_nodes { self.latency.draw(&mut self.rng) } else { Duration::ZERO };
         self.sent += 1;
-        self.under_way.insert((now + delay, self.sent), line);
+        self.in_flight.insert((now + delay, self.sent), line);
     }
 
     /// Counts a node's answer to a client.
     pub const fn answered(&mut self) {
-        self.carried.clients += 1;
+        self.traffic.clients += 1;
     }
 
     /// Returns the next message that has arrived by now.
-    pub fn arrive(&mut self, now: Time) -> Option<Line> {
-        while let Some(first) = self.under_way.first_entry() {
+    pub fn arrive(&mut self, now: Time) -> Option<Packet> {
+        while let Some(first) = self.in_flight.first_entry() {
             if first.key().0 > now {
                 return None;
             }
@@ -168,14 +168,14 @@ impl Network {
             if line.from.is_none_or(|from| !self.cut.contains(&(from, line.to))) {
                 return Some(line);
             }
-            self.carried.lost += 1;
+            self.traffic.lost += 1;
         }
         None
     }
 
     /// When the next message arrives.
     pub fn next_arrival(&self) -> Option<Time> {
-        self.under_way.first_key_value().map(|((at, _), _)| *at)
+        self.in_flight.first_key_value().map(|((at, _), _)| *at)
     }
 
     /// Blocks exactly these pairs of nodes.
@@ -184,8 +184,8 @@ impl Network {
     }
 
     /// The traffic so far.
-    pub const fn carried(&self) -> Carried {
-        self.carried
+    pub const fn traffic(&self) -> TrafficCounts {
+        self.traffic
     }
 }
 
@@ -193,8 +193,8 @@ impl Network {
 mod tests {
     use super::*;
 
-    fn line(from: Option<usize>, to: usize) -> Line {
-        Line { from, to, text: "x".into() }
+    fn line(from: Option<usize>, to: usize) -> Packet {
+        Packet { from, to, text: "x".into() }
     }
 
     fn network(loss_ppm: u64) -> Network {
@@ -212,7 +212,7 @@ mod tests {
         let due = start + Duration::from_millis(100);
         assert_eq!(network.next_arrival(), Some(due));
         assert_eq!(network.arrive(due), Some(line(Some(1), 0)));
-        let carried = network.carried();
+        let carried = network.traffic();
         assert_eq!((carried.servers, carried.clients, carried.lost), (1, 1, 0));
     }
 
@@ -221,7 +221,7 @@ mod tests {
         let mut network = network(1_000_000);
         network.send(Time::from_micros(0), line(Some(1), 0));
         assert_eq!(network.next_arrival(), None);
-        assert_eq!((network.carried().servers, network.carried().lost), (1, 1));
+        assert_eq!((network.traffic().servers, network.traffic().lost), (1, 1));
     }
 
     #[test]
@@ -236,17 +236,17 @@ mod tests {
         assert_eq!(network.arrive(due), Some(line(None, 0)));
         assert_eq!(network.arrive(due), Some(line(Some(2), 0)));
         assert_eq!(network.arrive(due), None);
-        assert_eq!(network.carried().lost, 1);
+        assert_eq!(network.traffic().lost, 1);
     }
 
     #[test]
     fn partitions_are_symmetric_with_expected_sizes() {
         for seed in 0..20 {
             for (cut, most_cut) in [
-                (Cut::One, 24),
-                (Cut::MinorityThird, 17),
-                (Cut::Majority, 13),
-                (Cut::MajoritiesRing, 12),
+                (PartitionKind::One, 24),
+                (PartitionKind::MinorityThird, 17),
+                (PartitionKind::Majority, 13),
+                (PartitionKind::MajoritiesRing, 12),
             ] {
                 let pairs = cut.pairs(25, &mut Rng::new(seed));
                 assert!(pairs.iter().all(|(a, b)| a != b && pairs.contains(&(*b, *a))), "{cut:?}");

@@ -22,12 +22,12 @@ use chatty_core::config::Timing;
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::id::LinkId;
 use chatty_core::io::Output;
-use chatty_core::node::broadcast::Counts;
+use chatty_core::node::broadcast::BroadcastStats;
 use chatty_core::time::{Now, Time};
 use chatty_core::wire::frame::Frame;
 use serde_json::{Map, Value, json};
 
-use super::message::{Code, Message, carried, carry};
+use super::message::{Code, Message, decode_frames, encode_frames};
 use member::Member;
 
 /// The maximum number of nodes in a cluster.
@@ -75,11 +75,11 @@ impl Options {
 
 /// A node's output.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Said {
+pub enum NodeOutput {
     /// A message for standard output, without a line terminator.
     Line(String),
     /// A warning for standard error about something that was ignored.
-    Complaint(String),
+    Diagnostic(String),
 }
 
 /// A node.
@@ -87,7 +87,7 @@ pub struct Node {
     options: Options,
     seed: u64,
     member: Option<Member>,
-    out: VecDeque<Said>,
+    out: VecDeque<NodeOutput>,
 }
 
 impl Node {
@@ -97,17 +97,17 @@ impl Node {
     }
 
     /// Handles an input line.
-    pub fn line(&mut self, now: Now, line: &str) {
+    pub fn handle_line(&mut self, now: Now, line: &str) {
         match Message::parse(line) {
             Ok(message) => self.message(now, &message),
-            Err(error) => self.complain(format!("ignored {error}")),
+            Err(error) => self.warn(format!("ignored {error}")),
         }
     }
 
     fn message(&mut self, now: Now, message: &Message) {
         if message.kind() == "frames" {
             if let Err(why) = self.frames(now, message) {
-                self.complain(format!("ignored frames of {:?}: {why}", message.src));
+                self.warn(format!("ignored frames of {:?}: {why}", message.src));
             }
             return;
         }
@@ -118,7 +118,7 @@ impl Node {
             "read" => self.read(),
             "error" => {
                 // This node sends no request that could fail.
-                self.complain(format!("ignored an error: {}", message.line()));
+                self.warn(format!("ignored an error: {}", message.line()));
                 return;
             }
             "" => Err((Code::Malformed, "the body has no \"type\"".into())),
@@ -205,7 +205,7 @@ impl Node {
     fn frames(&mut self, now: Now, message: &Message) -> Result<(), String> {
         let member = self.member.as_mut().ok_or_else(|| "not initialised yet".to_string())?;
         let link = member.link(&message.src).ok_or("it is no node of this cluster")?;
-        let frames = carried(&message.body).map_err(|error| error.to_string())?;
+        let frames = decode_frames(&message.body).map_err(|error| error.to_string())?;
         for frame in frames {
             member.broadcast.frame(now, link, frame)?;
         }
@@ -242,7 +242,7 @@ impl Node {
                     Output::Persist(token, batch) => {
                         member.disk.commit(&batch);
                         if let Some(batch) = member.broadcast.persisted(now, token) {
-                            answers.extend(member.show(&batch));
+                            answers.extend(member.publish(&batch));
                         }
                     }
                     Output::Read(token, query) => {
@@ -250,9 +250,9 @@ impl Node {
                         member.broadcast.read_done(token, rows);
                     }
                     Output::Log(severity, what) => {
-                        self.out.push_back(Said::Complaint(format!("{severity:?}: {what}")));
+                        self.out.push_back(NodeOutput::Diagnostic(format!("{severity:?}: {what}")));
                     }
-                    Output::Damaged(what) => self.out.push_back(Said::Complaint(what)),
+                    Output::Damaged(what) => self.out.push_back(NodeOutput::Diagnostic(what)),
                     // There are no send queues, link failures or sessions here.
                     Output::DropQueue(..)
                     | Output::Close(..)
@@ -268,8 +268,8 @@ impl Node {
         }
         for (link, frames) in frames {
             let Some(dest) = member.name_of(link) else { continue };
-            let message = Message { src: member.name.clone(), dest, body: carry(&frames) };
-            self.out.push_back(Said::Line(message.line()));
+            let message = Message { src: member.name.clone(), dest, body: encode_frames(&frames) };
+            self.out.push_back(NodeOutput::Line(message.line()));
         }
         let src = member.name.clone();
         for (client, id) in answers {
@@ -283,7 +283,7 @@ impl Node {
     }
 
     /// Returns the next output.
-    pub fn poll(&mut self) -> Option<Said> {
+    pub fn poll(&mut self) -> Option<NodeOutput> {
         self.out.pop_front()
     }
 
@@ -293,7 +293,7 @@ impl Node {
     }
 
     /// The broadcast's counters.
-    pub fn counts(&self) -> Counts {
+    pub fn counts(&self) -> BroadcastStats {
         self.member.as_ref().map(|member| member.broadcast.counts()).unwrap_or_default()
     }
 
@@ -318,18 +318,18 @@ impl Node {
                 answer.insert("text".into(), text.into());
                 self.reply(&message.dest, &message.src, id, answer);
             }
-            None => self.complain(format!("ignored {}: {text}", message.line())),
+            None => self.warn(format!("ignored {}: {text}", message.line())),
         }
     }
 
     fn reply(&mut self, src: &str, dest: &str, id: u64, mut answer: Map<String, Value>) {
         answer.insert("in_reply_to".into(), id.into());
         let message = Message { src: src.into(), dest: dest.into(), body: answer };
-        self.out.push_back(Said::Line(message.line()));
+        self.out.push_back(NodeOutput::Line(message.line()));
     }
 
-    fn complain(&mut self, what: String) {
-        self.out.push_back(Said::Complaint(what));
+    fn warn(&mut self, what: String) {
+        self.out.push_back(NodeOutput::Diagnostic(what));
     }
 }
 

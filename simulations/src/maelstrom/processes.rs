@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use chatty_core::time::Time;
 
-use super::drive::{Scenario, Script};
-use super::node::Said;
+use super::node::NodeOutput;
 use super::report::Report;
+use super::workload::{Scenario, Script};
 
 /// The capacity of the queue of node output. When it is full, the nodes block.
 const LINES_MAX: usize = 65_536;
@@ -18,13 +18,13 @@ const LINES_MAX: usize = 65_536;
 /// The node processes. They are killed on drop.
 struct Processes {
     children: Vec<(Child, ChildStdin)>,
-    said: Receiver<(usize, Said)>,
+    output: Receiver<(usize, NodeOutput)>,
 }
 
 impl Processes {
     fn start(scenario: &Scenario, program: &Path) -> std::io::Result<Self> {
         let (sender, said) = sync_channel(LINES_MAX);
-        let mut processes = Self { children: Vec::new(), said };
+        let mut processes = Self { children: Vec::new(), output: said };
         for n in 0..scenario.nodes {
             let mut child = Command::new(program)
                 .arg("--feeds")
@@ -40,13 +40,13 @@ impl Processes {
             let stdout = child.stdout.take().ok_or_else(missing)?;
             let stderr = child.stderr.take().ok_or_else(missing)?;
             processes.children.push((child, stdin));
-            listen(n, stdout, Said::Line, sender.clone());
-            listen(n, stderr, Said::Complaint, sender.clone());
+            listen(n, stdout, NodeOutput::Line, sender.clone());
+            listen(n, stderr, NodeOutput::Diagnostic, sender.clone());
         }
         Ok(processes)
     }
 
-    fn tell(&mut self, node: usize, line: &str) -> std::io::Result<()> {
+    fn send_line(&mut self, node: usize, line: &str) -> std::io::Result<()> {
         let (_, stdin) = &mut self.children[node];
         stdin.write_all(line.as_bytes())?;
         stdin.write_all(b"\n")
@@ -65,8 +65,8 @@ impl Drop for Processes {
 fn listen(
     node: usize,
     pipe: impl std::io::Read + Send + 'static,
-    said: fn(String) -> Said,
-    to: SyncSender<(usize, Said)>,
+    said: fn(String) -> NodeOutput,
+    to: SyncSender<(usize, NodeOutput)>,
 ) {
     std::thread::spawn(move || {
         for line in BufReader::new(pipe).lines() {
@@ -93,17 +93,17 @@ pub fn run(scenario: &Scenario, program: &Path) -> std::io::Result<Report> {
         let now = clock();
         script.step(now);
         while let Some(line) = script.network.arrive(now) {
-            processes.tell(line.to, &line.text)?;
+            processes.send_line(line.to, &line.text)?;
         }
         if script.is_over(now) {
             return Ok(script.report());
         }
         let wait = script.next().since(clock()).min(Duration::from_millis(100));
-        match processes.said.recv_timeout(wait) {
+        match processes.output.recv_timeout(wait) {
             Ok((node, said)) => {
-                script.said(clock(), node, said);
-                while let Ok((node, said)) = processes.said.try_recv() {
-                    script.said(clock(), node, said);
+                script.on_output(clock(), node, said);
+                while let Ok((node, said)) = processes.output.try_recv() {
+                    script.on_output(clock(), node, said);
                 }
             }
             Err(RecvTimeoutError::Timeout) => {}

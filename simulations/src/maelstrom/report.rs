@@ -6,19 +6,19 @@ use std::time::Duration;
 use chatty_core::time::Time;
 
 use super::clients::{Clients, stable_after};
-use super::network::{Carried, Cut};
+use super::network::{PartitionKind, TrafficCounts};
 
 /// A partition that has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Healed {
+pub struct HealedPartition {
     /// Its shape.
-    pub cut: Cut,
+    pub cut: PartitionKind,
     /// When it started.
     pub began: Time,
     /// When it ended.
     pub healed: Time,
     /// How long the network stayed healthy afterwards.
-    pub whole: Duration,
+    pub healthy_for: Duration,
     /// How long after the heal all previously known values were on every node.
     pub stable: Duration,
 }
@@ -33,7 +33,7 @@ pub struct Report {
     /// Reads started, including the final ones.
     pub reads: u64,
     /// The network's traffic.
-    pub carried: Carried,
+    pub traffic: TrafficCounts,
     /// Values that were acknowledged or read, but are missing from some node at the end.
     pub lost: Vec<u64>,
     /// The number of values that were never observed and are nowhere at the end.
@@ -44,19 +44,24 @@ pub struct Report {
     /// The same latencies as measured by the workload's reads, like Maelstrom's `stable-latencies`.
     pub by_reads: Vec<Duration>,
     /// The partitions.
-    pub cuts: Vec<Healed>,
+    pub cuts: Vec<HealedPartition>,
     /// Operations without an answer.
     pub timed_out: u64,
     /// Invalid answers and the nodes' warnings.
-    pub wrong: Vec<String>,
+    pub errors: Vec<String>,
 }
 
 impl Report {
     /// Builds the report from the clients' observations.
-    pub fn new(nodes: usize, clients: &Clients, carried: Carried, cuts: Vec<Healed>) -> Self {
+    pub fn new(
+        nodes: usize,
+        clients: &Clients,
+        carried: TrafficCounts,
+        cuts: Vec<HealedPartition>,
+    ) -> Self {
         let (broadcasts, reads) = clients.operations();
-        let fates = clients.fates();
-        let known = |fate: &super::clients::Fate| fate.known.is_some();
+        let fates = clients.statuses();
+        let known = |fate: &super::clients::ValueStatus| fate.known.is_some();
         let lost = fates.iter().filter(|(_, f)| f.finals < nodes && (known(f) || f.finals > 0));
         let lost = lost.map(|(value, _)| *value).collect();
         let mut by_reads: Vec<Duration> = fates.values().filter_map(stable_after).collect();
@@ -65,20 +70,20 @@ impl Report {
             nodes,
             broadcasts,
             reads,
-            carried,
+            traffic: carried,
             lost,
             unknown: fates.values().filter(|f| !known(f) && f.finals == 0).count(),
             everywhere: Vec::new(),
             by_reads,
             cuts,
             timed_out: clients.timed_out(),
-            wrong: clients.wrong().to_vec(),
+            errors: clients.errors().to_vec(),
         }
     }
 
     /// Messages between nodes per client operation.
     pub fn messages_per_op(&self) -> f64 {
-        self.carried.servers as f64 / (self.broadcasts + self.reads).max(1) as f64
+        self.traffic.servers as f64 / (self.broadcasts + self.reads).max(1) as f64
     }
 
     /// The given percentile of sorted durations, or zero if there are none.
@@ -90,12 +95,12 @@ impl Report {
     /// The longest recovery among the heals that were followed by at least `whole` without a
     /// partition.
     pub fn slowest_heal(&self, whole: Duration) -> Option<Duration> {
-        self.cuts.iter().filter(|cut| cut.whole >= whole).map(|cut| cut.stable).max()
+        self.cuts.iter().filter(|cut| cut.healthy_for >= whole).map(|cut| cut.stable).max()
     }
 
     /// Whether nothing was lost and every answer was valid.
-    pub fn is_right(&self) -> bool {
-        self.lost.is_empty() && self.wrong.is_empty() && self.timed_out == 0
+    pub fn is_correct(&self) -> bool {
+        self.lost.is_empty() && self.errors.is_empty() && self.timed_out == 0
     }
 }
 
@@ -114,10 +119,10 @@ impl fmt::Display for Report {
         writeln!(
             f,
             "{} messages between nodes ({} lost on the way), {:.2} an operation, {:.0} bytes each",
-            self.carried.servers,
-            self.carried.lost,
+            self.traffic.servers,
+            self.traffic.lost,
             self.messages_per_op(),
-            self.carried.bytes as f64 / self.carried.servers.max(1) as f64
+            self.traffic.bytes as f64 / self.traffic.servers.max(1) as f64
         )?;
         for (what, durations) in
             [("on every node", &self.everywhere), ("stable by the reads", &self.by_reads)]
@@ -138,11 +143,11 @@ impl fmt::Display for Report {
                 "cut {:?} of {:.1} s, whole for {:.1} s: stable {:.0} ms after the heal",
                 cut.cut,
                 cut.healed.since(cut.began).as_secs_f64(),
-                cut.whole.as_secs_f64(),
+                cut.healthy_for.as_secs_f64(),
                 ms(cut.stable)
             )?;
         }
-        for wrong in &self.wrong {
+        for wrong in &self.errors {
             writeln!(f, "WRONG: {wrong}")?;
         }
         write!(f, "{} values lost, {} never acknowledged", self.lost.len(), self.unknown)?;

@@ -7,39 +7,40 @@ use super::cluster::{Action, CLASSES, Cluster, Server};
 impl Cluster {
     /// All enabled actions.
     pub(super) fn actions(&self, into: &mut Vec<Action>) {
-        if self.broken.is_some() {
+        if self.violation.is_some() {
             return;
         }
         self.progress(into);
         let idle = self.is_idle();
         for (n, server) in self.servers.iter().enumerate() {
             let Some(broadcast) = server.broadcast() else { continue };
-            if self.left.says[n] > 0 {
-                into.push(Action::Say(n));
+            if self.budget.sends[n] > 0 {
+                into.push(Action::Send(n));
             }
-            if self.may_die(n) {
-                into.push(Action::Die(n));
+            if self.may_crash(n) {
+                into.push(Action::Crash(n));
                 if broadcast.saving().is_some() {
-                    into.push(Action::DieWritten(n));
+                    into.push(Action::CrashAfterWrite(n));
                 }
             }
             for timer in broadcast.timers() {
-                let hasty = matches!(timer, Timer::Repair(_)) && !idle && self.left.hasty > 0;
-                let digest = matches!(timer, Timer::Digest(_)) && self.left.digests > 0;
+                let hasty =
+                    matches!(timer, Timer::Repair(_)) && !idle && self.budget.early_timers > 0;
+                let digest = matches!(timer, Timer::Digest(_)) && self.budget.digests > 0;
                 if hasty || digest {
                     into.push(Action::Fire(n, timer));
                 }
             }
         }
-        if self.left.cuts > 0 {
-            let whole = self.cables.iter().filter(|(_, cable)| cable.whole);
+        if self.budget.cuts > 0 {
+            let whole = self.links.iter().filter(|(_, cable)| cable.intact);
             into.extend(whole.map(|(pair, _)| Action::Cut(*pair)));
         }
     }
 
     /// The actions that happen on their own, without faults, users or premature timers.
     pub(super) fn progress(&self, into: &mut Vec<Action>) {
-        for (pair, cable) in &self.cables {
+        for (pair, cable) in &self.links {
             for side in 0..2 {
                 if !cable.up[side] {
                     continue;
@@ -49,7 +50,7 @@ impl Cluster {
                         into.push(Action::Deliver(*pair, side, *class));
                     }
                 }
-                if !cable.whole {
+                if !cable.intact {
                     into.push(Action::Notice(*pair, side));
                 }
             }
@@ -74,7 +75,7 @@ impl Cluster {
                 }
             }
             for m in n + 1..self.servers.len() {
-                if self.servers[m].run.is_some() && !self.cables.contains_key(&(n, m)) {
+                if self.servers[m].run.is_some() && !self.links.contains_key(&(n, m)) {
                     into.push(Action::Connect((n, m)));
                 }
             }
@@ -85,6 +86,6 @@ impl Cluster {
     /// prematurely.
     pub(super) fn is_idle(&self) -> bool {
         let writing = |server: &Server| server.broadcast().is_some_and(|b| b.saving().is_some());
-        self.cables.values().all(|cable| cable.is_idle()) && !self.servers.iter().any(writing)
+        self.links.values().all(|cable| cable.is_idle()) && !self.servers.iter().any(writing)
     }
 }

@@ -11,14 +11,14 @@ use chatty_core::node::broadcast::{Broadcast, Timer};
 use chatty_core::node::clock::Clock;
 use chatty_core::wire::frame::{Class, Frame};
 
-use crate::disk::Disk;
+use crate::environment::disk::Disk;
 use crate::server::slot_of;
 
 /// The frame classes used here. Order is preserved within a class.
 pub(super) const CLASSES: [Class; 3] = [Class::Control, Class::Live, Class::CatchUp];
 
 /// A 64-bit hash that is stable across runs.
-pub(super) fn print(value: impl Hash) -> u64 {
+pub(super) fn fingerprint(value: impl Hash) -> u64 {
     ahash::RandomState::with_seeds(1, 2, 3, 4).hash_one(value)
 }
 
@@ -26,7 +26,7 @@ pub(super) fn print(value: impl Hash) -> u64 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// A client of this server sends a message.
-    Say(usize),
+    Send(usize),
     /// The next frame of a class arrives at one end of a link.
     Deliver(Pair, usize, Class),
     /// The batch that a server is writing reaches its disk.
@@ -34,9 +34,9 @@ pub enum Action {
     /// A timer of a server fires.
     Fire(usize, Timer),
     /// A server crashes, and the batch being written is on its disk.
-    DieWritten(usize),
+    CrashAfterWrite(usize),
     /// A server crashes, and everything not on its disk is lost.
-    Die(usize),
+    Crash(usize),
     /// A crashed server starts as a new run.
     Start(usize),
     /// A link breaks. Everything sent from now on is lost.
@@ -54,24 +54,24 @@ pub type Pair = (usize, usize);
 #[derive(Clone)]
 pub struct Cluster {
     pub(super) servers: Vec<Server>,
-    pub(super) cables: BTreeMap<Pair, Arc<Cable>>,
+    pub(super) links: BTreeMap<Pair, Arc<ModelLink>>,
     /// The remaining budget of messages and faults.
-    pub(super) left: Left,
+    pub(super) budget: Budget,
     /// The invariant that the step into this state violated.
-    pub(super) broken: Option<Arc<str>>,
+    pub(super) violation: Option<Arc<str>>,
 }
 
 /// How many more times each bounded action may happen.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Left {
+pub(super) struct Budget {
     /// The messages left to send, per server.
-    pub(super) says: Vec<u8>,
+    pub(super) sends: Vec<u8>,
     pub(super) crashes: u8,
     /// The server that will crash, if that is fixed in advance.
     pub(super) victim: Option<usize>,
     pub(super) cuts: u8,
     /// Timers that fire before what they wait for could arrive.
-    pub(super) hasty: u8,
+    pub(super) early_timers: u8,
     /// Digest comparisons other than those of new links.
     pub(super) digests: u8,
 }
@@ -84,9 +84,9 @@ pub(super) struct Server {
     /// How many times it started.
     pub(super) starts: u8,
     /// The log and sequence number of each message that it sent, in order.
-    pub(super) said: Arc<Vec<(Log, u64)>>,
+    pub(super) sent: Arc<Vec<(Log, u64)>>,
     pub(super) slot: Slot,
-    print: u64,
+    fingerprint: u64,
     /// Whether it has changed since the fingerprint was computed.
     changed: bool,
 }
@@ -113,24 +113,24 @@ impl Server {
             run: None,
             disk: Arc::new(Disk::default()),
             starts: 0,
-            said: Arc::new(Vec::new()),
+            sent: Arc::new(Vec::new()),
             slot: slot_of(n),
-            print: 0,
+            fingerprint: 0,
             changed: true,
         }
     }
 
     /// Call this after modifying the server. [`Self::update_fingerprint`] then recomputes the
     /// fingerprint.
-    pub(super) const fn change(&mut self) {
+    pub(super) const fn mark_changed(&mut self) {
         self.changed = true;
     }
 
     /// Recomputes the fingerprint if the server has changed.
-    pub(super) fn seal(&mut self) {
+    pub(super) fn update_fingerprint(&mut self) {
         if std::mem::take(&mut self.changed) {
             let run = self.run.as_ref().map(|run| (&run.broadcast, &run.clock, run.links));
-            self.print = print((run, &self.disk, self.starts, &self.said));
+            self.fingerprint = fingerprint((run, &self.disk, self.starts, &self.sent));
         }
     }
 
@@ -145,20 +145,20 @@ impl Server {
 
 /// A connection between two servers.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Cable {
+pub(super) struct ModelLink {
     /// Each end's ID for the link. It only orders that end's own links.
-    pub(super) links: [LinkId; 2],
+    pub(super) ids: [LinkId; 2],
     /// Whether frames still get through.
-    pub(super) whole: bool,
+    pub(super) intact: bool,
     /// Which ends think it is up.
     pub(super) up: [bool; 2],
     /// The frames in flight to each end, per class.
-    pub(super) to: [[VecDeque<Letter>; 3]; 2],
+    pub(super) to: [[VecDeque<InFlightFrame>; 3]; 2],
 }
 
-impl Cable {
+impl ModelLink {
     pub(super) fn new(links: [LinkId; 2]) -> Self {
-        Self { links, whole: true, up: [true, true], to: Default::default() }
+        Self { ids: links, intact: true, up: [true, true], to: Default::default() }
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -166,7 +166,7 @@ impl Cable {
     }
 
     /// Whether its ends are still comparing digests.
-    pub(super) fn compares(&self) -> bool {
+    pub(super) fn is_comparing(&self) -> bool {
         let mut letters = self.to.iter().flatten().flatten();
         letters.any(|letter| matches!(&*letter.frame, Frame::Digest(_)))
     }
@@ -174,53 +174,54 @@ impl Cable {
 
 /// A frame in flight.
 #[derive(Clone)]
-pub(super) struct Letter {
+pub(super) struct InFlightFrame {
     pub(super) frame: Arc<Frame>,
     pub(super) cost: usize,
-    print: u64,
+    fingerprint: u64,
 }
 
-impl Letter {
+impl InFlightFrame {
     pub(super) fn new(frame: Arc<Frame>, cost: usize) -> Self {
-        let print = print(&frame);
-        Self { frame, cost, print }
+        let print = fingerprint(&frame);
+        Self { frame, cost, fingerprint: print }
     }
 }
 
-impl Hash for Letter {
+impl Hash for InFlightFrame {
     fn hash<H: Hasher>(&self, into: &mut H) {
-        self.print.hash(into);
+        self.fingerprint.hash(into);
     }
 }
 
-impl PartialEq for Letter {
+impl PartialEq for InFlightFrame {
     fn eq(&self, other: &Self) -> bool {
-        self.print == other.print
+        self.fingerprint == other.fingerprint
     }
 }
 
-impl Eq for Letter {}
+impl Eq for InFlightFrame {}
 
 impl Hash for Cluster {
     fn hash<H: Hasher>(&self, into: &mut H) {
-        self.servers.iter().for_each(|server| server.print.hash(into));
-        (&self.cables, &self.left, &self.broken).hash(into);
+        self.servers.iter().for_each(|server| server.fingerprint.hash(into));
+        (&self.links, &self.budget, &self.violation).hash(into);
     }
 }
 
 impl Cluster {
     /// A hash that is equal for equal states.
-    pub(super) fn print(&self) -> u64 {
-        print(self)
+    pub(super) fn fingerprint(&self) -> u64 {
+        fingerprint(self)
     }
 }
 
 impl PartialEq for Cluster {
     fn eq(&self, other: &Self) -> bool {
-        let prints = |cluster: &Self| cluster.servers.iter().map(|s| s.print).collect::<Vec<_>>();
+        let prints =
+            |cluster: &Self| cluster.servers.iter().map(|s| s.fingerprint).collect::<Vec<_>>();
         prints(self) == prints(other)
-            && (&self.cables, &self.left, &self.broken)
-                == (&other.cables, &other.left, &other.broken)
+            && (&self.links, &self.budget, &self.violation)
+                == (&other.links, &other.budget, &other.violation)
     }
 }
 
@@ -236,13 +237,13 @@ impl std::fmt::Debug for Cluster {
                 server.disk.logs().iter().map(|(log, entries)| (*log, entries.len())).collect();
             writeln!(f, "on disk {disk:?}")?;
         }
-        for ((a, b), cable) in &self.cables {
-            writeln!(f, "s{}-s{}: up {:?}, whole {}", a + 1, b + 1, cable.up, cable.whole)?;
+        for ((a, b), cable) in &self.links {
+            writeln!(f, "s{}-s{}: up {:?}, whole {}", a + 1, b + 1, cable.up, cable.intact)?;
             for letter in cable.to.iter().flatten().flatten() {
                 writeln!(f, "  {:?}", letter.frame)?;
             }
         }
-        match &self.broken {
+        match &self.violation {
             Some(broken) => writeln!(f, "BROKEN: {broken}"),
             None => Ok(()),
         }

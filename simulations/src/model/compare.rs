@@ -3,50 +3,51 @@
 use ahash::AHashSet;
 use chatty_core::id::Log;
 
-use super::cluster::{Cluster, Server, print};
+use super::cluster::{Cluster, Server, fingerprint};
 use super::scope::Scope;
 
-type Prints = AHashSet<u64>;
+type Fingerprints = AHashSet<u64>;
 
 /// The outcomes of a scope.
 #[derive(Clone, Debug, Default)]
-pub struct Reached {
+pub struct Exploration {
     /// Distinct states.
     pub states: usize,
     /// Distinct contents of each disk, in all states.
-    pub disks: Prints,
+    pub disks: Fingerprints,
     /// Distinct terminal states: the disks, and what each server holds, counts, pushes and
     /// timestamps.
-    pub ends: Prints,
+    pub final_states: Fingerprints,
     /// The first violated invariant.
     pub broken: Option<String>,
 }
 
-impl Reached {
+impl Exploration {
     /// Whether another exploration had the same outcomes: the same intermediate disks and terminal
     /// states, or a violation if this one found one.
     pub fn is_same(&self, other: &Self) -> bool {
         self.broken.is_some() == other.broken.is_some()
-            && (self.broken.is_some() || (&self.disks, &self.ends) == (&other.disks, &other.ends))
+            && (self.broken.is_some()
+                || (&self.disks, &self.final_states) == (&other.disks, &other.final_states))
     }
 }
 
 /// Explores a whole scope on one thread, without stateright, until an invariant is violated.
-pub fn reach(scope: &Scope) -> Reached {
-    let mut reached = Reached::default();
-    let mut known = Prints::default();
-    let mut pending = Cluster::begin(scope);
-    known.extend(pending.iter().map(Cluster::print));
+pub fn explore_all(scope: &Scope) -> Exploration {
+    let mut reached = Exploration::default();
+    let mut known = Fingerprints::default();
+    let mut pending = Cluster::initial_states(scope);
+    known.extend(pending.iter().map(Cluster::fingerprint));
     let mut actions = Vec::new();
     while let Some(state) = pending.pop() {
         reached.states += 1;
-        if let Some(broken) = state.wrong(scope) {
+        if let Some(broken) = state.find_violation(scope) {
             reached.broken = Some(broken);
             return reached;
         }
         reached.disks.extend(state.disks());
-        if state.is_at_rest() {
-            reached.ends.insert(state.end());
+        if state.is_quiescent() {
+            reached.final_states.insert(state.final_fingerprint());
         }
         state.choices(scope, &mut actions);
         for action in actions.drain(..) {
@@ -54,7 +55,7 @@ pub fn reach(scope: &Scope) -> Reached {
             next.step(scope, action);
             reached.disks.extend(next.disks());
             next.settle(scope, |state, _| reached.disks.extend(state.disks()));
-            if known.insert(next.print()) {
+            if known.insert(next.fingerprint()) {
                 pending.push(next);
             }
         }
@@ -64,10 +65,12 @@ pub fn reach(scope: &Scope) -> Reached {
 
 impl Cluster {
     fn disks(&self) -> impl Iterator<Item = u64> {
-        self.servers.iter().map(|server| print((&server.slot, server.disk.logs(), &server.said)))
+        self.servers
+            .iter()
+            .map(|server| fingerprint((&server.slot, server.disk.logs(), &server.sent)))
     }
 
-    fn end(&self) -> u64 {
+    fn final_fingerprint(&self) -> u64 {
         let logs: Vec<Log> = self.logs().into_iter().collect();
         let one = |n: usize, server: &Server| {
             let broadcast = server.broadcast()?;
@@ -76,7 +79,7 @@ impl Cluster {
                     let declines = broadcast.declines(link, *log);
                     (broadcast.pushes(link, *log), declines, broadcast.is_pruned(link, *log))
                 });
-                (pair, each.collect::<Vec<_>>(), broadcast.has_told(link))
+                (pair, each.collect::<Vec<_>>(), broadcast.has_announced(link))
             });
             let slots = self.servers.iter().map(|server| &server.slot);
             let counted = slots.flat_map(|slot| logs.iter().map(move |log| (slot, *log)));
@@ -86,9 +89,9 @@ impl Cluster {
             Some((lasting, counted.collect::<Vec<_>>(), ends.collect::<Vec<_>>()))
         };
         let servers = self.servers.iter().enumerate().map(|(n, server)| {
-            (one(n, server), server.disk.logs(), server.disk.sums(), server.starts, &server.said)
+            (one(n, server), server.disk.logs(), server.disk.sums(), server.starts, &server.sent)
         });
-        print(servers.collect::<Vec<_>>())
+        fingerprint(servers.collect::<Vec<_>>())
     }
 }
 
@@ -103,17 +106,17 @@ mod tests {
     #[test]
     fn reductions_preserve_disks_and_final_states() {
         for (_, scope) in SCOPES.iter().filter(|(_, scope)| QUICK.contains(&scope.name)) {
-            let reduced = reach(scope);
-            let full = reach(&Scope { reduced: false, ..scope.clone() });
+            let reduced = explore_all(scope);
+            let full = explore_all(&Scope { reduced: false, ..scope.clone() });
             assert_eq!(full.broken, None, "{}", scope.name);
             assert!(
                 reduced.is_same(&full),
                 "{}: {} disks and {} ends, of {} and {}",
                 scope.name,
                 reduced.disks.len(),
-                reduced.ends.len(),
+                reduced.final_states.len(),
                 full.disks.len(),
-                full.ends.len()
+                full.final_states.len()
             );
             assert!(reduced.states < full.states, "{}", scope.name);
         }

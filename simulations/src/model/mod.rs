@@ -11,28 +11,28 @@ mod actions;
 mod cluster;
 mod compare;
 mod reduce;
-mod rules;
+mod invariants;
 pub mod scope;
 mod step;
 
 use std::time::{Duration, Instant};
 
-use chatty_core::config::Start;
+use chatty_core::config::InitialPush;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 pub use cluster::{Action, Cluster, Pair};
-pub use compare::{Reached, reach};
+pub use compare::{Exploration, explore_all};
 pub use scope::{SCOPES, Scope, Size};
 
 /// A scope as a stateright model.
-struct Explored(Scope);
+struct ScopeModel(Scope);
 
-impl Model for Explored {
+impl Model for ScopeModel {
     type State = Cluster;
     type Action = Action;
 
     fn init_states(&self) -> Vec<Cluster> {
-        Cluster::begin(&self.0)
+        Cluster::initial_states(&self.0)
     }
 
     fn actions(&self, state: &Cluster, actions: &mut Vec<Action>) {
@@ -47,10 +47,10 @@ impl Model for Explored {
         let scope = &self.0;
         let mut properties = vec![
             Property::always("every rule holds", |model: &Self, state: &Cluster| {
-                state.wrong(&model.0).is_none()
+                state.find_violation(&model.0).is_none()
             }),
             Property::sometimes("all is said and replicated", |_, state: &Cluster| {
-                state.is_at_rest() && state.all_is_replicated()
+                state.is_quiescent() && state.all_is_replicated()
             }),
         ];
         if scope.crashes > 0 && scope.fsync == scope::Pace::Slow {
@@ -63,9 +63,9 @@ impl Model for Explored {
                 state.has_pruned()
             }));
         }
-        if scope.start == Start::Pruned {
+        if scope.start == InitialPush::Pruned {
             properties.push(Property::sometimes("a link pushes nothing", |_, state: &Cluster| {
-                state.is_at_rest() && state.has_planned()
+                state.is_quiescent() && state.has_planned()
             }));
         }
         properties
@@ -84,7 +84,7 @@ pub struct Report {
     /// How long it took.
     pub took: Duration,
     /// Whether every state was explored, without stopping at a violation or the time limit.
-    pub whole: bool,
+    pub is_exhaustive: bool,
     /// A violated invariant with the steps that led to it, or a required state that was never
     /// reached.
     pub broken: Option<String>,
@@ -97,8 +97,10 @@ pub struct Report {
 #[expect(clippy::disallowed_methods, reason = "measures the check itself, outside every world")]
 pub fn check(size: Size, scope: &Scope, threads: usize, limit: Option<Duration>) -> Report {
     let began = Instant::now();
-    let mut builder =
-        Explored(scope.clone()).checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
+    let mut builder = ScopeModel(scope.clone())
+        .checker()
+        .threads(threads)
+        .finish_when(HasDiscoveries::AnyFailures);
     if let Some(limit) = limit {
         builder = builder.timeout(limit);
     }
@@ -110,7 +112,7 @@ pub fn check(size: Size, scope: &Scope, threads: usize, limit: Option<Duration>)
 
 fn report(
     scope: &Scope,
-    checker: &impl Checker<Explored>,
+    checker: &impl Checker<ScopeModel>,
     took: Duration,
     limit: Option<Duration>,
 ) -> Report {
@@ -126,7 +128,7 @@ fn report(
             continue;
         }
         broken = Some(match found {
-            Some(path) => tell(scope, &path.into_vec()),
+            Some(path) => describe_path(scope, &path.into_vec()),
             None => format!("it never happens that {}", property.name),
         });
     }
@@ -135,16 +137,16 @@ fn report(
         steps: checker.state_count(),
         depth: checker.max_depth(),
         took,
-        whole: broken.is_none() && !over,
+        is_exhaustive: broken.is_none() && !over,
         broken,
     }
 }
 
 /// Formats the path to a violation, step by step.
-fn tell(scope: &Scope, path: &[(Cluster, Option<Action>)]) -> String {
+fn describe_path(scope: &Scope, path: &[(Cluster, Option<Action>)]) -> String {
     use std::fmt::Write;
     let last = path.last();
-    let wrong = last.and_then(|(state, _)| state.wrong(scope)).unwrap_or_default();
+    let wrong = last.and_then(|(state, _)| state.find_violation(scope)).unwrap_or_default();
     let mut told = format!("{wrong}\n");
     let steps = path.iter().filter_map(|(state, action)| Some(state.steps(scope, (*action)?)));
     for (nth, action) in steps.flatten().enumerate() {

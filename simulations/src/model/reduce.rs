@@ -2,7 +2,7 @@
 //! without the reductions. `--compare` explores both ways and checks that the disk contents in all
 //! states, and all terminal states, are the same.
 //!
-//! **States that differ only in irrelevant data are merged.** [`Broadcast::forget_spent`] lists
+//! **States that differ only in irrelevant data are merged.** [`Broadcast::forget_redundant`] lists
 //! what is forgotten of a server, with the reasons. In addition:
 //!
 //! - A disk's records about other disks are only read at startup, so they are forgotten if no
@@ -26,10 +26,10 @@
 //!
 //! - A crashed server starts. Nothing else depends on that before they connect, and it writes
 //!   nothing, since every server wrote its first batch before the exploration began.
-//! - A frame is delivered that changes nothing whenever it arrives ([`Spent::Wholly`]), so losing
+//! - A frame is delivered that changes nothing whenever it arrives ([`Redundancy::Total`]), so losing
 //!   it doesn't matter either.
 //! - A frame is delivered that only reports disk contents that the receiver also holds, and that
-//!   cannot be lost ([`Spent::ButCounted`]). Nothing is sent or requested based on that count, and
+//!   cannot be lost ([`Redundancy::ExceptDiskCount`]). Nothing is sent or requested based on that count, and
 //!   a count that is too high is only found sooner.
 //! - An announcement that is such a frame is sent on a link whose ends have finished comparing.
 //!   Only a comparison reads the count. Anything that would have gone with it goes in a separate
@@ -60,35 +60,35 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use chatty_core::id::{LinkId, Log};
-use chatty_core::node::broadcast::{Broadcast, Restarts, Spent, Timer};
+use chatty_core::node::broadcast::{Broadcast, Redundancy, Restarts, Timer};
 use chatty_core::vector::Vector;
 use chatty_core::wire::frame::{Events, Frame, Range};
 
-use super::cluster::{Action, CLASSES, Cable, Cluster, Pair, Server};
+use super::cluster::{Action, CLASSES, Cluster, ModelLink, Pair, Server};
 use super::scope::{Scope, server_of};
 use super::step::end;
 
 impl Cluster {
     /// Whether a server can still crash.
-    pub(super) fn may_die(&self, n: usize) -> bool {
-        self.left.crashes > 0 && self.left.victim.is_none_or(|victim| victim == n)
+    pub(super) fn may_crash(&self, n: usize) -> bool {
+        self.budget.crashes > 0 && self.budget.victim.is_none_or(|victim| victim == n)
     }
 
     pub(super) fn restarts(&self, n: usize) -> Restarts {
-        if self.may_die(n) { Restarts::Maybe } else { Restarts::Never }
+        if self.may_crash(n) { Restarts::Maybe } else { Restarts::Never }
     }
 
     /// Whether everything that is or will be in flight on a link arrives.
-    fn is_safe(&self, pair: Pair) -> bool {
-        let whole = |cable: &Cable| cable.whole && cable.up == [true, true];
-        self.left.cuts == 0
-            && ![pair.0, pair.1].into_iter().any(|n| self.may_die(n))
-            && self.cables.get(&pair).is_some_and(|cable| whole(cable))
+    fn is_reliable(&self, pair: Pair) -> bool {
+        let whole = |cable: &ModelLink| cable.intact && cable.up == [true, true];
+        self.budget.cuts == 0
+            && ![pair.0, pair.1].into_iter().any(|n| self.may_crash(n))
+            && self.links.get(&pair).is_some_and(|cable| whole(cable))
     }
 
     /// The enabled steps that need to be explored.
     pub(super) fn choices(&self, scope: &Scope, into: &mut Vec<Action>) {
-        match self.first().filter(|_| scope.reduced && !scope.is_narrow()) {
+        match self.persistent_set().filter(|_| scope.reduced && !scope.has_tiny_queues()) {
             Some(first) => into.extend(first),
             None => self.actions(into),
         }
@@ -112,10 +112,10 @@ impl Cluster {
 
     /// Takes all conflict-free steps. The invariants are checked between them too.
     pub(super) fn settle(&mut self, scope: &Scope, mut tell: impl FnMut(&Self, Action)) {
-        while scope.reduced && !scope.is_narrow() && self.broken.is_none() {
+        while scope.reduced && !scope.has_tiny_queues() && self.violation.is_none() {
             let Some(action) = self.eager() else { break };
-            if let Some(rule) = self.broken_rule(scope) {
-                self.broken = Some(rule.into());
+            if let Some(rule) = self.violated_invariant(scope) {
+                self.violation = Some(rule.into());
                 break;
             }
             self.step(scope, action);
@@ -124,7 +124,7 @@ impl Cluster {
         if scope.reduced {
             self.forget_compared();
         }
-        self.servers.iter_mut().for_each(Server::seal);
+        self.servers.iter_mut().for_each(Server::update_fingerprint);
     }
 
     fn eager(&self) -> Option<Action> {
@@ -132,23 +132,24 @@ impl Cluster {
             return Some(Action::Start(n));
         }
         let outlook = self.outlook();
-        let (ripe, quiet) = (&outlook.ripe, outlook.quiet);
-        for (pair, cable) in &self.cables {
-            let safe = self.is_safe(*pair);
+        let (ripe, quiet) = (&outlook.completion, outlook.quiet);
+        for (pair, cable) in &self.links {
+            let safe = self.is_reliable(*pair);
             for side in (0..2).filter(|side| cable.up[*side]) {
                 let n = end(*pair, side);
                 let Some(broadcast) = self.servers[n].broadcast() else { continue };
-                let link = cable.links[side];
+                let link = cable.ids[side];
                 for (class, queue) in CLASSES.iter().zip(&cable.to[side]) {
                     let Some(first) = queue.front() else { continue };
-                    let eager = match (broadcast.is_spent(link, &first.frame), &*first.frame) {
-                        (Some(Spent::Wholly), _) => true,
-                        (Some(Spent::ButCounted), _) => safe,
+                    let eager = match (broadcast.redundancy(link, &first.frame), &*first.frame) {
+                        (Some(Redundancy::Total), _) => true,
+                        (Some(Redundancy::ExceptDiskCount), _) => safe,
                         (None, Frame::Have(_)) => quiet,
-                        (None, Frame::Range(_)) => ripe[n] >= Ripe::Full,
-                        (None, Frame::Want(_)) => ripe[n] == Ripe::Done,
+                        (None, Frame::Range(_)) => ripe[n] >= Completion::Full,
+                        (None, Frame::Want(_)) => ripe[n] == Completion::Done,
                         (None, Frame::Digest(_)) => {
-                            let answers = ripe[n] == Ripe::Done || quiet && broadcast.is_saved();
+                            let answers =
+                                ripe[n] == Completion::Done || quiet && broadcast.is_saved();
                             answers && !announces(broadcast, link)
                         }
                         (None, _) => false,
@@ -158,45 +159,47 @@ impl Cluster {
                     }
                 }
                 // The other end takes it immediately, or after the frames ahead of it.
-                let only_counts = safe && self.left.digests == 0 && !cable.compares();
+                let only_counts = safe && self.budget.digests == 0 && !cable.is_comparing();
                 let there = self.servers[end(*pair, 1 - side)].broadcast();
                 let held = |(log, upto)| there.is_some_and(|there| there.holds(log, upto));
-                if only_counts && announces(broadcast, link) && broadcast.untold(link).all(held) {
+                if only_counts
+                    && announces(broadcast, link)
+                    && broadcast.unannounced(link).all(held)
+                {
                     return Some(Action::Fire(n, Timer::Announce(link)));
                 }
             }
         }
-        let done = |n: usize| ripe[n] == Ripe::Done;
+        let done = |n: usize| ripe[n] == Completion::Done;
         let all = 0..self.servers.len();
         let mut pairs = all.clone().flat_map(|n| all.clone().skip(n + 1).map(move |m| (n, m)));
-        let pair =
-            pairs.find(|(n, m)| done(*n) && done(*m) && !self.cables.contains_key(&(*n, *m)));
-        pair.map(Action::Connect).or_else(|| match self.own(&outlook).as_deref() {
+        let pair = pairs.find(|(n, m)| done(*n) && done(*m) && !self.links.contains_key(&(*n, *m)));
+        pair.map(Action::Connect).or_else(|| match self.independent_steps(&outlook).as_deref() {
             Some([only]) => Some(*only),
             _ => None,
         })
     }
 
     /// A set of steps that can be explored before all others without missing a conflict.
-    fn first(&self) -> Option<Vec<Action>> {
-        if self.broken.is_some() {
+    fn persistent_set(&self) -> Option<Vec<Action>> {
+        if self.violation.is_some() {
             return None;
         }
         let outlook = self.outlook();
-        let (ripe, quiet) = (&outlook.ripe, outlook.quiet);
-        for (pair, cable) in &self.cables {
+        let (ripe, quiet) = (&outlook.completion, outlook.quiet);
+        for (pair, cable) in &self.links {
             for side in 0..2 {
-                let (n, link) = (end(*pair, side), cable.links[side]);
+                let (n, link) = (end(*pair, side), cable.ids[side]);
                 let first = cable.to[side][0].front();
                 let digest = first.is_some_and(|first| matches!(&*first.frame, Frame::Digest(_)));
                 let saved = || self.servers[n].broadcast().is_some_and(Broadcast::is_saved);
-                if digest && (ripe[n] == Ripe::Done || quiet && saved()) {
+                if digest && (ripe[n] == Completion::Done || quiet && saved()) {
                     let deliver = Action::Deliver(*pair, side, CLASSES[0]);
                     return Some(vec![deliver, Action::Fire(n, Timer::Announce(link))]);
                 }
             }
         }
-        self.own(&outlook)
+        self.independent_steps(&outlook)
     }
 
     /// The steps of one server that no other server can add to, choosing the server with the
@@ -204,15 +207,18 @@ impl Cluster {
     /// frames in flight would be answered, and nobody requests anything from it before the cluster
     /// is idle. So something must be in flight to it or to its disk, unless all servers hold
     /// everything.
-    fn own(&self, Outlook { ripe, quiet, asks }: &Outlook) -> Option<Vec<Action>> {
-        if *asks || !self.cables.values().all(|cable| cable.whole && cable.up == [true, true]) {
+    fn independent_steps(
+        &self,
+        Outlook { completion: ripe, quiet, asks }: &Outlook,
+    ) -> Option<Vec<Action>> {
+        if *asks || !self.links.values().all(|cable| cable.intact && cable.up == [true, true]) {
             return None;
         }
-        let all_full = ripe.iter().all(|ripe| *ripe >= Ripe::Full);
+        let all_full = ripe.iter().all(|ripe| *ripe >= Completion::Full);
         let own = |n: usize| {
             let broadcast = self.servers[n].broadcast()?;
             let (mut links, mut coming) = (0, Vec::new());
-            for (pair, cable) in self.cables.iter().filter(|((a, b), _)| *a == n || *b == n) {
+            for (pair, cable) in self.links.iter().filter(|((a, b), _)| *a == n || *b == n) {
                 links += 1;
                 let side = usize::from(pair.1 == n);
                 let mut sent = cable.to[1 - side].iter().flatten();
@@ -232,17 +238,17 @@ impl Cluster {
             coming.extend(timers.map(|timer| Action::Fire(n, timer)));
             Some(coming).filter(|own| !own.is_empty())
         };
-        let able = (0..self.servers.len()).filter(|n| *quiet || ripe[*n] >= Ripe::Full);
+        let able = (0..self.servers.len()).filter(|n| *quiet || ripe[*n] >= Completion::Full);
         able.filter_map(own).min_by_key(Vec::len)
     }
 
     /// How far each server is from its final state.
     pub(super) fn outlook(&self) -> Outlook {
-        let left = &self.left;
-        let faults = left.crashes + left.cuts + left.hasty + left.digests;
-        if faults > 0 || left.says.iter().any(|says| *says > 0) {
-            let ripe = vec![Ripe::Not; self.servers.len()];
-            return Outlook { ripe, quiet: false, asks: true };
+        let left = &self.budget;
+        let faults = left.crashes + left.cuts + left.early_timers + left.digests;
+        if faults > 0 || left.sends.iter().any(|says| *says > 0) {
+            let ripe = vec![Completion::Incomplete; self.servers.len()];
+            return Outlook { completion: ripe, quiet: false, asks: true };
         }
         let mut there: BTreeMap<Log, u64> = BTreeMap::new();
         let mut raise = |log: Log, upto: u64| {
@@ -258,7 +264,7 @@ impl Cluster {
             buffered.for_each(|(log, upto)| raise(log, upto));
         }
         let (mut sent, mut asks) = (false, false);
-        for (pair, cable) in &self.cables {
+        for (pair, cable) in &self.links {
             let ways = cable.to.iter().enumerate();
             let letters = ways.flat_map(|(side, to)| to.iter().flatten().map(move |l| (side, l)));
             for (side, letter) in letters {
@@ -281,28 +287,30 @@ impl Cluster {
         let all = self.servers.len();
         let mut pairs = (0..all).flat_map(|n| (n + 1..all).map(move |m| (n, m)));
         asks |= pairs.any(|(n, m)| {
-            let compare = self.cables.get(&(n, m)).is_none_or(|cable| cable.compares());
+            let compare = self.links.get(&(n, m)).is_none_or(|cable| cable.is_comparing());
             compare && !(whole(n) && whole(m))
         });
         let fed = |server: &Server| server.broadcast().is_some_and(Broadcast::has_feeds_for_all);
         let quiet = !sent
             && !asks
-            && self.cables.values().all(|cable| cable.whole && cable.up == [true, true])
+            && self.links.values().all(|cable| cable.intact && cable.up == [true, true])
             && self.servers.iter().all(fed);
         let ripe = |n: usize| {
-            let Some(broadcast) = self.servers[n].broadcast() else { return Ripe::Not };
-            let mut own = self.cables.iter().filter(|((a, b), _)| *a == n || *b == n);
+            let Some(broadcast) = self.servers[n].broadcast() else {
+                return Completion::Incomplete;
+            };
+            let mut own = self.links.iter().filter(|((a, b), _)| *a == n || *b == n);
             let full = broadcast.has_feeds_for_all()
-                && own.all(|(_, cable)| cable.whole && cable.up == [true, true])
+                && own.all(|(_, cable)| cable.intact && cable.up == [true, true])
                 && whole(n)
                 && !broadcast.timers().iter().any(|timer| matches!(timer, Timer::Repair(_)));
             match full {
-                true if broadcast.is_saved() => Ripe::Done,
-                true => Ripe::Full,
-                false => Ripe::Not,
+                true if broadcast.is_saved() => Completion::Done,
+                true => Completion::Full,
+                false => Completion::Incomplete,
             }
         };
-        Outlook { ripe: (0..all).map(ripe).collect(), quiet, asks }
+        Outlook { completion: (0..all).map(ripe).collect(), quiet, asks }
     }
 
     /// Forgets the state that has become irrelevant because fewer servers can crash.
@@ -311,26 +319,29 @@ impl Cluster {
             let restarts = self.restarts(n);
             // A crashed server has yet to start from its disk.
             let Some(run) = &mut self.servers[n].run else { continue };
-            Arc::make_mut(run).broadcast.forget_spent(restarts);
+            Arc::make_mut(run).broadcast.forget_redundant(restarts);
             self.forget_disks(n);
-            self.servers[n].change();
+            self.servers[n].mark_changed();
         }
     }
 
     /// Forgets what only a digest comparison would read, on links that will have none. Also forgets
     /// the counts for unlinked servers, which the next comparison reports in full.
     fn forget_compared(&mut self) {
-        let ended = |cable: &Cable| self.left.digests == 0 && !cable.compares();
-        let ended = self.cables.iter().filter(|(_, cable)| ended(cable));
-        let ends = ended.flat_map(|(pair, c)| [0, 1].map(|side| (end(*pair, side), c.links[side])));
+        let ended = |cable: &ModelLink| self.budget.digests == 0 && !cable.is_comparing();
+        let ended = self.links.iter().filter(|(_, cable)| ended(cable));
+        let ends = ended.flat_map(|(pair, c)| [0, 1].map(|side| (end(*pair, side), c.ids[side])));
         for (n, link) in ends.collect::<Vec<_>>() {
-            if self.servers[n].broadcast().is_some_and(|broadcast| broadcast.has_asked(link)) {
-                self.alter(n, |broadcast| broadcast.forget_asked(link));
+            if self.servers[n]
+                .broadcast()
+                .is_some_and(|broadcast| broadcast.has_pending_digest(link))
+            {
+                self.alter(n, |broadcast| broadcast.forget_pending_digest(link));
             }
         }
         let all = 0..self.servers.len();
         for (n, m) in all.clone().flat_map(|n| all.clone().map(move |m| (n, m))) {
-            let cable = self.cables.get(&(n.min(m), n.max(m)));
+            let cable = self.links.get(&(n.min(m), n.max(m)));
             let linked = n == m || cable.is_some_and(|cable| cable.up[usize::from(n > m)]);
             let counts = |broadcast: &Broadcast| broadcast.counts_for(server_of(m));
             if !linked && self.servers[n].broadcast().is_some_and(counts) {
@@ -344,7 +355,7 @@ impl Cluster {
     fn alter(&mut self, n: usize, change: impl FnOnce(&mut Broadcast)) {
         if let Some(run) = &mut self.servers[n].run {
             change(&mut Arc::make_mut(run).broadcast);
-            self.servers[n].change();
+            self.servers[n].mark_changed();
         }
     }
 
@@ -352,12 +363,12 @@ impl Cluster {
     /// link is asked. With three servers, there can only be two for a log whose run has ended.
     pub(super) fn ranks_links(&self, n: usize) -> bool {
         let Some(broadcast) = self.servers[n].broadcast() else { return false };
-        if self.servers.len() > 3 || self.left.crashes > 0 || !broadcast.has_feeds_for_all() {
+        if self.servers.len() > 3 || self.budget.crashes > 0 || !broadcast.has_feeds_for_all() {
             return true;
         }
         let over = |log: Log| self.servers.iter().all(|s| s.origin().map(Log::of) != Some(log));
         let lacks = |log: Log, upto: u64| upto > 0 && over(log) && !broadcast.holds(log, upto);
-        let letters = self.cables.values().flat_map(|cable| cable.to.iter().flatten().flatten());
+        let letters = self.links.values().flat_map(|cable| cable.to.iter().flatten().flatten());
         let mut sent = letters.filter_map(|letter| match &*letter.frame {
             Frame::Events(Events { log, base, events, .. })
             | Frame::Range(Range { log, base, events, .. }) => {
@@ -372,7 +383,7 @@ impl Cluster {
 
     /// Forgets a disk's records about other disks, which are only read at startup.
     pub(super) fn forget_disks(&mut self, n: usize) {
-        if self.restarts(n) == Restarts::Never && self.servers[n].disk.names_disks() {
+        if self.restarts(n) == Restarts::Never && self.servers[n].disk.knows_peer_disks() {
             Arc::make_mut(&mut self.servers[n].disk).forget_disks();
         }
     }
@@ -380,7 +391,7 @@ impl Cluster {
 
 /// What can still happen.
 pub(super) struct Outlook {
-    pub(super) ripe: Vec<Ripe>,
+    pub(super) completion: Vec<Completion>,
     /// Whether no server receives an event before the cluster is idle: none is in flight, none was
     /// or will be requested, and no server has a broken link left to notice.
     quiet: bool,
@@ -391,9 +402,9 @@ pub(super) struct Outlook {
 
 /// How close a server is to its final state, if no more faults or messages come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Ripe {
+pub(super) enum Completion {
     /// It may lack something.
-    Not,
+    Incomplete,
     /// It holds everything that exists or is in flight.
     Full,
     /// Its disk holds everything too.

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 #[cfg(chatty_bugs)]
 use chatty_core::bugs::{Bug, is_on};
-use chatty_core::config::{Config, Feeds, Limits, Me, Mesh, Start, Timing};
+use chatty_core::config::{Config, Feeds, InitialPush, Limits, Mesh, ServerIdentity, Timing};
 use chatty_core::id::{Log, Origin, ServerId};
 use chatty_core::kit;
 
-use crate::disk::Disk;
+use crate::environment::disk::Disk;
 
 /// A small configuration that is explored exhaustively.
 #[derive(Clone, Debug)]
@@ -19,14 +19,14 @@ pub struct Scope {
     /// A one-line description.
     pub what: &'static str,
     /// How many messages each server sends. Its length is the number of servers.
-    pub says: &'static [u8],
+    pub sends: &'static [u8],
     /// How many messages the first server has sent and replicated beforehand. A receiver prunes at
     /// its second duplicate, and exploring the first would take most of the time.
     pub before: u8,
     /// How many links push each log to a server.
     pub feeds: Feeds,
     /// Which links push which logs initially.
-    pub start: Start,
+    pub start: InitialPush,
     /// The number of crashes, of any server at any moment. A write in progress may or may not
     /// survive.
     pub crashes: u8,
@@ -34,7 +34,7 @@ pub struct Scope {
     pub cuts: u8,
     /// How many repair timers may fire while an answer is in flight. Without a limit, requests
     /// would repeat forever.
-    pub hasty: u8,
+    pub early_timers: u8,
     /// The number of digest comparisons besides those of new links.
     pub digests: u8,
     /// Whether an fsync is a separate step.
@@ -83,9 +83,14 @@ impl Scope {
             let origin = origin_of(n, run);
             (origin, disk.upto(Log::of(origin)))
         });
-        let usual = kit::config(n as u8 + 1, self.says.len() as u8);
+        let usual = kit::config(n as u8 + 1, self.sends.len() as u8);
         Config {
-            me: Me { server: server_of(n), origin: origin_of(n, run), prev, ..usual.me },
+            me: ServerIdentity {
+                server: server_of(n),
+                origin: origin_of(n, run),
+                prev,
+                ..usual.me
+            },
             feeds: self.feeds,
             mesh: Mesh { start: self.start, ..Mesh::default() },
             timing: Timing {
@@ -102,17 +107,17 @@ impl Scope {
 
     /// Whether receivers have more links than the feeds that they want, and see a duplicate twice.
     pub(super) fn prunes(&self) -> bool {
-        let twice = self.before > 0 || self.says.iter().any(|says| *says > 1);
-        self.start == Start::Flooded && self.feeds.max() < self.says.len() - 1 && twice
+        let twice = self.before > 0 || self.sends.iter().any(|says| *says > 1);
+        self.start == InitialPush::Flooded && self.feeds.max() < self.sends.len() - 1 && twice
     }
 
     /// Whether the plan has only each log's own server feed everyone.
     pub(super) fn is_tree(&self) -> bool {
-        self.start == Start::Pruned && self.feeds.max() == 1
+        self.start == InitialPush::Pruned && self.feeds.max() == 1
     }
 
     /// Whether queues are so small that they overflow without any fault.
-    pub(super) const fn is_narrow(&self) -> bool {
+    pub(super) const fn has_tiny_queues(&self) -> bool {
         self.live_queue_bytes < QUEUE
     }
 }
@@ -134,13 +139,13 @@ const QUEUE: usize = 8 * 1024 * 1024;
 const CALM: Scope = Scope {
     name: "calm",
     what: "nothing goes wrong: nothing is repaired, nobody is asked",
-    says: &[1, 0, 0],
+    sends: &[1, 0, 0],
     before: 0,
     feeds: Feeds::DEFAULT,
-    start: Start::Flooded,
+    start: InitialPush::Flooded,
     crashes: 0,
     cuts: 0,
-    hasty: 0,
+    early_timers: 0,
     digests: 0,
     fsync: Pace::Slow,
     have: Pace::Slow,
@@ -161,62 +166,62 @@ macro_rules! scope {
 /// All scopes.
 pub const SCOPES: &[(Size, Scope)] = &[
     (Size::Small, CALM),
-    scope!(Small, "talk", "two servers say three things", says: &[2, 1]; ..CALM),
+    scope!(Small, "talk", "two servers say three things", sends: &[2, 1]; ..CALM),
     scope!(Small, "cut", "a cable is cut, noticed by each end in its time, and mended",
-        says: &[1, 0, 0], cuts: 1; ..FAST),
+        sends: &[1, 0, 0], cuts: 1; ..FAST),
     scope!(Small, "digest", "holdings are compared in the middle of it",
-        says: &[1, 0, 0], digests: 1; ..FAST),
+        sends: &[1, 0, 0], digests: 1; ..FAST),
     scope!(Small, "overflow", "links so slow that every queue is dropped",
-        says: &[2, 1], live_queue_bytes: 1; ..CALM),
+        sends: &[2, 1], live_queue_bytes: 1; ..CALM),
     scope!(Small, "alias", "a client repeats one message at the other server",
-        says: &[1, 1], mids: Mids::Same; ..CALM),
+        sends: &[1, 1], mids: Mids::Same; ..CALM),
     scope!(Small, "crash", "one of two servers dies in the middle of everything, and starts again",
-        says: &[1, 0], crashes: 1; ..CALM),
+        sends: &[1, 0], crashes: 1; ..CALM),
     scope!(Small, "prune-1", "receivers prune to one feed at their second duplicate",
-        says: &[1, 0, 0], before: 1, feeds: ONE; ..FAST),
+        sends: &[1, 0, 0], before: 1, feeds: ONE; ..FAST),
     scope!(Small, "plan", "servers begin pruned, as real ones do, and repair nothing",
-        says: &[1, 0, 0], feeds: ONE, start: Start::Pruned; ..FAST),
+        sends: &[1, 0, 0], feeds: ONE, start: InitialPush::Pruned; ..FAST),
     scope!(Small, "plan-cut", "servers begin pruned, and a cable of the plan is cut",
-        says: &[1, 0, 0], feeds: ONE, start: Start::Pruned, cuts: 1; ..FAST),
+        sends: &[1, 0, 0], feeds: ONE, start: InitialPush::Pruned, cuts: 1; ..FAST),
     scope!(Small, "plan-2", "servers begin pruned, and two of three say something at once",
-        says: &[1, 1, 0], feeds: ONE, start: Start::Pruned; ..FAST),
+        sends: &[1, 1, 0], feeds: ONE, start: InitialPush::Pruned; ..FAST),
     scope!(Small, "two-says", "two of three servers say something at once",
-        says: &[1, 1, 0]; ..FAST),
+        sends: &[1, 1, 0]; ..FAST),
     scope!(Small, "cut-hasty", "the same as cut, and a timer fires too soon",
-        says: &[1, 0, 0], cuts: 1, hasty: 1; ..FAST),
+        sends: &[1, 0, 0], cuts: 1, early_timers: 1; ..FAST),
     scope!(Small, "cuts", "two cuts; disks and announcements take no time",
-        says: &[1, 0, 0], cuts: 2; ..FAST),
+        sends: &[1, 0, 0], cuts: 2; ..FAST),
     scope!(Small, "prune", "receivers prune to one feed",
-        says: &[3, 0, 0], feeds: ONE; ..FAST),
+        sends: &[3, 0, 0], feeds: ONE; ..FAST),
     scope!(Small, "crash-fast", "one of three servers dies; disks and announcements take no time",
-        says: &[1, 0, 0], crashes: 1; ..FAST),
+        sends: &[1, 0, 0], crashes: 1; ..FAST),
     scope!(Small, "crash-3", "one of three servers dies",
-        says: &[1, 0, 0], crashes: 1; ..CALM),
+        sends: &[1, 0, 0], crashes: 1; ..CALM),
     scope!(Large, "prune-1-cut", "receivers prune at their second duplicate, and a cable is cut",
-        says: &[1, 0, 0], before: 1, feeds: ONE, cuts: 1; ..FAST),
+        sends: &[1, 0, 0], before: 1, feeds: ONE, cuts: 1; ..FAST),
     scope!(Large, "prune-cut", "receivers prune to one feed, and a cable is cut",
-        says: &[2, 0, 0], feeds: ONE, cuts: 1; ..FAST),
+        sends: &[2, 0, 0], feeds: ONE, cuts: 1; ..FAST),
     scope!(Large, "alias-cut", "one message at two servers, and a cut",
-        says: &[1, 1, 0], mids: Mids::Same, cuts: 1; ..FAST),
+        sends: &[1, 1, 0], mids: Mids::Same, cuts: 1; ..FAST),
     scope!(Large, "crash-2", "three events and a crash of one of two servers",
-        says: &[2, 1], crashes: 1; ..CALM),
+        sends: &[2, 1], crashes: 1; ..CALM),
     scope!(Large, "cut-slow", "a cable is cut while disks and announcements take their time",
-        says: &[1, 0, 0], cuts: 1; ..CALM),
+        sends: &[1, 0, 0], cuts: 1; ..CALM),
     scope!(Large, "cuts-slow", "two cuts while disks and announcements take their time",
-        says: &[1, 0, 0], cuts: 2; ..CALM),
+        sends: &[1, 0, 0], cuts: 2; ..CALM),
     scope!(Large, "cut-2-slow", "the same, and two servers say something",
-        says: &[1, 1, 0], cuts: 1; ..CALM),
+        sends: &[1, 1, 0], cuts: 1; ..CALM),
     // Too large to explore completely: it has at least tens of millions of states.
     scope!(Large, "crash-3-2", "three servers, two of them say something, and one dies",
-        says: &[1, 1, 0], crashes: 1; ..CALM),
+        sends: &[1, 1, 0], crashes: 1; ..CALM),
     scope!(Large, "crash-3-2-one", "three servers, one of them says two things, and one dies",
-        says: &[2, 0, 0], crashes: 1; ..CALM),
+        sends: &[2, 0, 0], crashes: 1; ..CALM),
     scope!(Large, "crash-fast-2", "crash-3-2 with disks and announcements that take no time",
-        says: &[1, 1, 0], crashes: 1; ..FAST),
+        sends: &[1, 1, 0], crashes: 1; ..FAST),
     scope!(Large, "crash-disk-2", "crash-3-2 with announcements that take no time",
-        says: &[1, 1, 0], crashes: 1, fsync: Pace::Slow; ..FAST),
+        sends: &[1, 1, 0], crashes: 1, fsync: Pace::Slow; ..FAST),
     scope!(Large, "crash-cut", "one of three servers dies, and a cable is cut",
-        says: &[1, 0, 0], crashes: 1, cuts: 1; ..CALM),
+        sends: &[1, 0, 0], crashes: 1, cuts: 1; ..CALM),
     scope!(Large, "crash-twice", "of three servers two die, or one dies twice",
-        says: &[1, 0, 0], crashes: 2; ..CALM),
+        sends: &[1, 0, 0], crashes: 2; ..CALM),
 ];

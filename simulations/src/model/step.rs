@@ -12,7 +12,9 @@ use chatty_core::node::clock::Clock;
 use chatty_core::time::{Hlc, Now, Time};
 use chatty_core::wire::frame::{Class, Frame, SERVER_MINOR};
 
-use super::cluster::{Action, CLASSES, Cable, Cluster, Left, Letter, Pair, Run, Server};
+use super::cluster::{
+    Action, Budget, CLASSES, Cluster, InFlightFrame, ModelLink, Pair, Run, Server,
+};
 use super::reduce::without_hops;
 use super::scope::{Mids, Pace, Scope};
 
@@ -25,35 +27,41 @@ pub(super) fn now_of(n: usize) -> Now {
 }
 
 /// A cluster must become quiescent within this many steps.
-const REST_STEPS_MAX: usize = 10_000;
+const QUIESCE_STEPS_MAX: usize = 10_000;
 
 impl Cluster {
     /// A cluster whose servers are all up and linked and have announced what they hold: nothing, or
     /// the earlier messages.
     pub(super) fn new(scope: &Scope) -> Self {
-        let all = scope.says.len();
-        let left =
-            Left { says: vec![0; all], crashes: 0, victim: None, cuts: 0, hasty: 0, digests: 0 };
+        let all = scope.sends.len();
+        let left = Budget {
+            sends: vec![0; all],
+            crashes: 0,
+            victim: None,
+            cuts: 0,
+            early_timers: 0,
+            digests: 0,
+        };
         let mut cluster = Self {
             servers: (0..all).map(Server::new).collect(),
-            cables: Default::default(),
-            left,
-            broken: None,
+            links: Default::default(),
+            budget: left,
+            violation: None,
         };
         // The budget isn't set yet, so the reductions can't know what will matter.
         let plain = Scope { reduced: false, ..scope.clone() };
-        cluster.rest(&plain);
+        cluster.quiesce(&plain);
         for _ in 0..scope.before {
-            cluster.left.says[0] = 1;
-            cluster.say(&plain, 0);
-            cluster.rest(&plain);
+            cluster.budget.sends[0] = 1;
+            cluster.send_message(&plain, 0);
+            cluster.quiesce(&plain);
         }
-        cluster.left = Left {
-            says: scope.says.to_vec(),
+        cluster.budget = Budget {
+            sends: scope.sends.to_vec(),
             crashes: scope.crashes,
             victim: None,
             cuts: scope.cuts,
-            hasty: scope.hasty,
+            early_timers: scope.early_timers,
             digests: scope.digests,
         };
         cluster
@@ -62,7 +70,7 @@ impl Cluster {
     /// The initial states. If exactly one server crashes, there is one state per choice of server.
     /// The steps before the crash are then explored once for each, but more is known about the
     /// other servers.
-    pub(super) fn begin(scope: &Scope) -> Vec<Self> {
+    pub(super) fn initial_states(scope: &Scope) -> Vec<Self> {
         let cluster = Self::new(scope);
         let victims: Vec<Option<usize>> = match scope.crashes {
             1 if scope.reduced => (0..cluster.servers.len()).map(Some).collect(),
@@ -70,7 +78,7 @@ impl Cluster {
         };
         let begin = |victim| {
             let mut begun = cluster.clone();
-            begun.left.victim = victim;
+            begun.budget.victim = victim;
             if scope.reduced {
                 begun.forget();
             }
@@ -81,18 +89,18 @@ impl Cluster {
     }
 
     /// Takes the steps that happen on their own until none is left.
-    pub(super) fn rest(&mut self, scope: &Scope) {
+    pub(super) fn quiesce(&mut self, scope: &Scope) {
         let mut progress = Vec::new();
-        for _ in 0..REST_STEPS_MAX {
+        for _ in 0..QUIESCE_STEPS_MAX {
             progress.clear();
             self.progress(&mut progress);
             let Some(action) = progress.first() else { return };
             self.take(scope, *action);
-            if self.broken.is_some() {
+            if self.violation.is_some() {
                 return;
             }
         }
-        self.broken = Some(format!("not at rest after {REST_STEPS_MAX} steps").into());
+        self.violation = Some(format!("not at rest after {QUIESCE_STEPS_MAX} steps").into());
     }
 
     /// Takes a step. A panic in the core counts as a violation.
@@ -103,36 +111,36 @@ impl Cluster {
                 .cloned()
                 .or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string))
                 .unwrap_or_else(|| "a panic without words".into());
-            self.broken = Some(what.into());
+            self.violation = Some(what.into());
         }
     }
 
     pub(super) fn take(&mut self, scope: &Scope, action: Action) {
         match action {
-            Action::Say(n) => self.say(scope, n),
+            Action::Send(n) => self.send_message(scope, n),
             Action::Deliver(pair, side, class) => self.deliver(scope, pair, side, class),
             Action::Synced(n) => self.sync(scope, n),
             Action::Fire(n, timer) => {
                 match timer {
-                    Timer::Repair(_) if !self.is_idle() => self.left.hasty -= 1,
-                    Timer::Digest(_) => self.left.digests -= 1,
+                    Timer::Repair(_) if !self.is_idle() => self.budget.early_timers -= 1,
+                    Timer::Digest(_) => self.budget.digests -= 1,
                     Timer::Repair(_) | Timer::Announce(_) => {}
                 }
                 self.tick(scope, n, |run, now| run.broadcast.expire(now, timer));
             }
-            Action::DieWritten(n) => {
+            Action::CrashAfterWrite(n) => {
                 let saving = self.servers[n].broadcast().and_then(Broadcast::saving);
                 if let Some(batch) = saving.map(|(_, batch)| batch.clone()) {
                     Arc::make_mut(&mut self.servers[n].disk).commit(&batch);
                 }
-                self.die(scope, n);
+                self.crash(scope, n);
             }
-            Action::Die(n) => self.die(scope, n),
+            Action::Crash(n) => self.crash(scope, n),
             Action::Start(n) => self.start(scope, n),
             Action::Cut(pair) => {
-                self.left.cuts -= 1;
-                if let Some(cable) = self.cables.get_mut(&pair) {
-                    Arc::make_mut(cable).whole = false;
+                self.budget.cuts -= 1;
+                if let Some(cable) = self.links.get_mut(&pair) {
+                    Arc::make_mut(cable).intact = false;
                 }
             }
             Action::Notice(pair, side) => self.notice(scope, pair, side),
@@ -140,10 +148,10 @@ impl Cluster {
         }
     }
 
-    fn say(&mut self, scope: &Scope, n: usize) {
-        self.left.says[n] -= 1;
+    fn send_message(&mut self, scope: &Scope, n: usize) {
+        self.budget.sends[n] -= 1;
         let Some(origin) = self.servers[n].origin() else { return };
-        let nth = self.servers[n].said.len() as u128;
+        let nth = self.servers[n].sent.len() as u128;
         let (mid, text) = match scope.mids {
             Mids::Own => ((n as u128) << 8 | nth, format!("{n}{nth}")),
             Mids::Same => (0, "again".into()),
@@ -166,18 +174,18 @@ impl Cluster {
             run.broadcast.append(event);
         });
         let server = &mut self.servers[n];
-        Arc::make_mut(&mut server.said).push((Log::of(origin), seq));
-        server.change();
-        self.check_stamp(n, Log::of(origin), seq, stamp);
+        Arc::make_mut(&mut server.sent).push((Log::of(origin), seq));
+        server.mark_changed();
+        self.check_timestamp(n, Log::of(origin), seq, stamp);
     }
 
     fn deliver(&mut self, scope: &Scope, pair: Pair, side: usize, class: Class) {
-        let Some(cable) = self.cables.get_mut(&pair).map(Arc::make_mut) else { return };
-        let (link, sent_on) = (cable.links[side], cable.links[1 - side]);
+        let Some(cable) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
+        let (link, sent_on) = (cable.ids[side], cable.ids[1 - side]);
         let queue = &mut cable.to[side][class_index(class)];
-        let Some(Letter { frame, cost, .. }) = queue.pop_front() else { return };
+        let Some(InFlightFrame { frame, cost, .. }) = queue.pop_front() else { return };
         let (from, sender_up) = (end(pair, 1 - side), cable.up[1 - side]);
-        if sender_up && scope.is_narrow() {
+        if sender_up && scope.has_tiny_queues() {
             self.tick(scope, from, |run, _| run.broadcast.wrote(sent_on, class, cost));
         }
         let n = end(pair, side);
@@ -188,7 +196,7 @@ impl Cluster {
         });
         self.check_counts(n, from, &frame, &counted);
         if let Some(breach) = breach {
-            self.breaks(format!("s{} was cut off: it sent {breach}", from + 1));
+            self.record_violation(format!("s{} was cut off: it sent {breach}", from + 1));
         }
     }
 
@@ -203,22 +211,22 @@ impl Cluster {
         });
     }
 
-    fn die(&mut self, scope: &Scope, n: usize) {
-        self.left.crashes -= 1;
-        self.left.victim = None;
+    fn crash(&mut self, scope: &Scope, n: usize) {
+        self.budget.crashes -= 1;
+        self.budget.victim = None;
         self.servers[n].run = None;
-        self.servers[n].change();
-        for (pair, cable) in &mut self.cables {
+        self.servers[n].mark_changed();
+        for (pair, cable) in &mut self.links {
             for side in 0..2 {
                 if end(*pair, side) == n {
                     let cable = Arc::make_mut(cable);
-                    cable.whole = false;
+                    cable.intact = false;
                     cable.up[side] = false;
                     cable.to[side] = Default::default();
                 }
             }
         }
-        self.cables.retain(|_, cable| cable.up != [false, false]);
+        self.links.retain(|_, cable| cable.up != [false, false]);
         if scope.reduced {
             self.forget();
         }
@@ -237,19 +245,19 @@ impl Cluster {
     }
 
     fn notice(&mut self, scope: &Scope, pair: Pair, side: usize) {
-        let Some(cable) = self.cables.get_mut(&pair).map(Arc::make_mut) else { return };
+        let Some(cable) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
         cable.up[side] = false;
         cable.to[side] = Default::default();
-        let link = cable.links[side];
+        let link = cable.ids[side];
         if cable.up == [false, false] {
-            self.cables.remove(&pair);
+            self.links.remove(&pair);
         }
         self.tick(scope, end(pair, side), |run, now| run.broadcast.link_down(now, link));
     }
 
     fn connect(&mut self, scope: &Scope, pair: Pair) {
         let links = [0, 1].map(|side| self.next_link(scope, end(pair, side), end(pair, 1 - side)));
-        self.cables.insert(pair, Arc::new(Cable::new(links)));
+        self.links.insert(pair, Arc::new(ModelLink::new(links)));
         for (side, link) in links.into_iter().enumerate() {
             let Some(far) = &self.servers[end(pair, 1 - side)].run else { return };
             let me = &far.config.me;
@@ -258,7 +266,7 @@ impl Cluster {
                 generation: me.generation,
                 server: me.server,
                 origin: me.origin,
-                standing: far.broadcast.standing(),
+                standing: far.broadcast.disk_health(),
                 minor: SERVER_MINOR,
             };
             self.tick(scope, end(pair, side), |run, _| run.broadcast.link_up(peer, link));
@@ -286,9 +294,9 @@ impl Cluster {
 
     /// The links that a server believes are up, with their pairs.
     pub(super) fn links_of(&self, n: usize) -> impl Iterator<Item = (Pair, LinkId)> {
-        self.cables.iter().flat_map(move |(pair, cable)| {
+        self.links.iter().flat_map(move |(pair, cable)| {
             let sides = (0..2).filter(move |side| end(*pair, *side) == n && cable.up[*side]);
-            sides.map(move |side| (*pair, cable.links[side]))
+            sides.map(move |side| (*pair, cable.ids[side]))
         })
     }
 
@@ -309,14 +317,14 @@ impl Cluster {
             self.perform(scope, n, run, output);
         }
         run.broadcast.assert_invariants();
-        run.broadcast.assert_asks();
+        run.broadcast.assert_repair_pending();
         run.broadcast.forget_time();
         if scope.reduced {
-            run.broadcast.forget_spent(self.restarts(n));
+            run.broadcast.forget_redundant(self.restarts(n));
             self.forget_disks(n);
         }
         self.servers[n].run = Some(held);
-        self.servers[n].change();
+        self.servers[n].mark_changed();
     }
 
     fn perform(&mut self, scope: &Scope, n: usize, run: &mut Run, output: Output) {
@@ -327,13 +335,13 @@ impl Cluster {
                 let frame = if scope.reduced { without_hops(&run.broadcast, frame) } else { frame };
                 for link in links {
                     self.send(n, link, class, &frame, cost);
-                    if !scope.is_narrow() {
+                    if !scope.has_tiny_queues() {
                         run.broadcast.wrote(link, class, cost); // queues never fill
                     }
                 }
             }
             Output::DropQueue(link, class) => {
-                if let Some((pair, cable)) = self.cable_mut(n, link) {
+                if let Some((pair, cable)) = self.link_mut(n, link) {
                     let to = usize::from(pair.0 == n);
                     cable.to[to][class_index(class)].clear();
                 }
@@ -350,34 +358,34 @@ impl Cluster {
                 run.broadcast.flush(now);
             }
             Output::Log(Severity::Info, _) => {}
-            Output::Log(_, what) => self.breaks(format!("s{} says: {what}", n + 1)),
+            Output::Log(_, what) => self.record_violation(format!("s{} says: {what}", n + 1)),
             Output::Close(_, why) | Output::Damaged(why) => {
-                self.breaks(format!("s{} gives up: {why}", n + 1));
+                self.record_violation(format!("s{} gives up: {why}", n + 1));
             }
             Output::Password(..)
             | Output::Deliver { .. }
             | Output::CloseSession(_)
             | Output::DropSession(_) => {
-                self.breaks("a broadcast has no sessions".into());
+                self.record_violation("a broadcast has no sessions".into());
             }
         }
     }
 
     fn send(&mut self, n: usize, link: LinkId, class: Class, frame: &Arc<Frame>, cost: usize) {
-        let Some((pair, cable)) = self.cable_mut(n, link) else { return };
-        if cable.whole {
+        let Some((pair, cable)) = self.link_mut(n, link) else { return };
+        if cable.intact {
             let to = usize::from(pair.0 == n);
-            cable.to[to][class_index(class)].push_back(Letter::new(frame.clone(), cost));
+            cable.to[to][class_index(class)].push_back(InFlightFrame::new(frame.clone(), cost));
         }
     }
 
-    fn cable_mut(&mut self, n: usize, link: LinkId) -> Option<(Pair, &mut Cable)> {
+    fn link_mut(&mut self, n: usize, link: LinkId) -> Option<(Pair, &mut ModelLink)> {
         let (pair, _) = self.links_of(n).find(|(_, of)| *of == link)?;
-        self.cables.get_mut(&pair).map(|cable| (pair, Arc::make_mut(cable)))
+        self.links.get_mut(&pair).map(|cable| (pair, Arc::make_mut(cable)))
     }
 
-    pub(super) fn breaks(&mut self, what: String) {
-        self.broken.get_or_insert(what.into());
+    pub(super) fn record_violation(&mut self, what: String) {
+        self.violation.get_or_insert(what.into());
     }
 }
 

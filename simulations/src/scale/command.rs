@@ -5,15 +5,15 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use chatty_core::config::{Feeds, Start};
+use chatty_core::config::{Feeds, InitialPush};
 use clap::Args;
 
-use super::crowd;
 use super::gates::GATES;
 use super::graph::MESH_MAX;
-use super::kept::{self, Fingerprints, Kept};
+use super::mass_failover;
 use super::memory::Growth;
-use super::page::{self, Page};
+use super::report::{self, ScaleReport};
+use super::results::{self, Fingerprints, SavedResults};
 use super::{Setting, measure};
 
 /// The default cluster sizes.
@@ -67,7 +67,7 @@ pub struct Command {
 
 impl Command {
     /// The command without any options.
-    pub fn whole() -> Self {
+    pub fn with_defaults() -> Self {
         Self {
             servers: SIZES.into(),
             feeds: FEEDS.into(),
@@ -86,7 +86,7 @@ impl Command {
     /// report if requested.
     pub fn run(&self) -> ExitCode {
         if self.crowd {
-            return crowd::run();
+            return mass_failover::run();
         }
         match self.measure() {
             Ok(()) => ExitCode::SUCCESS,
@@ -98,8 +98,8 @@ impl Command {
     }
 
     fn measure(&self) -> Result<(), String> {
-        let mut kept = self.begin()?;
-        println!("{}", page::HEAD);
+        let mut kept = self.load_results()?;
+        println!("{}", report::HEAD);
         for setting in self.settings() {
             let cost = match kept.cost(&setting) {
                 Some(cost) => cost.clone(),
@@ -107,11 +107,11 @@ impl Command {
                     let cost =
                         timed(|| measure(&setting)).map_err(|why| format!("{setting:?}: {why}"))?;
                     kept.add_cost(cost.clone());
-                    self.keep(&kept)?;
+                    self.save_results(&kept)?;
                     cost
                 }
             };
-            println!("{}", page::row(&cost));
+            println!("{}", report::row(&cost));
         }
         for (servers, events) in self.growths() {
             let growth = match kept.growth(servers, events) {
@@ -120,37 +120,38 @@ impl Command {
                     let growth = timed(|| Growth::measure(servers, events))
                         .map_err(|why| format!("{servers} servers: {why}"))?;
                     kept.add_growth(growth.clone());
-                    self.keep(&kept)?;
+                    self.save_results(&kept)?;
                     growth
                 }
             };
             println!("{}", growth.line());
         }
         let Some(folder) = &self.write else { return Ok(()) };
-        let page = Page::new(&kept);
+        let page = ScaleReport::new(&kept);
         page.write(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
         eprintln!("{} is written", folder.join("scale.md").display());
         Ok(())
     }
 
     /// Loads the saved results that came from the same code.
-    fn begin(&self) -> Result<Kept, String> {
-        let Some(folder) = &self.write else { return Ok(Kept::default()) };
+    fn load_results(&self) -> Result<SavedResults, String> {
+        let Some(folder) = &self.write else { return Ok(SavedResults::default()) };
         let fingerprints = Fingerprints::measure()?;
-        let file = folder.join(kept::FILE);
+        let file = folder.join(results::FILE);
         if self.again || !file.exists() {
-            return Ok(Kept::default().of(fingerprints));
+            return Ok(SavedResults::default().matching(fingerprints));
         }
-        let kept = Kept::read(folder).map_err(|error| format!("{}: {error}", file.display()))?;
+        let kept =
+            SavedResults::read(folder).map_err(|error| format!("{}: {error}", file.display()))?;
         let before = (kept.costs().len(), kept.growths().len());
-        let kept = kept.of(fingerprints);
+        let kept = kept.matching(fingerprints);
         if before != (kept.costs().len(), kept.growths().len()) {
             eprintln!("{} is of other code: it is measured again", file.display());
         }
         Ok(kept)
     }
 
-    fn keep(&self, kept: &Kept) -> Result<(), String> {
+    fn save_results(&self, kept: &SavedResults) -> Result<(), String> {
         let Some(folder) = &self.write else { return Ok(()) };
         kept.write(folder).map_err(|error| format!("{}: {error}", folder.display()))
     }
@@ -170,8 +171,11 @@ impl Command {
             {
                 // In a full mesh, the initial state matters.
                 let known = servers <= MESH_MAX && feeds != Feeds::All;
-                let starts: &[Start] =
-                    if known { &[Start::Flooded, Start::Pruned] } else { &[Start::Flooded] };
+                let starts: &[InitialPush] = if known {
+                    &[InitialPush::Flooded, InitialPush::Pruned]
+                } else {
+                    &[InitialPush::Flooded]
+                };
                 for start in starts {
                     settings.push(self.calm(servers, feeds, *start));
                     if !self.calm {
@@ -187,14 +191,14 @@ impl Command {
 
     /// A fault-free setting with a few hundred events. One event costs 15,000 steps with 1,000
     /// servers.
-    fn calm(&self, servers: usize, feeds: Feeds, start: Start) -> Setting {
+    fn calm(&self, servers: usize, feeds: Feeds, start: InitialPush) -> Setting {
         let length = Duration::from_secs(if servers <= MESH_MAX { 30 } else { 10 });
         Setting { length, ..Setting::calm(servers, feeds, start, self.seed) }
     }
 
     /// Settings with the real initial state, at 10 and 50 times the usual message rate.
     fn rates(&self, servers: usize) -> [Setting; 2] {
-        let start = if servers <= MESH_MAX { Start::Pruned } else { Start::Flooded };
+        let start = if servers <= MESH_MAX { InitialPush::Pruned } else { InitialPush::Flooded };
         let calm = Setting::calm(servers, Feeds::DEFAULT, start, self.seed);
         [100, 20].map(|millis| {
             let (gap, length) = (Duration::from_millis(millis), Duration::from_secs(5));
@@ -218,7 +222,7 @@ pub fn gates() -> ExitCode {
     println!("| gate | rule | found | |");
     println!("|---|---|---|---|");
     for gate in GATES {
-        let (found, verdict) = match gate.hold(&[gate.few, gate.many].concat()) {
+        let (found, verdict) = match gate.run(&[gate.few, gate.many].concat()) {
             Ok(found) => (found, "kept"),
             Err(found) => {
                 code = ExitCode::FAILURE;

@@ -6,13 +6,13 @@
 use std::num::NonZeroU8;
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Limits, Start, Timing};
+use chatty_core::config::{Feeds, InitialPush, Limits, Timing};
 
-use super::memory::Memory;
+use super::memory::MemoryCluster;
 use super::{Cost, Setting, TEXT_BYTES, measure};
 
 /// A description of the measurement, as `Err` if the gate fails.
-type Found = Result<String, String>;
+type GateResult = Result<String, String>;
 
 /// A bound on a cost.
 pub struct Gate {
@@ -25,7 +25,7 @@ pub struct Gate {
     /// The slower cluster sizes, checked before a release.
     pub many: &'static [usize],
     /// Checks the bound with this many servers.
-    pub check: fn(usize) -> Found,
+    pub check: fn(usize) -> GateResult,
 }
 
 /// All gates.
@@ -99,7 +99,7 @@ pub const GATES: &[Gate] = &[
         rule: "nor do they when everybody and every link has gone and come again 80 times and not 20",
         few: &[3],
         many: &[],
-        check: coming_and_going,
+        check: reconnects,
     },
     Gate {
         name: "memory-runs",
@@ -115,7 +115,7 @@ impl Gate {
     ///
     /// # Errors
     /// The measurement that violates it.
-    pub fn hold(&self, servers: &[usize]) -> Found {
+    pub fn run(&self, servers: &[usize]) -> GateResult {
         let mut found = Vec::new();
         for servers in servers {
             match (self.check)(*servers) {
@@ -128,7 +128,7 @@ impl Gate {
 }
 
 /// Wraps a measurement as a pass or a failure.
-fn verdict(found: String, is_kept: bool) -> Found {
+fn verdict(found: String, is_kept: bool) -> GateResult {
     if is_kept { Ok(found) } else { Err(found) }
 }
 
@@ -139,7 +139,7 @@ const fn feeds(n: u8) -> Feeds {
     }
 }
 
-fn calm(servers: usize, feeds: Feeds, start: Start) -> Result<Cost, String> {
+fn calm(servers: usize, feeds: Feeds, start: InitialPush) -> Result<Cost, String> {
     let cost = measure(&Setting::calm(servers, feeds, start, 1))?;
     if !cost.settled {
         return Err("prunes do not cease".into());
@@ -154,19 +154,19 @@ fn copies(cost: &Cost) -> String {
     format!("{:.2} copies", cost.per_event(cost.traffic.copies))
 }
 
-fn one_feed(servers: usize) -> Found {
-    let cost = calm(servers, feeds(1), Start::Flooded)?;
+fn one_feed(servers: usize) -> GateResult {
+    let cost = calm(servers, feeds(1), InitialPush::Flooded)?;
     verdict(copies(&cost), cost.traffic.copies == cost.traffic.said * (servers as u64 - 1))
 }
 
-fn two_feeds(servers: usize) -> Found {
-    let cost = calm(servers, feeds(2), Start::Flooded)?;
+fn two_feeds(servers: usize) -> GateResult {
+    let cost = calm(servers, feeds(2), InitialPush::Flooded)?;
     let least = cost.traffic.said * (servers as u64 - 1);
     verdict(copies(&cost), (least..=2 * least).contains(&cost.traffic.copies))
 }
 
-fn all_feeds(servers: usize) -> Found {
-    let cost = calm(servers, Feeds::All, Start::Flooded)?;
+fn all_feeds(servers: usize) -> GateResult {
+    let cost = calm(servers, Feeds::All, InitialPush::Flooded)?;
     let others = servers as u64 - 1;
     let least = cost.traffic.said * others;
     let prunes = cost.before.prunes.frames + cost.traffic.prunes.frames;
@@ -174,10 +174,10 @@ fn all_feeds(servers: usize) -> Found {
     verdict(copies(&cost), is_kept)
 }
 
-fn begin_pruned(servers: usize) -> Found {
+fn begin_pruned(servers: usize) -> GateResult {
     let mut found = Vec::new();
     for max in [1, 2] {
-        let cost = calm(servers, feeds(max), Start::Pruned)?;
+        let cost = calm(servers, feeds(max), InitialPush::Pruned)?;
         let (first, prunes) = (cost.before, cost.before.prunes.frames);
         let least = first.said * (servers as u64 - 1);
         let each = first.copies as f64 / first.said.max(1) as f64;
@@ -188,8 +188,8 @@ fn begin_pruned(servers: usize) -> Found {
     Ok(found.join(", "))
 }
 
-fn few_links(servers: usize) -> Found {
-    let cost = calm(servers, feeds(1), Start::Flooded)?;
+fn few_links(servers: usize) -> GateResult {
+    let cost = calm(servers, feeds(1), InitialPush::Flooded)?;
     let least = cost.traffic.said * (servers as u64 - 1);
     let wants = cost.before.wants.frames + cost.traffic.wants.frames;
     let found =
@@ -198,12 +198,12 @@ fn few_links(servers: usize) -> Found {
     verdict(found, wants == 0 && within)
 }
 
-fn no_repair(servers: usize) -> Found {
+fn no_repair(servers: usize) -> GateResult {
     let settings = match servers {
-        3 => vec![(Feeds::All, Start::Flooded)],
-        5 => vec![(feeds(2), Start::Flooded), (feeds(1), Start::Flooded)],
-        25 => vec![(feeds(2), Start::Pruned)],
-        _ => vec![(feeds(2), Start::Flooded)],
+        3 => vec![(Feeds::All, InitialPush::Flooded)],
+        5 => vec![(feeds(2), InitialPush::Flooded), (feeds(1), InitialPush::Flooded)],
+        25 => vec![(feeds(2), InitialPush::Pruned)],
+        _ => vec![(feeds(2), InitialPush::Flooded)],
     };
     let mut events = 0;
     for (feeds, start) in settings {
@@ -220,10 +220,10 @@ fn no_repair(servers: usize) -> Found {
     Ok(format!("{events} events, 0 asked for"))
 }
 
-fn have_frames(servers: usize) -> Found {
+fn have_frames(servers: usize) -> GateResult {
     let gap = Duration::from_millis(20); // 50 events a second of each: several in a tick
     let length = Duration::from_secs(3);
-    let calm = Setting::calm(servers, feeds(2), Start::Pruned, 1);
+    let calm = Setting::calm(servers, feeds(2), InitialPush::Pruned, 1);
     let cost = measure(&Setting { gap, length, ..calm })?;
     let tick = Timing::default().have_tick;
     let (n, ticks) = (servers as u64, length.div_duration_f64(tick).ceil() as u64 + 1);
@@ -235,8 +235,8 @@ fn have_frames(servers: usize) -> Found {
     verdict(found, sent <= frames && haves <= prefixes)
 }
 
-fn bytes(servers: usize) -> Found {
-    let cost = calm(servers, feeds(2), Start::Flooded)?;
+fn bytes(servers: usize) -> GateResult {
+    let cost = calm(servers, feeds(2), InitialPush::Flooded)?;
     let Cost { traffic, .. } = &cost;
     let copy = traffic.events.bytes as f64 / traffic.copies as f64;
     // Each frame has seven bytes of overhead: length, kind and count.
@@ -260,13 +260,13 @@ fn small() -> Limits {
     }
 }
 
-fn memory(servers: usize) -> Found {
+fn memory(servers: usize) -> GateResult {
     // With more servers, it takes longer to reach all limits.
     let (soon, late) = if servers == 3 { (10_000, 100_000) } else { (15_000, 30_000) };
-    let mut memory = Memory::new(servers, Feeds::DEFAULT, small()).with_people();
-    memory.talk(soon);
+    let mut memory = MemoryCluster::new(servers, Feeds::DEFAULT, small()).with_users();
+    memory.send_until(soon);
     let before = memory.sizes();
-    memory.talk(late);
+    memory.send_until(late);
     let after = memory.sizes();
     memory.check()?;
     let found = format!("{} bytes after {soon}, {} after {late}", most(&before), most(&after));
@@ -282,12 +282,12 @@ fn most(sizes: &[usize]) -> usize {
 fn grown(
     servers: usize,
     [soon, late]: [u64; 2],
-    happens: fn(&mut Memory),
+    happens: fn(&mut MemoryCluster),
 ) -> Result<[usize; 2], String> {
-    let mut memory = Memory::new(servers, Feeds::DEFAULT, small()).with_disks().with_people();
+    let mut memory = MemoryCluster::new(servers, Feeds::DEFAULT, small()).with_disks().with_users();
     let mut after = |times: u64| {
         for _ in 0..times {
-            memory.talk(memory.said() + 240);
+            memory.send_until(memory.sent() + 240);
             happens(&mut memory);
         }
         memory.check().map(|()| most(&memory.sizes()))
@@ -295,13 +295,13 @@ fn grown(
     Ok([after(soon)?, after(late)?])
 }
 
-fn coming_and_going(servers: usize) -> Found {
-    let [before, after] = grown(servers, [20, 60], Memory::come_and_go)?;
+fn reconnects(servers: usize) -> GateResult {
+    let [before, after] = grown(servers, [20, 60], MemoryCluster::reconnect_all)?;
     verdict(format!("{before} bytes, then {after}"), after <= before + before / 50)
 }
 
-fn runs(servers: usize) -> Found {
-    let [before, after] = grown(servers, [10, 30], Memory::start_again)?;
+fn runs(servers: usize) -> GateResult {
+    let [before, after] = grown(servers, [10, 30], MemoryCluster::restart_all)?;
     let each = after.saturating_sub(before) / (30 * servers);
     verdict(format!("{each} bytes"), each <= 600)
 }

@@ -15,7 +15,7 @@ use chatty_core::chat::features::Open;
 use chatty_core::config::{Config, Feeds, Limits};
 use chatty_core::id::{Mid, RequestId, SessionId};
 use chatty_core::io::{Input, Output, Severity};
-use chatty_core::kit::{self, Disk, Servers, Told};
+use chatty_core::kit::{self, DeliveredItem, Disk, Servers};
 use chatty_core::session::{
     Attach, Direct, Item, Level, Mode, Opened, Plain, Request, Send, Target,
 };
@@ -23,7 +23,7 @@ use chatty_core::time::Hlc;
 use serde::{Deserialize, Serialize};
 
 /// One iteration of every server's loop.
-const TURN: Duration = Duration::from_millis(20);
+const TICK: Duration = Duration::from_millis(20);
 /// Messages per user and tick.
 const BURST: u64 = 40;
 const ROOM: &str = "scale";
@@ -32,9 +32,9 @@ const ROOM: &str = "scale";
 const POINTS: u64 = 10;
 
 /// A hasher that counts bytes.
-struct Bytes(usize);
+struct ByteCounter(usize);
 
-impl Hasher for Bytes {
+impl Hasher for ByteCounter {
     fn write(&mut self, bytes: &[u8]) {
         self.0 += bytes.len();
     }
@@ -45,28 +45,28 @@ impl Hasher for Bytes {
 
 /// The size of a state in bytes.
 pub fn size(state: &impl Hash) -> usize {
-    let mut bytes = Bytes(0);
+    let mut bytes = ByteCounter(0);
     state.hash(&mut bytes);
     bytes.0
 }
 
 /// The user at a server.
 #[derive(Clone, Debug)]
-struct Person {
+struct UserSession {
     session: SessionId,
     token: Vec<u8>,
 }
 
 /// The servers and their users.
-pub struct Memory {
+pub struct MemoryCluster {
     servers: Servers,
-    people: Vec<Person>,
-    said: u64,
-    heard: u64,
+    users: Vec<UserSession>,
+    sent: u64,
+    delivered: u64,
     refused: Vec<String>,
 }
 
-impl Memory {
+impl MemoryCluster {
     /// Creates up to 255 linked servers.
     pub fn new(servers: usize, feeds: Feeds, mut limits: Limits) -> Self {
         // These users exceed the normal rate limits.
@@ -74,37 +74,38 @@ impl Memory {
         let all = u8::try_from(servers).unwrap_or(u8::MAX);
         let config = |n| Config { feeds, limits: limits.clone(), ..kit::config(n, all) };
         let mut servers = Servers::new((1..=all).map(config).collect(), &Disk::default());
-        servers.forgets = true;
+        servers.discards_writes = true;
         servers.link_all();
-        let nobody = Person { session: SessionId(0), token: Vec::new() };
+        let nobody = UserSession { session: SessionId(0), token: Vec::new() };
         let people = vec![nobody; all.into()];
-        let mut memory = Self { servers, people, said: 0, heard: 0, refused: Vec::new() };
-        memory.turn();
+        let mut memory =
+            Self { servers, users: people, sent: 0, delivered: 0, refused: Vec::new() };
+        memory.tick();
         memory
     }
 
     /// Makes the disks retain their writes.
     #[must_use]
     pub fn with_disks(mut self) -> Self {
-        self.servers.forgets = false;
+        self.servers.discards_writes = false;
         self
     }
 
     /// Attaches all users and joins them to the room.
     #[must_use]
-    pub fn with_people(mut self) -> Self {
-        (0..self.people.len()).for_each(|n| self.come(n));
+    pub fn with_users(mut self) -> Self {
+        (0..self.users.len()).for_each(|n| self.attach(n));
         self
     }
 
     /// Attaches a user, for the first time or again.
-    fn come(&mut self, n: usize) {
+    fn attach(&mut self, n: usize) {
         while !self.servers.is_ready(n) {
-            self.turn();
+            self.tick();
         }
-        let Person { session, token } = self.people[n].clone();
+        let UserSession { session, token } = self.users[n].clone();
         let session = SessionId(session.0 + 1);
-        self.people[n].session = session;
+        self.users[n].session = session;
         let is_new = token.is_empty();
         let opened = Opened { room: ROOM.into(), since: Hlc::default() };
         let attach = Attach {
@@ -116,76 +117,76 @@ impl Memory {
             direct: Direct::Ignore,
         };
         let open = Open { request: RequestId(1), room: ROOM.into(), last: 0, mode: Mode::Join };
-        self.servers.give(n, Input::SessionUp(session));
+        self.servers.input(n, Input::SessionUp(session));
         for request in [Request::Attach(attach), Request::from(open)] {
-            self.servers.give(n, Input::Request(session, request));
-            self.turn();
+            self.servers.input(n, Input::Request(session, request));
+            self.tick();
         }
     }
 
     /// Disconnects all users, half of them without detaching, alternating between calls. Then drops
     /// and recreates all links, and reattaches the users.
-    pub fn come_and_go(&mut self) {
-        for n in 0..self.people.len() {
-            let session = self.people[n].session;
+    pub fn reconnect_all(&mut self) {
+        for n in 0..self.users.len() {
+            let session = self.users[n].session;
             let goodbye = Request::Detach(Plain { request: RequestId(2) });
             let input = if (session.0 / 2 + n as u64).is_multiple_of(2) {
                 Input::Request(session, goodbye)
             } else {
                 Input::SessionDown(session)
             };
-            self.people[n].session.0 += 1; // nobody
-            self.servers.give(n, input);
-            self.turn();
+            self.users[n].session.0 += 1; // nobody
+            self.servers.input(n, input);
+            self.tick();
         }
-        (0..self.people.len()).for_each(|n| self.servers.unlink(n));
-        self.turn();
+        (0..self.users.len()).for_each(|n| self.servers.unlink(n));
+        self.tick();
         self.servers.link_all();
-        self.turn();
-        (0..self.people.len()).for_each(|n| self.come(n));
+        self.tick();
+        (0..self.users.len()).for_each(|n| self.attach(n));
     }
 
     /// Restarts each server in turn as a new run on its disk.
-    pub fn start_again(&mut self) {
-        for n in 0..self.people.len() {
+    pub fn restart_all(&mut self) {
+        for n in 0..self.users.len() {
             self.servers.unlink(n);
-            self.turn();
+            self.tick();
             self.servers.restart(n);
-            let others = (0..self.people.len()).filter(|other| *other != n);
+            let others = (0..self.users.len()).filter(|other| *other != n);
             others.for_each(|other| self.servers.link(n, other));
-            self.turn();
-            self.come(n);
+            self.tick();
+            self.attach(n);
         }
     }
 
     /// Sends messages until the total reaches `upto`.
-    pub fn talk(&mut self, upto: u64) {
-        while self.said < upto {
-            for n in 0..self.people.len() {
+    pub fn send_until(&mut self, upto: u64) {
+        while self.sent < upto {
+            for n in 0..self.users.len() {
                 for _ in 0..BURST {
-                    self.said += 1;
+                    self.sent += 1;
                     let send = Send {
-                        request: RequestId(self.said + 1),
+                        request: RequestId(self.sent + 1),
                         to: Target::Room(ROOM.into()),
-                        mid: Mid::at(self.servers.now.wall_ms, u128::from(self.said)),
+                        mid: Mid::at(self.servers.now.wall_ms, u128::from(self.sent)),
                         text: "x".repeat(super::TEXT_BYTES),
                         level: Level::Stored,
                     };
-                    let request = Input::Request(self.people[n].session, Request::Send(send));
-                    self.servers.give(n, request);
+                    let request = Input::Request(self.users[n].session, Request::Send(send));
+                    self.servers.input(n, request);
                 }
             }
-            self.turn();
+            self.tick();
         }
         // Wait for delayed announcements.
         for _ in 0..20 {
-            self.turn();
+            self.tick();
         }
     }
 
     /// Messages sent so far.
-    pub const fn said(&self) -> u64 {
-        self.said
+    pub const fn sent(&self) -> u64 {
+        self.sent
     }
 
     /// Checks that every message was accepted and delivered to everyone.
@@ -196,9 +197,9 @@ impl Memory {
         if let Some(refused) = self.refused.first() {
             return Err(format!("{refused}, and {} more", self.refused.len() - 1));
         }
-        let people = self.people.len() as u64;
-        if self.heard != self.said * people {
-            let (said, heard) = (self.said, self.heard);
+        let people = self.users.len() as u64;
+        if self.delivered != self.sent * people {
+            let (said, heard) = (self.sent, self.delivered);
             return Err(format!("{said} messages were said, and {heard} shown to {people} people"));
         }
         Ok(())
@@ -210,10 +211,10 @@ impl Memory {
     }
 
     /// Advances time by one tick and processes all consequences.
-    fn turn(&mut self) {
-        self.servers.pass(TURN);
-        for told in std::mem::take(&mut self.servers.told) {
-            self.hear(&told);
+    fn tick(&mut self) {
+        self.servers.advance(TICK);
+        for told in std::mem::take(&mut self.servers.delivered) {
+            self.on_item(&told);
         }
         for (n, output) in std::mem::take(&mut self.servers.others) {
             match output {
@@ -221,22 +222,22 @@ impl Memory {
                 Output::Log(_, what) | Output::Damaged(what) | Output::Close(_, what) => {
                     self.refused.push(what);
                 }
-                Output::CloseSession(session) if session != self.people[n].session => {
-                    self.servers.give(n, Input::SessionDown(session));
+                Output::CloseSession(session) if session != self.users[n].session => {
+                    self.servers.input(n, Input::SessionDown(session));
                 }
                 _ => self.refused.push("something was cut off".into()),
             }
         }
     }
 
-    fn hear(&mut self, Told { server, sessions, item }: &Told) {
+    fn on_item(&mut self, DeliveredItem { server, sessions, item }: &DeliveredItem) {
         match &**item {
             Item::Event(shown) if shown.line.event.identity().is_some() => {
-                self.heard += sessions.len() as u64;
+                self.delivered += sessions.len() as u64;
             }
             Item::Refused(refused) => self.refused.push(format!("{refused:?}")),
-            Item::Welcome(welcome) => self.people[*server].token.clone_from(&welcome.token),
-            Item::Token(token) => self.people[*server].token.clone_from(&token.token),
+            Item::Welcome(welcome) => self.users[*server].token.clone_from(&welcome.token),
+            Item::Token(token) => self.users[*server].token.clone_from(&token.token),
             Item::Gap(_) => self.refused.push("a line was dropped".into()),
             _ => {}
         }
@@ -260,12 +261,13 @@ impl Growth {
     /// # Errors
     /// A message was refused or lost.
     pub fn measure(servers: usize, events: u64) -> Result<Self, String> {
-        let mut memory = Memory::new(servers, Feeds::DEFAULT, Limits::default()).with_people();
+        let mut memory =
+            MemoryCluster::new(servers, Feeds::DEFAULT, Limits::default()).with_users();
         let mut points = Vec::new();
         for nth in 0..=POINTS {
-            memory.talk(events * nth / POINTS);
+            memory.send_until(events * nth / POINTS);
             memory.check()?;
-            points.push((memory.said(), memory.sizes().into_iter().max().unwrap_or(0)));
+            points.push((memory.sent(), memory.sizes().into_iter().max().unwrap_or(0)));
         }
         Ok(Self { servers, events, points })
     }

@@ -16,13 +16,13 @@
 //!   them
 
 pub mod command;
-pub mod crowd;
+pub mod mass_failover;
 pub mod gates;
 pub mod graph;
-pub mod kept;
+pub mod results;
 pub mod memory;
 mod network;
-pub mod page;
+pub mod report;
 mod plot;
 pub mod ring;
 mod spread;
@@ -30,7 +30,7 @@ pub mod traffic;
 
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Mesh, Start, Timing};
+use chatty_core::config::{Feeds, InitialPush, Mesh, Timing};
 use chatty_core::rng::Rng;
 use serde::{Deserialize, Serialize};
 
@@ -42,9 +42,9 @@ use spread::Spread;
 use traffic::Traffic;
 
 /// The maximum number of sending servers. A broadcast tree costs the same whoever else sends.
-pub const SPEAKERS_MAX: usize = 20;
+pub const SENDERS_MAX: usize = 20;
 /// How long a crashed server stays down.
-const AWAY: Duration = Duration::from_secs(5);
+const DOWNTIME: Duration = Duration::from_secs(5);
 /// The mesh counts as settled after this long without a prune.
 const QUIET: Duration = Duration::from_secs(6);
 /// The timeout for a full mesh to settle.
@@ -55,7 +55,7 @@ const SETTLE_FEW_LINKS_MAX: Duration = Duration::from_secs(30);
 const SPREAD_MAX: Duration = Duration::from_secs(60);
 
 /// The minimum number of crashes in a measurement with churn.
-const DEATHS_MIN: u64 = 10;
+const CRASHES_MIN: u64 = 10;
 
 /// The parameters of a measurement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,18 +63,18 @@ pub struct Setting {
     /// The number of servers.
     pub servers: usize,
     /// How many links push each log to a server.
-    #[serde(with = "kept::feeds")]
+    #[serde(with = "results::feeds")]
     pub feeds: Feeds,
     /// Which links push which logs initially.
-    #[serde(with = "kept::start")]
-    pub start: Start,
+    #[serde(with = "results::start")]
+    pub start: InitialPush,
     /// The percentage of servers that crash per minute. Each returns after 5 seconds.
     pub churn: u32,
     /// The interval between one sender's events.
-    #[serde(with = "kept::micros")]
+    #[serde(with = "results::micros")]
     pub gap: Duration,
     /// The duration of the measurement.
-    #[serde(with = "kept::micros")]
+    #[serde(with = "results::micros")]
     pub length: Duration,
     /// The seed.
     pub seed: u64,
@@ -82,24 +82,24 @@ pub struct Setting {
 
 impl Setting {
     /// Twenty senders with one event per second each, without faults.
-    pub const fn calm(servers: usize, feeds: Feeds, start: Start, seed: u64) -> Self {
+    pub const fn calm(servers: usize, feeds: Feeds, start: InitialPush, seed: u64) -> Self {
         let (gap, length) = (Duration::from_secs(1), Duration::from_secs(10));
         Self { servers, feeds, start, churn: 0, gap, length, seed }
     }
 
     /// The same with 10% of the servers crashing per minute. It runs long enough for `CRASHES_MIN`
     /// crashes, and for more in large clusters.
-    pub fn churned(servers: usize, feeds: Feeds, start: Start, seed: u64) -> Self {
-        let length = Duration::from_secs((600 * DEATHS_MIN / servers as u64).max(30));
+    pub fn churned(servers: usize, feeds: Feeds, start: InitialPush, seed: u64) -> Self {
+        let length = Duration::from_secs((600 * CRASHES_MIN / servers as u64).max(30));
         Self { churn: 10, length, ..Self::calm(servers, feeds, start, seed) }
     }
 
-    fn speakers(&self) -> usize {
-        self.servers.min(SPEAKERS_MAX)
+    fn senders(&self) -> usize {
+        self.servers.min(SENDERS_MAX)
     }
 
     /// The interval between crashes.
-    fn deaths_apart(&self) -> Option<Duration> {
+    fn crash_interval(&self) -> Option<Duration> {
         let of_hundred_a_minute = self.servers as u64 * u64::from(self.churn);
         let apart = 60_000_000u64 * 100;
         apart.checked_div(of_hundred_a_minute).map(Duration::from_micros)
@@ -167,13 +167,13 @@ pub fn measure_with(setting: &Setting, timing: Timing) -> Result<Cost, String> {
     let begin = network.now() + Duration::from_secs(1);
     let gap = micros(setting.gap);
     let next =
-        (0..setting.speakers()).map(|_| begin + Duration::from_micros(rng.below(gap))).collect();
+        (0..setting.senders()).map(|_| begin + Duration::from_micros(rng.below(gap))).collect();
     let mut run = Run { setting, network, rng, next };
     let settled = run.settle();
     let before = std::mem::take(&mut run.network.traffic);
     let died = run.measured();
     let traffic = run.network.traffic;
-    run.spread_out()?;
+    run.wait_for_spread()?;
     let Spread { times, hops, repaired, alone, .. } = std::mem::take(&mut run.network.spread);
     Ok(Cost {
         setting: setting.clone(),
@@ -198,7 +198,7 @@ impl Run<'_> {
         while quiet < QUIET && self.network.now() < end {
             let prunes = self.network.traffic.prunes.frames;
             let second = Duration::from_secs(1);
-            self.talk(self.network.now() + second, false);
+            self.send_until(self.network.now() + second, false);
             let more = self.network.traffic.prunes.frames > prunes;
             quiet = if more { Duration::ZERO } else { quiet + second };
         }
@@ -208,14 +208,14 @@ impl Run<'_> {
     /// The measured phase, in which senders send and servers crash. Returns the number of crashes.
     fn measured(&mut self) -> u64 {
         let end = self.network.now() + self.setting.length;
-        let apart = self.setting.deaths_apart();
+        let apart = self.setting.crash_interval();
         let mut death = apart.map(|apart| self.network.now() + apart / 2);
         let mut away: Vec<(chatty_core::time::Time, usize)> = Vec::new();
         let mut died = 0;
         loop {
             let back = away.first().map(|(at, _)| *at);
             let until = [Some(end), death, back].into_iter().flatten().min().unwrap_or(end);
-            self.talk(until, true);
+            self.send_until(until, true);
             if until == end {
                 break;
             }
@@ -229,7 +229,7 @@ impl Run<'_> {
                 (0..self.setting.servers).filter(|n| self.network.is_up(*n)).collect();
             if let Some(victim) = up.get(self.rng.below(up.len() as u64) as usize) {
                 self.network.crash(*victim);
-                away.push((until + AWAY, *victim));
+                away.push((until + DOWNTIME, *victim));
                 died += 1;
             }
         }
@@ -239,7 +239,7 @@ impl Run<'_> {
         died
     }
 
-    fn talk(&mut self, until: chatty_core::time::Time, followed: bool) {
+    fn send_until(&mut self, until: chatty_core::time::Time, followed: bool) {
         loop {
             let next = self.next.iter().enumerate().min_by_key(|(_, at)| **at);
             let Some((speaker, at)) = next.map(|(n, at)| (n, *at)).filter(|(_, at)| *at < until)
@@ -247,14 +247,14 @@ impl Run<'_> {
                 break;
             };
             self.network.run_until(at);
-            self.network.say(speaker, followed);
+            self.network.send_event(speaker, followed);
             self.next[speaker] = at + self.setting.gap;
         }
         self.network.run_until(until);
     }
 
     /// Stops sending and waits for all events to reach every server.
-    fn spread_out(&mut self) -> Result<(), String> {
+    fn wait_for_spread(&mut self) -> Result<(), String> {
         let end = self.network.now() + SPREAD_MAX;
         while self.network.spread.missing().is_some() && self.network.now() < end {
             self.network.run_until(self.network.now() + Duration::from_millis(100));

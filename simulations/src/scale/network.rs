@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::config::{Config, Feeds, Me, Mesh, Timing};
+use chatty_core::config::{Config, Feeds, Mesh, ServerIdentity, Timing};
 use chatty_core::event::{Body, Event, Msg};
 use chatty_core::id::{AccountId, LinkId, Log, Mid, Origin, PersistToken, RoomId, ServerId};
 use chatty_core::io::{Output, Peer};
@@ -19,7 +19,7 @@ use chatty_core::node::broadcast::Broadcast;
 use chatty_core::node::clock::Clock;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
-use chatty_core::store::{Batch, Loaded, LoadedLog};
+use chatty_core::store::{Batch, LoadedLog, LoadedState};
 use chatty_core::time::{Hlc, Now, Time};
 use chatty_core::wire::frame::{Class, Frame};
 
@@ -33,7 +33,7 @@ const NOTICED_MICROS: u64 = 500_000;
 /// How long a handshake takes.
 const HANDSHAKE_MICROS: u64 = 3000;
 /// The maximum latency of a frame.
-pub(super) const WAY_MICROS_MAX: u64 = 1300;
+pub(super) const LATENCY_MICROS_MAX: u64 = 1300;
 /// The maximum duration of an fsync.
 pub(super) const FSYNC_MICROS_MAX: u64 = 300;
 /// The size of each message's text.
@@ -168,10 +168,10 @@ impl Network {
             let last = self.events.logs.get(log)?.get(at)?;
             Some(LoadedLog { log: *log, upto: *upto, chain: last.chain, hlc: last.event.hlc })
         });
-        let loaded = Loaded { logs: logs.collect(), ..Loaded::default() };
+        let loaded = LoadedState { logs: logs.collect(), ..LoadedState::default() };
         let usual = kit::config(1, 1);
         let config = Config {
-            me: Me { slot: slot_of(n), server: disk_id, origin, ..usual.me },
+            me: ServerIdentity { slot: slot_of(n), server: disk_id, origin, ..usual.me },
             servers: self.names.clone(),
             feeds: self.feeds,
             mesh: self.mesh,
@@ -197,7 +197,7 @@ impl Network {
         let server = &mut self.servers[n];
         server.core = None;
         server.saving = None;
-        self.spread.died(self.now, n);
+        self.spread.crashed(self.now, n);
         let ends: Vec<(LinkId, usize)> = self
             .connections
             .iter()
@@ -216,7 +216,7 @@ impl Network {
     }
 
     /// Makes a server send a new event. Its propagation is tracked if `followed` is set.
-    pub(super) fn say(&mut self, n: usize, followed: bool) {
+    pub(super) fn send_event(&mut self, n: usize, followed: bool) {
         let now = self.stamp();
         let random = self.rng.bits128();
         let up = followed.then(|| (0..self.servers.len()).map(|m| self.is_up(m)).collect());
@@ -237,9 +237,9 @@ impl Network {
         self.events.logs.entry(entry.log).or_default().push(entry);
         self.traffic.said += 1;
         if let Some(up) = up {
-            self.spread.said(self.now, n, event, up);
+            self.spread.sent(self.now, n, event, up);
         }
-        self.turn(n);
+        self.flush_server(n);
     }
 
     /// The log of a server's run.
@@ -248,7 +248,7 @@ impl Network {
     }
 
     /// Delivers a fabricated frame to `at`, as if `from` had sent it.
-    pub(super) fn hear(&mut self, at: usize, from: usize, frame: Frame) {
+    pub(super) fn inject_frame(&mut self, at: usize, from: usize, frame: Frame) {
         let between = |c: &Connection| c.ends.contains(&at) && c.ends.contains(&from);
         let link = self.connections.iter().find(|(_, connection)| between(connection));
         if let Some(link) = link.map(|(link, _)| *link) {
@@ -265,12 +265,12 @@ impl Network {
             let ((at, _), action) = first.remove_entry();
             self.now = self.now.max(at);
             self.steps += 1;
-            self.happen(action);
+            self.execute(action);
         }
         self.now = self.now.max(end);
     }
 
-    fn happen(&mut self, action: Action) {
+    fn execute(&mut self, action: Action) {
         let now = self.stamp();
         match action {
             Action::Frame { link, to, frame } => self.arrive(now, link, to, &frame),
@@ -281,7 +281,7 @@ impl Network {
                     return; // of a run that is over, or put forward since
                 }
                 this.timer = None;
-                self.turn(server);
+                self.flush_server(server);
             }
             Action::Up { ends, runs } => self.up(ends, runs),
             Action::Down { link, at } => {
@@ -290,7 +290,7 @@ impl Network {
                     connection.is_some_and(|c| c.ends.iter().zip(c.up).any(|e| e == (&at, true)));
                 if let Some((broadcast, _)) = self.servers[at].core.as_mut().filter(|_| up) {
                     broadcast.link_down(now, link);
-                    self.turn(at);
+                    self.flush_server(at);
                 }
             }
         }
@@ -318,7 +318,7 @@ impl Network {
             if let Some((broadcast, _)) = &mut self.servers[ends[side]].core {
                 broadcast.link_up(peer, link);
             }
-            self.turn(ends[side]);
+            self.flush_server(ends[side]);
         }
     }
 
@@ -347,7 +347,7 @@ impl Network {
         for stamp in broadcast.take_received() {
             clock.observe(now, stamp);
         }
-        self.turn(to);
+        self.flush_server(to);
     }
 
     fn persisted(&mut self, now: Now, n: usize, run: u64, token: PersistToken) {
@@ -363,12 +363,12 @@ impl Network {
             self.spread.stored(self.now, n, (entry.log, entry.event.seq));
         }
         broadcast.persisted(now, token);
-        self.turn(n);
+        self.flush_server(n);
     }
 
     /// Finishes a server's step: fires due timers, performs its outputs and schedules its next
     /// wakeup.
-    fn turn(&mut self, n: usize) {
+    fn flush_server(&mut self, n: usize) {
         let now = self.stamp();
         let mut outputs = Vec::new();
         let server = &mut self.servers[n];

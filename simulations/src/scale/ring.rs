@@ -6,12 +6,12 @@
 use std::num::NonZeroU8;
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Mesh, Start, Timing};
+use chatty_core::config::{Feeds, InitialPush, Mesh, Timing};
 use chatty_core::rng::Rng;
 use chatty_core::wire::frame::{Frame, Lagging, Logs};
 
 use super::graph;
-use super::network::{FSYNC_MICROS_MAX, Network, WAY_MICROS_MAX};
+use super::network::{FSYNC_MICROS_MAX, LATENCY_MICROS_MAX, Network};
 use crate::world::Failure;
 
 /// The server whose log circulates. The others form the ring.
@@ -25,12 +25,12 @@ const SETTLED_EVENTS: usize = 5;
 /// # Errors
 /// It took longer than an announcement, its timeout and two round trips, or the ring still causes
 /// extra copies or requests a few events later.
-pub fn opens(seed: u64) -> Result<Duration, Failure> {
+pub fn ring_opens(seed: u64) -> Result<Duration, Failure> {
     let mut rng = Rng::new(seed);
     // Disable digests, which would also open the ring and request events in flight.
     let timing = Timing { digest_period: Duration::from_secs(3600), ..Timing::default() };
     let graph = graph::links(SERVERS, &mut rng);
-    let mesh = Mesh { start: Start::Flooded, ..Mesh::default() };
+    let mesh = Mesh { start: InitialPush::Flooded, ..Mesh::default() };
     let one = Feeds::Some(NonZeroU8::MIN);
     let mut network = Network::new(graph, one, mesh, timing.clone(), rng);
     let second = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub fn opens(seed: u64) -> Result<Duration, Failure> {
     close(&mut network);
 
     let say = |network: &mut Network| {
-        network.say(ORIGIN, true);
+        network.send_event(ORIGIN, true);
         network.run_until(network.now() + second);
         match network.spread.missing() {
             Some(what) => Err(Failure { what, at: network.now() }),
@@ -46,7 +46,7 @@ pub fn opens(seed: u64) -> Result<Duration, Failure> {
         }
     };
     let took = say(&mut network)?;
-    let ways = Duration::from_micros(4 * WAY_MICROS_MAX + 2 * FSYNC_MICROS_MAX);
+    let ways = Duration::from_micros(4 * LATENCY_MICROS_MAX + 2 * FSYNC_MICROS_MAX);
     let bound = timing.have_tick + timing.ihave_timeout + ways;
     if took > bound {
         let what = format!("an event took {took:?} out of the ring, and may take {bound:?}");
@@ -76,8 +76,8 @@ fn close(network: &mut Network) {
     for to in (0..SERVERS).filter(|to| *to != ORIGIN) {
         let before = if to == 1 { SERVERS - 1 } else { to - 1 };
         for from in (0..SERVERS).filter(|from| ![to, before].contains(from)) {
-            network.hear(from, to, Frame::Prune(Logs { logs: vec![log] }));
-            network.hear(to, from, Frame::Lagging(Lagging {}));
+            network.inject_frame(from, to, Frame::Prune(Logs { logs: vec![log] }));
+            network.inject_frame(to, from, Frame::Lagging(Lagging {}));
         }
     }
 }

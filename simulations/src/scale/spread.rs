@@ -7,7 +7,7 @@ use chatty_core::id::Log;
 use chatty_core::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::kept;
+use super::results;
 
 /// The time from sending an event until it is on every disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -15,13 +15,13 @@ pub struct Times {
     /// The number of events that got there.
     pub events: u64,
     /// The median.
-    #[serde(with = "kept::micros")]
+    #[serde(with = "results::micros")]
     pub median: Duration,
     /// The 99th percentile.
-    #[serde(with = "kept::micros")]
+    #[serde(with = "results::micros")]
     pub ninety_nine: Duration,
     /// The maximum.
-    #[serde(with = "kept::micros")]
+    #[serde(with = "results::micros")]
     pub most: Duration,
 }
 
@@ -59,7 +59,7 @@ impl Hops {
 /// An event that is not everywhere yet.
 #[derive(Clone, Debug)]
 struct Track {
-    said: Time,
+    sent_at: Time,
     origin: usize,
     /// The servers that have it, however it arrived.
     reached: Vec<bool>,
@@ -85,11 +85,11 @@ pub(super) struct Spread {
 
 impl Spread {
     /// Starts tracking an event. `up` marks the running servers.
-    pub(super) fn said(&mut self, now: Time, origin: usize, event: (Log, u64), up: Vec<bool>) {
+    pub(super) fn sent(&mut self, now: Time, origin: usize, event: (Log, u64), up: Vec<bool>) {
         let left = up.iter().filter(|up| **up).count();
         let mut reached = vec![false; up.len()];
         reached[origin] = true;
-        let track = Track { said: now, origin, reached, stored: false, waiting: up, left };
+        let track = Track { sent_at: now, origin, reached, stored: false, waiting: up, left };
         self.open.insert(event, track);
     }
 
@@ -124,13 +124,13 @@ impl Spread {
         track.stored = true;
         track.left -= usize::from(std::mem::replace(&mut track.waiting[on], false));
         if track.left == 0 {
-            self.times.push(now.since(track.said));
+            self.times.push(now.since(track.sent_at));
             self.open.remove(&event);
         }
     }
 
     /// Records a crash. That server's copy is no longer waited for.
-    pub(super) fn died(&mut self, now: Time, server: usize) {
+    pub(super) fn crashed(&mut self, now: Time, server: usize) {
         let mut over = Vec::new();
         for (event, track) in &mut self.open {
             let mut others = track.reached.iter().enumerate().filter(|(n, _)| *n != track.origin);
@@ -141,7 +141,7 @@ impl Spread {
             }
             track.left -= usize::from(std::mem::replace(&mut track.waiting[server], false));
             if track.left == 0 {
-                self.times.push(now.since(track.said));
+                self.times.push(now.since(track.sent_at));
                 over.push(*event);
             }
         }

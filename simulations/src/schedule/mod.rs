@@ -14,7 +14,7 @@ use chatty_core::session::Level;
 use chatty_core::time::Time;
 
 use crate::faults::{Fault, Swarm};
-use crate::scenes::Play;
+use crate::scenarios::ScenarioRun;
 
 /// One in this many messages and reads is moved to the busy room.
 const BUSY_ONE_IN: u64 = 4;
@@ -23,7 +23,7 @@ const BUSY_ONE_IN: u64 = 4;
 /// the others.
 const LATER_ONE_IN: u64 = 8;
 /// The lowest value of the maximum strength of those faults.
-const LATER_HARDEST: u64 = 60;
+const LATER_STRENGTH_MIN: u64 = 60;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,15 +31,15 @@ pub struct Schedule {
     /// The world's parameters.
     pub swarm: Swarm,
     /// The seed of all randomness during the run.
-    pub luck: u64,
+    pub seed: u64,
     /// The entries, in time order.
     pub entries: Vec<Entry>,
     /// Whether injections that cannot happen are retried.
     pub redraws: Redraws,
     /// A fault in the simulator itself, to test that the checks detect it.
-    pub plant: Option<Plant>,
+    pub planted_fault: Option<PlantedFault>,
     /// The scenarios, which run in order from the start.
-    pub plays: Vec<Play>,
+    pub scenarios: Vec<ScenarioRun>,
 }
 
 /// What happens to an injection that finds no target.
@@ -53,7 +53,7 @@ pub enum Redraws {
 
 /// A fault in the simulator itself. No seed generates one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Plant {
+pub enum PlantedFault {
     /// Disks report data as synced, but a crash loses it.
     LyingDisk,
 }
@@ -71,14 +71,14 @@ pub struct Entry {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Planned {
     /// A fault injection.
-    Strike(Strike),
+    Injection(Injection),
     /// A user's action.
     Act(Act),
 }
 
 /// A scheduled fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Strike {
+pub struct Injection {
     /// The kind of fault.
     pub fault: Fault,
     /// The target, if it affects a server.
@@ -88,11 +88,11 @@ pub struct Strike {
     /// The target, if it affects a client.
     pub client: usize,
     /// How long it lasts.
-    pub long: Duration,
+    pub duration: Duration,
     /// Its strength, from 1 to 100.
-    pub hard: u8,
+    pub strength: u8,
     /// The seed of its random choices.
-    pub luck: u64,
+    pub seed: u64,
 }
 
 /// A user's scheduled action.
@@ -101,14 +101,14 @@ pub struct Act {
     /// The user.
     pub client: usize,
     /// The action.
-    pub does: Does,
+    pub action: UserAction,
 }
 
 /// The actions that a user can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Does {
+pub enum UserAction {
     /// Sends a message to a room.
-    Says {
+    Send {
         /// The room.
         room: usize,
         /// The required durability.
@@ -117,7 +117,7 @@ pub enum Does {
         length: usize,
     },
     /// Sends a direct message.
-    Tells {
+    SendDirect {
         /// The recipient.
         client: usize,
         /// The required durability.
@@ -126,29 +126,29 @@ pub enum Does {
         length: usize,
     },
     /// Reads a room's newest entries.
-    Reads {
+    Read {
         /// The room.
         room: usize,
         /// The number of entries.
         lines: u32,
     },
     /// Changes their name.
-    Renames(u64),
+    Rename(u64),
     /// Sets the topic of the busy room.
     Topic(u64),
     /// Kicks a user from the busy room.
-    Kicks(usize),
+    Kick(usize),
     /// Joins the busy room.
-    Enters,
+    JoinBusy,
     /// Sends a message to the busy room.
-    Calls {
+    SendBusy {
         /// The required durability.
         level: Level,
         /// The length of the text, excluding its unique prefix.
         length: usize,
     },
     /// Reads this many of the busy room's newest entries.
-    Looks(u32),
+    ReadBusy(u32),
 }
 
 impl Schedule {
@@ -157,48 +157,56 @@ impl Schedule {
         let mut rng = Rng::new(seed);
         let mut swarm = Swarm::draw(&mut rng);
         let luck = rng.bits();
-        let span = u64::try_from(swarm.turmoil.as_micros()).unwrap_or(u64::MAX);
+        let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
         let mut entries = Vec::new();
-        for _ in 0..swarm.strikes {
+        for _ in 0..swarm.injections {
             let (fault, hard) = swarm.faults[rng.below(swarm.faults.len() as u64) as usize];
             // Leave time after the fault for it to take effect and to be followed by another.
             let at = Duration::from_micros(rng.below(span - span / 8));
-            let strike = Strike::draw(&mut rng, &swarm, fault, hard);
-            entries.push(Entry { at, what: Planned::Strike(strike) });
+            let strike = Injection::draw(&mut rng, &swarm, fault, hard);
+            entries.push(Entry { at, what: Planned::Injection(strike) });
         }
         for _ in 0..swarm.messages {
             let at = Duration::from_micros(rng.below(span));
             entries.push(Entry { at, what: Planned::Act(Act::draw(&mut rng, &swarm)) });
         }
-        go_busy(seed, &mut entries);
-        strike_more(seed, &mut swarm, &mut entries);
+        move_to_busy_room(seed, &mut entries);
+        add_later_faults(seed, &mut swarm, &mut entries);
         entries.sort_by_key(|entry| entry.at);
-        let plays = Play::draw(seed);
-        Self { swarm, luck, entries, redraws: Redraws::Again, plant: None, plays }
+        let plays = ScenarioRun::draw(seed);
+        Self {
+            swarm,
+            seed: luck,
+            entries,
+            redraws: Redraws::Again,
+            planted_fault: None,
+            scenarios: plays,
+        }
     }
 
     /// Whether it contains a fault of this kind.
     pub(crate) fn has(&self, fault: Fault) -> bool {
-        let is_it = |entry: &Entry| matches!(&entry.what, Planned::Strike(s) if s.fault == fault);
+        let is_it =
+            |entry: &Entry| matches!(&entry.what, Planned::Injection(s) if s.fault == fault);
         self.entries.iter().any(is_it)
     }
 
     /// The number of injections.
-    pub fn strikes(&self) -> usize {
-        self.entries.iter().filter(|entry| matches!(entry.what, Planned::Strike(_))).count()
+    pub fn injections(&self) -> usize {
+        self.entries.iter().filter(|entry| matches!(entry.what, Planned::Injection(_))).count()
     }
 }
 
 /// Moves some messages and reads to the busy room, where users are kicked. It uses a separate
 /// generator, so that the rest of the schedule stays the same.
-fn go_busy(seed: u64, entries: &mut [Entry]) {
+fn move_to_busy_room(seed: u64, entries: &mut [Entry]) {
     let mut rng = Rng::new(!seed);
     for entry in entries {
         let Planned::Act(act) = &mut entry.what else { continue };
         if rng.one_in(BUSY_ONE_IN) {
-            act.does = match act.does {
-                Does::Says { level, length, .. } => Does::Calls { level, length },
-                Does::Reads { lines, .. } => Does::Looks(lines),
+            act.action = match act.action {
+                UserAction::Send { level, length, .. } => UserAction::SendBusy { level, length },
+                UserAction::Read { lines, .. } => UserAction::ReadBusy(lines),
                 _ => continue,
             };
         }
@@ -207,25 +215,25 @@ fn go_busy(seed: u64, entries: &mut [Entry]) {
 
 /// Adds the kinds of fault that were introduced later. It uses a separate generator, so that the
 /// rest of the schedule stays the same. Most seeds get none.
-fn strike_more(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
+fn add_later_faults(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     let mut rng = Rng::new(!seed.rotate_left(32));
-    let span = u64::try_from(swarm.turmoil.as_micros()).unwrap_or(u64::MAX);
+    let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
     for fault in &Fault::ALL[Fault::SECOND..] {
         if !rng.one_in(LATER_ONE_IN) {
             continue;
         }
-        let hardest = (LATER_HARDEST + rng.below(101 - LATER_HARDEST)) as u8;
+        let hardest = (LATER_STRENGTH_MIN + rng.below(101 - LATER_STRENGTH_MIN)) as u8;
         swarm.faults.push((*fault, hardest));
         for _ in 0..1 + rng.below(3) {
-            swarm.strikes += 1;
+            swarm.injections += 1;
             let at = Duration::from_micros(rng.below(span - span / 8));
-            let strike = Strike::draw(&mut rng, swarm, *fault, hardest);
-            entries.push(Entry { at, what: Planned::Strike(strike) });
+            let strike = Injection::draw(&mut rng, swarm, *fault, hardest);
+            entries.push(Entry { at, what: Planned::Injection(strike) });
         }
     }
 }
 
-impl Strike {
+impl Injection {
     fn draw(rng: &mut Rng, swarm: &Swarm, fault: Fault, hardest: u8) -> Self {
         let hard = 1 + rng.below(u64::from(hardest)) as u8;
         let long = 20_000 + rng.below(60_000 * u64::from(hard));
@@ -234,17 +242,17 @@ impl Strike {
             server: 0,
             other: 0,
             client: 0,
-            long: Duration::from_micros(long),
-            hard,
+            duration: Duration::from_micros(long),
+            strength: hard,
             // Small enough for a TOML integer.
-            luck: rng.below(1 << 32),
+            seed: rng.below(1 << 32),
         };
-        strike.aim(rng, swarm);
+        strike.pick_targets(rng, swarm);
         strike
     }
 
     /// Chooses the targets at random.
-    pub(crate) fn aim(&mut self, rng: &mut Rng, swarm: &Swarm) {
+    pub(crate) fn pick_targets(&mut self, rng: &mut Rng, swarm: &Swarm) {
         let servers = swarm.servers as u64;
         self.server = rng.below(servers) as usize;
         self.other = (self.server + 1 + rng.below(servers - 1) as usize) % swarm.servers;
@@ -253,7 +261,7 @@ impl Strike {
 
     /// The duration in microseconds.
     pub(crate) fn micros(&self) -> u64 {
-        u64::try_from(self.long.as_micros()).unwrap_or(u64::MAX)
+        u64::try_from(self.duration.as_micros()).unwrap_or(u64::MAX)
     }
 }
 
@@ -264,25 +272,26 @@ impl Act {
         let level = if rng.one_in(2) { Level::Stored } else { Level::Replicated };
         let length = rng.below(60) as usize;
         let does = match rng.below(20) {
-            0 => Does::Renames(rng.below(4)),
-            1 => Does::Topic(rng.below(1000)),
-            2 => Does::Kicks(rng.below(clients) as usize),
-            3 => Does::Enters,
-            4 | 5 => Does::Tells { client: rng.below(clients) as usize, level, length },
-            6..8 => {
-                Does::Reads { room: rng.below(rooms) as usize, lines: 1 + rng.below(40) as u32 }
-            }
-            _ => Does::Says { room: rng.below(rooms) as usize, level, length },
+            0 => UserAction::Rename(rng.below(4)),
+            1 => UserAction::Topic(rng.below(1000)),
+            2 => UserAction::Kick(rng.below(clients) as usize),
+            3 => UserAction::JoinBusy,
+            4 | 5 => UserAction::SendDirect { client: rng.below(clients) as usize, level, length },
+            6..8 => UserAction::Read {
+                room: rng.below(rooms) as usize,
+                lines: 1 + rng.below(40) as u32,
+            },
+            _ => UserAction::Send { room: rng.below(rooms) as usize, level, length },
         };
-        Self { client, does }
+        Self { client, action: does }
     }
 }
 
 /// A fault that was injected.
 #[derive(Clone, Debug)]
-pub struct Happened {
+pub struct InjectedFault {
     /// The injection, with its actual targets.
-    pub strike: Strike,
+    pub injection: Injection,
     /// Its scheduled time, since all clients were in their rooms.
     pub planned: Duration,
     /// When it started.

@@ -7,11 +7,11 @@
 use std::time::Duration;
 
 use super::{Entry, Planned, Schedule};
-use crate::faults::{BOUNDS, Swarm};
+use crate::faults::{RANDOM_LIMITS, Swarm};
 use crate::world::{Failure, World};
 
 /// How many other seeds are tried for a smaller schedule.
-const LUCKS: u64 = 2;
+const EXTRA_SEEDS: u64 = 2;
 
 /// The result of shrinking.
 pub struct Shrunk {
@@ -33,7 +33,7 @@ pub fn shrink(schedule: &Schedule, runs_max: usize) -> Option<Shrunk> {
         let before = shrinker.best.schedule.clone();
         shrinker.entries();
         shrinker.world();
-        shrinker.strikes();
+        shrinker.weaken_faults();
         if shrinker.best.schedule == before || shrinker.is_spent() {
             break;
         }
@@ -42,7 +42,7 @@ pub fn shrink(schedule: &Schedule, runs_max: usize) -> Option<Shrunk> {
 }
 
 fn fails(schedule: &Schedule) -> Option<Failure> {
-    crate::live(&mut World::of(schedule)).err()
+    crate::run_world(&mut World::of(schedule)).err()
 }
 
 struct Shrinker {
@@ -61,12 +61,12 @@ impl Shrinker {
         if candidate == self.best.schedule {
             return false;
         }
-        for more in 0..=LUCKS {
+        for more in 0..=EXTRA_SEEDS {
             if self.is_spent() {
                 return false;
             }
-            let luck = candidate.luck.wrapping_add(more);
-            let schedule = Schedule { luck, ..candidate.clone() };
+            let luck = candidate.seed.wrapping_add(more);
+            let schedule = Schedule { seed: luck, ..candidate.clone() };
             self.best.runs += 1;
             if let Some(failure) = fails(&schedule).filter(|failure| failure.kind() == self.kind) {
                 (self.best.schedule, self.best.failure) = (schedule, failure);
@@ -83,9 +83,9 @@ impl Shrinker {
 
     /// Removes scenarios, then each client's actions, then ranges of entries of halving size.
     fn entries(&mut self) {
-        for nth in (0..self.best.schedule.plays.len()).rev() {
+        for nth in (0..self.best.schedule.scenarios.len()).rev() {
             let mut candidate = self.best.schedule.clone();
-            candidate.plays.remove(nth);
+            candidate.scenarios.remove(nth);
             self.accepts(candidate);
         }
         for client in 0..self.best.schedule.swarm.clients {
@@ -117,7 +117,7 @@ impl Shrinker {
         let best = |shrinker: &Self| shrinker.best.schedule.clone();
         let mut candidate = best(self);
         let last = candidate.entries.last().map_or(Duration::ZERO, |entry| entry.at);
-        candidate.swarm.turmoil = last + Duration::from_millis(100);
+        candidate.swarm.fault_period = last + Duration::from_millis(100);
         self.accepts(candidate);
         for fewer in 1..best(self).swarm.clients {
             let mut candidate = best(self);
@@ -136,7 +136,7 @@ impl Shrinker {
             |swarm, plain| swarm.retention = plain.retention,
             |swarm, plain| swarm.mesh = plain.mesh,
             |swarm, plain| swarm.feeds = plain.feeds,
-            |swarm, _| (swarm.unlike, swarm.clocks_ms) = (1, 0),
+            |swarm, _| (swarm.delay_spread, swarm.clocks_ms) = (1, 0),
             |swarm, _| swarm.rooms = 1,
         ];
         for simpler in simpler {
@@ -146,7 +146,7 @@ impl Shrinker {
                 self.accepts(candidate);
             }
         }
-        for (_, of) in BOUNDS {
+        for (_, of) in RANDOM_LIMITS {
             let (mut candidate, mut usual) = (best(self), plain.limits.clone());
             *of(&mut candidate.swarm.limits) = *of(&mut usual);
             self.accepts(candidate);
@@ -154,16 +154,16 @@ impl Shrinker {
     }
 
     /// Makes the faults shorter and weaker.
-    fn strikes(&mut self) {
+    fn weaken_faults(&mut self) {
         for nth in 0..self.best.schedule.entries.len() {
             for part in [8_u8, 2] {
                 let mut candidate = self.best.schedule.clone();
-                if let Some(Entry { what: Planned::Strike(strike), .. }) =
+                if let Some(Entry { what: Planned::Injection(strike), .. }) =
                     candidate.entries.get_mut(nth)
                 {
                     // Use whole microseconds, the precision of a schedule file.
-                    strike.long = Duration::from_micros(strike.micros() / u64::from(part));
-                    strike.hard = (strike.hard / part).max(1);
+                    strike.duration = Duration::from_micros(strike.micros() / u64::from(part));
+                    strike.strength = (strike.strength / part).max(1);
                     self.accepts(candidate);
                 }
             }
@@ -176,21 +176,19 @@ impl Schedule {
     fn is_possible(&self) -> bool {
         let (servers, clients, rooms) = (self.swarm.servers, self.swarm.clients, self.swarm.rooms);
         self.entries.iter().all(|entry| match &entry.what {
-            Planned::Strike(s) => s.server < servers && s.other < servers && s.client < clients,
+            Planned::Injection(s) => s.server < servers && s.other < servers && s.client < clients,
             Planned::Act(act) => {
                 act.client < clients
-                    && match act.does {
-                        super::Does::Says { room, .. } | super::Does::Reads { room, .. } => {
-                            room < rooms
-                        }
-                        super::Does::Tells { client, .. } | super::Does::Kicks(client) => {
-                            client < clients
-                        }
-                        super::Does::Renames(_)
-                        | super::Does::Topic(_)
-                        | super::Does::Enters
-                        | super::Does::Calls { .. }
-                        | super::Does::Looks(_) => true,
+                    && match act.action {
+                        super::UserAction::Send { room, .. }
+                        | super::UserAction::Read { room, .. } => room < rooms,
+                        super::UserAction::SendDirect { client, .. }
+                        | super::UserAction::Kick(client) => client < clients,
+                        super::UserAction::Rename(_)
+                        | super::UserAction::Topic(_)
+                        | super::UserAction::JoinBusy
+                        | super::UserAction::SendBusy { .. }
+                        | super::UserAction::ReadBusy(_) => true,
                     }
             }
         })

@@ -5,21 +5,21 @@ use std::fmt::Write as _;
 use std::num::NonZeroU8;
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Limits, Mesh, Start};
+use chatty_core::config::{Feeds, InitialPush, Limits, Mesh};
 use chatty_core::event::Retention;
 use chatty_core::session::Level;
 use serde::Deserialize;
 
-use super::{Act, Does, Entry, Planned, Plant, Redraws, Schedule, Strike};
-use crate::faults::{BOUNDS, Fault, Swarm};
-use crate::scenes::{Play, Scene};
+use super::{Act, Entry, Injection, Planned, PlantedFault, Redraws, Schedule, UserAction};
+use crate::faults::{Fault, RANDOM_LIMITS, Swarm};
+use crate::scenarios::{ScenarioRun, Scene};
 
 /// The format version. Others are rejected.
 const FORMAT: u32 = 1;
 
 /// A schedule and its expected outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Written {
+pub struct ScheduleFile {
     /// The schedule.
     pub schedule: Schedule,
     /// A description of what is or was wrong.
@@ -80,10 +80,11 @@ struct Line {
     level: Option<String>,
 }
 
-impl Written {
+impl ScheduleFile {
     /// Serializes the file.
     pub fn write(&self) -> String {
-        let Schedule { swarm, luck, entries, plant, plays, .. } = &self.schedule;
+        let Schedule { swarm, seed: luck, entries, planted_fault: plant, scenarios: plays, .. } =
+            &self.schedule;
         let mut out = String::new();
         // Writing to a string does not fail.
         let _ = self.write_head(&mut out, swarm, *luck, *plant);
@@ -101,7 +102,7 @@ impl Written {
         out: &mut String,
         swarm: &Swarm,
         luck: u64,
-        plant: Option<Plant>,
+        plant: Option<PlantedFault>,
     ) -> std::fmt::Result {
         writeln!(out, "# A run of the simulator. Replay it: chatty-simulations replay FILE")?;
         writeln!(out, "# Times are seconds since all clients were in their rooms.")?;
@@ -112,7 +113,7 @@ impl Written {
         }
         writeln!(out, "luck = {luck}")?;
         match plant {
-            Some(Plant::LyingDisk) => writeln!(out, "plant = \"lying-disk\"")?,
+            Some(PlantedFault::LyingDisk) => writeln!(out, "plant = \"lying-disk\"")?,
             None => {}
         }
 
@@ -122,16 +123,20 @@ impl Written {
             Feeds::Some(n) => n.get(),
         };
         let start = match swarm.mesh.start {
-            Start::Flooded => "flooded",
-            Start::Pruned => "pruned",
+            InitialPush::Flooded => "flooded",
+            InitialPush::Pruned => "pruned",
         };
         writeln!(out, "world.servers = {}", swarm.servers)?;
         writeln!(out, "world.clients = {}", swarm.clients)?;
         writeln!(out, "world.rooms = {}", swarm.rooms)?;
-        writeln!(out, "world.turmoil = {:.6}", swarm.turmoil.as_secs_f64())?;
+        writeln!(out, "world.turmoil = {:.6}", swarm.fault_period.as_secs_f64())?;
         let (least, jitter) = swarm.delay_micros;
         writeln!(out, "world.delay = [{least}, {jitter}] # microseconds: at least, and jitter")?;
-        writeln!(out, "world.unlike = {} # ways take up to so many times longer", swarm.unlike)?;
+        writeln!(
+            out,
+            "world.unlike = {} # ways take up to so many times longer",
+            swarm.delay_spread
+        )?;
         writeln!(out, "world.clocks_ms = {}", swarm.clocks_ms)?;
         writeln!(out, "world.fsync = [{}, {}]", swarm.fsync_micros.0, swarm.fsync_micros.1)?;
         writeln!(out, "world.feeds = {feeds} # 0: all")?;
@@ -139,7 +144,7 @@ impl Written {
         writeln!(out, "world.keep_ms = {}", swarm.retention.age_ms)?;
         writeln!(out, "world.keep_messages = {}", swarm.retention.messages)?;
         let (mut drawn, mut usual) = (swarm.limits.clone(), Limits::default());
-        for (name, of) in BOUNDS {
+        for (name, of) in RANDOM_LIMITS {
             if of(&mut drawn) != of(&mut usual) {
                 writeln!(out, "bounds.{name} = {}", of(&mut drawn))?;
             }
@@ -158,12 +163,12 @@ impl Written {
         }
         let plant = match file.plant.as_deref() {
             None => None,
-            Some("lying-disk") => Some(Plant::LyingDisk),
+            Some("lying-disk") => Some(PlantedFault::LyingDisk),
             Some(other) => return Err(format!("there is no plant {other:?}")),
         };
         let mut swarm = file.world.swarm()?;
         for (name, bound) in &file.bounds {
-            let Some((_, of)) = BOUNDS.iter().find(|(known, _)| known == name) else {
+            let Some((_, of)) = RANDOM_LIMITS.iter().find(|(known, _)| known == name) else {
                 return Err(format!("there is no bound {name:?}"));
             };
             *of(&mut swarm.limits) = *bound;
@@ -172,17 +177,24 @@ impl Written {
             file.happens.iter().map(|line| line.entry(&swarm)).collect::<Result<_, _>>()?;
         let acts = |entry: &&Entry| matches!(entry.what, Planned::Act(_));
         swarm.messages = entries.iter().filter(acts).count();
-        swarm.strikes = entries.len() - swarm.messages;
+        swarm.injections = entries.len() - swarm.messages;
         for entry in &entries {
-            if let Planned::Strike(strike) = &entry.what
+            if let Planned::Injection(strike) = &entry.what
                 && !swarm.faults.iter().any(|(fault, _)| *fault == strike.fault)
             {
-                swarm.faults.push((strike.fault, strike.hard));
+                swarm.faults.push((strike.fault, strike.strength));
             }
         }
         let plays = file.plays.iter().map(|play| read_play(play)).collect::<Result<_, _>>()?;
         let (luck, redraws) = (file.luck, Redraws::Never);
-        let schedule = Schedule { swarm, luck, entries, redraws, plant, plays };
+        let schedule = Schedule {
+            swarm,
+            seed: luck,
+            entries,
+            redraws,
+            planted_fault: plant,
+            scenarios: plays,
+        };
         Ok(Self { schedule, why: file.why, fails: file.fails })
     }
 }
@@ -194,15 +206,15 @@ impl World {
             return Err("2 to 7 servers, 1 to 16 clients and a room at least".into());
         }
         let start = match self.start.as_str() {
-            "flooded" => Start::Flooded,
-            "pruned" => Start::Pruned,
+            "flooded" => InitialPush::Flooded,
+            "pruned" => InitialPush::Pruned,
             other => return Err(format!("there is no start {other:?}")),
         };
         Ok(Swarm {
             rooms: self.rooms,
-            turmoil: seconds(self.turmoil)?,
+            fault_period: seconds(self.turmoil)?,
             delay_micros: (self.delay[0], self.delay[1]),
-            unlike: self.unlike.max(1),
+            delay_spread: self.unlike.max(1),
             clocks_ms: self.clocks_ms,
             fsync_micros: (self.fsync[0], self.fsync[1]),
             feeds: NonZeroU8::new(self.feeds).map_or(Feeds::All, Feeds::Some),
@@ -221,17 +233,17 @@ fn seconds(value: f64) -> Result<Duration, String> {
 }
 
 /// Writes the scenarios with their seeds.
-fn write_plays(out: &mut String, plays: &[Play]) -> std::fmt::Result {
+fn write_plays(out: &mut String, plays: &[ScenarioRun]) -> std::fmt::Result {
     if plays.is_empty() {
         return Ok(());
     }
-    let plays = plays.iter().map(|play| format!("\"{} {}\"", play.scene.name(), play.luck));
+    let plays = plays.iter().map(|play| format!("\"{} {}\"", play.scenario.name(), play.seed));
     writeln!(out, "plays = [{}]", plays.collect::<Vec<_>>().join(", "))
 }
 
-fn read_play(text: &str) -> Result<Play, String> {
+fn read_play(text: &str) -> Result<ScenarioRun, String> {
     let play = text.split_once(' ').and_then(|(scene, luck)| {
-        Some(Play { scene: Scene::by_name(scene)?, luck: luck.parse().ok()? })
+        Some(ScenarioRun { scenario: Scene::by_name(scene)?, seed: luck.parse().ok()? })
     });
     play.ok_or_else(|| format!("there is no play {text:?}"))
 }
@@ -246,8 +258,16 @@ const fn level(level: Level) -> &'static str {
 fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
     write!(out, "  {{ at = {:.6}, ", entry.at.as_secs_f64())?;
     match &entry.what {
-        Planned::Strike(strike) => {
-            let Strike { fault, server, other, client, long, hard, luck } = strike;
+        Planned::Injection(strike) => {
+            let Injection {
+                fault,
+                server,
+                other,
+                client,
+                duration: long,
+                strength: hard,
+                seed: luck,
+            } = strike;
             write!(
                 out,
                 "fault = \"{}\", server = {server}, other = {other}, client = {client}, \
@@ -256,30 +276,30 @@ fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
                 long.as_secs_f64()
             )?;
         }
-        Planned::Act(Act { client, does }) => {
+        Planned::Act(Act { client, action: does }) => {
             write!(out, "client = {client}, ")?;
             match does {
-                Does::Says { room, level: at, length } => write!(
+                UserAction::Send { room, level: at, length } => write!(
                     out,
                     "does = \"says\", room = {room}, number = {length}, level = \"{}\"",
                     level(*at)
                 ),
-                Does::Tells { client, level: at, length } => write!(
+                UserAction::SendDirect { client, level: at, length } => write!(
                     out,
                     "does = \"tells\", to = {client}, number = {length}, level = \"{}\"",
                     level(*at)
                 ),
-                Does::Reads { room, lines } => {
+                UserAction::Read { room, lines } => {
                     write!(out, "does = \"reads\", room = {room}, number = {lines}")
                 }
-                Does::Renames(name) => write!(out, "does = \"renames\", number = {name}"),
-                Does::Topic(topic) => write!(out, "does = \"topic\", number = {topic}"),
-                Does::Kicks(client) => write!(out, "does = \"kicks\", to = {client}"),
-                Does::Enters => write!(out, "does = \"enters\""),
-                Does::Calls { level: at, length } => {
+                UserAction::Rename(name) => write!(out, "does = \"renames\", number = {name}"),
+                UserAction::Topic(topic) => write!(out, "does = \"topic\", number = {topic}"),
+                UserAction::Kick(client) => write!(out, "does = \"kicks\", to = {client}"),
+                UserAction::JoinBusy => write!(out, "does = \"enters\""),
+                UserAction::SendBusy { level: at, length } => {
                     write!(out, "does = \"calls\", number = {length}, level = \"{}\"", level(*at))
                 }
-                Does::Looks(lines) => write!(out, "does = \"looks\", number = {lines}"),
+                UserAction::ReadBusy(lines) => write!(out, "does = \"looks\", number = {lines}"),
             }?;
         }
     }
@@ -289,7 +309,7 @@ fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
 impl Line {
     fn entry(&self, swarm: &Swarm) -> Result<Entry, String> {
         let what = match (&self.fault, &self.does) {
-            (Some(fault), None) => Planned::Strike(self.strike(fault, swarm)?),
+            (Some(fault), None) => Planned::Injection(self.strike(fault, swarm)?),
             (None, Some(does)) => Planned::Act(self.act(does, swarm)?),
             _ => return Err(format!("at {}: either a fault, or something that is done", self.at)),
         };
@@ -304,7 +324,7 @@ impl Line {
         }
     }
 
-    fn strike(&self, fault: &str, swarm: &Swarm) -> Result<Strike, String> {
+    fn strike(&self, fault: &str, swarm: &Swarm) -> Result<Injection, String> {
         let known = Fault::by_name(fault);
         let fault = known.ok_or_else(|| format!("at {}: there is no fault {fault:?}", self.at))?;
         let server = self.named(self.server, "server", swarm.servers)?;
@@ -312,14 +332,14 @@ impl Line {
         if server == other {
             return Err(format!("at {}: a server and itself", self.at));
         }
-        Ok(Strike {
+        Ok(Injection {
             fault,
             server,
             other,
             client: self.named(self.client, "client", swarm.clients)?,
-            long: seconds(self.long.unwrap_or(1.0))?,
-            hard: self.hard.unwrap_or(50).clamp(1, 100),
-            luck: self.luck.unwrap_or(0),
+            duration: seconds(self.long.unwrap_or(1.0))?,
+            strength: self.hard.unwrap_or(50).clamp(1, 100),
+            seed: self.luck.unwrap_or(0),
         })
     }
 
@@ -334,20 +354,20 @@ impl Line {
             Some(other) => return Err(format!("at {}: there is no level {other:?}", self.at)),
         };
         let does = match does {
-            "says" => Does::Says { room: room()?, level, length },
-            "tells" => Does::Tells { client: to()?, level, length },
+            "says" => UserAction::Send { room: room()?, level, length },
+            "tells" => UserAction::SendDirect { client: to()?, level, length },
             "reads" => {
-                Does::Reads { room: room()?, lines: u32::try_from(number).unwrap_or(u32::MAX) }
+                UserAction::Read { room: room()?, lines: u32::try_from(number).unwrap_or(u32::MAX) }
             }
-            "renames" => Does::Renames(number),
-            "topic" => Does::Topic(number),
-            "kicks" => Does::Kicks(to()?),
-            "enters" => Does::Enters,
-            "calls" => Does::Calls { level, length },
-            "looks" => Does::Looks(u32::try_from(number).unwrap_or(u32::MAX)),
+            "renames" => UserAction::Rename(number),
+            "topic" => UserAction::Topic(number),
+            "kicks" => UserAction::Kick(to()?),
+            "enters" => UserAction::JoinBusy,
+            "calls" => UserAction::SendBusy { level, length },
+            "looks" => UserAction::ReadBusy(u32::try_from(number).unwrap_or(u32::MAX)),
             other => return Err(format!("at {}: nobody can do {other:?}", self.at)),
         };
-        Ok(Act { client: self.named(self.client, "client", swarm.clients)?, does })
+        Ok(Act { client: self.named(self.client, "client", swarm.clients)?, action: does })
     }
 }
 
@@ -361,11 +381,11 @@ mod tests {
             let mut schedule = Schedule::draw(seed);
             schedule.redraws = Redraws::Never;
             let why = "a \"quoted\" reason,\nof two lines".to_string();
-            let written = Written { schedule, why, fails: Some("a # kind".into()) };
-            let mut read = Written::parse(&written.write()).expect("a file of our own");
+            let written = ScheduleFile { schedule, why, fails: Some("a # kind".into()) };
+            let mut read = ScheduleFile::parse(&written.write()).expect("a file of our own");
             // The file holds the injections, but not the list of enabled faults.
             let (drawn, again) = (&written.schedule.swarm, &mut read.schedule.swarm);
-            assert_eq!((again.messages, again.strikes), (drawn.messages, drawn.strikes));
+            assert_eq!((again.messages, again.injections), (drawn.messages, drawn.injections));
             again.faults.clone_from(&drawn.faults);
             assert_eq!(read, written, "seed {seed}");
         }
@@ -373,7 +393,8 @@ mod tests {
 
     #[test]
     fn invalid_file_is_rejected_with_reason() {
-        let good = Written { schedule: Schedule::draw(1), why: String::new(), fails: None }.write();
+        let good =
+            ScheduleFile { schedule: Schedule::draw(1), why: String::new(), fails: None }.write();
         for (from, to, says) in [
             ("format = 1", "format = 2", "format 2"),
             ("does = \"says\"", "does = \"sings\"", "sings"),
@@ -382,7 +403,7 @@ mod tests {
             ("luck = ", "luk = ", "luk"),
         ] {
             assert!(good.contains(from), "{from} is in the file");
-            let error = Written::parse(&good.replacen(from, to, 1)).unwrap_err();
+            let error = ScheduleFile::parse(&good.replacen(from, to, 1)).unwrap_err();
             assert!(error.contains(says), "{error} names {says}");
         }
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 #[cfg(chatty_bugs)]
 use chatty_core::bugs::{Bug, is_on};
-use chatty_core::config::{Config, Me, Timing};
+use chatty_core::config::{Config, ServerIdentity, Timing};
 use chatty_core::id::{ClusterId, LinkId, Log, Origin, PersistToken, ReadToken, SessionId};
 use chatty_core::io::{Input, Output};
 use chatty_core::kit::password;
@@ -15,15 +15,15 @@ use chatty_core::token::TokenKey;
 use chatty_core::wire::frame::SERVER_MINOR;
 
 use super::addr_of;
+use crate::environment::randomness::RandomStream;
+use crate::environment::server_links::Payload;
 use crate::faults::Fault;
-use crate::luck::Stream;
-use crate::network::Said;
-use crate::schedule::Plant;
-use crate::strike::bites::Place;
+use crate::injection::effects::FaultSite;
+use crate::schedule::PlantedFault;
 use crate::world::{Action, World};
 
 /// How often retention cutoffs are set. It is short because runs are.
-const FLOOR_PERIOD: Duration = Duration::from_millis(1500);
+const RETENTION_PERIOD: Duration = Duration::from_millis(1500);
 
 /// How soon read markers are persisted. The default is half an hour.
 const MARKS_WAIT: Duration = Duration::from_secs(30);
@@ -33,15 +33,15 @@ const DISK_RETRY_MICROS: u64 = 200_000;
 
 impl World {
     pub(crate) fn start_server(&mut self, n: usize) {
-        if self.servers[n].is_alive() || self.servers[n].is_over() {
+        if self.servers[n].is_alive() || self.servers[n].is_retired() {
             return;
         }
-        self.mend_clock_alone(n);
+        self.fix_clock_if_isolated(n);
         let now = self.now_of(n);
-        let rng = self.luck.of(Stream::Server(n));
+        let rng = self.randomness.of(RandomStream::Server(n));
         let seed = rng.bits();
         let origin = Origin::at(now.wall_ms, rng.bits128());
-        self.note_up(n);
+        self.record_up(n);
         let server = &mut self.servers[n];
         #[cfg(chatty_bugs)]
         let origin = match server.last_origin {
@@ -55,23 +55,23 @@ impl World {
         server.inbox.clear();
         server.tick_at = None;
         server.saving = None;
-        (server.twice_from, server.outside_from, server.damaged) = (None, None, false);
+        (server.forked_from, server.outside_from, server.damaged) = (None, None, false);
         let config = Config {
-            me: Me {
+            me: ServerIdentity {
                 cluster: ClusterId::new(1),
                 slot: server.slot.clone(),
                 generation: server.generation,
                 server: server.id,
                 origin,
                 prev,
-                addr: addr_of(server.place),
+                addr: addr_of(server.index),
             },
             servers: server.cluster.clone(),
             token_key: TokenKey::new([1; 32]),
             feeds: self.swarm.feeds,
             mesh: self.swarm.mesh,
             timing: Timing {
-                floor_period: FLOOR_PERIOD,
+                floor_period: RETENTION_PERIOD,
                 marks_wait: MARKS_WAIT,
                 ..Timing::default()
             },
@@ -79,18 +79,18 @@ impl World {
             limits: self.swarm.limits.clone(),
         };
         if server.disk.has_features() {
-            server.speaks = SERVER_MINOR; // an older one does not open it
+            server.minor = SERVER_MINOR; // an older one does not open it
         }
         server.disk.assert_derived();
         let loaded = server.disk.load();
-        server.standing = loaded.standing;
+        server.standing = loaded.disk_health;
         server.replica = Some(Replica::new(config, &loaded, seed, now));
-        self.tell_certificate(n);
+        self.send_certificate(n);
         self.tick_soon(n);
     }
 
     /// Queues an input for a server's loop.
-    pub(crate) fn give(&mut self, n: usize, input: Input) {
+    pub(crate) fn send_input(&mut self, n: usize, input: Input) {
         if self.servers[n].is_alive() {
             self.servers[n].inbox.push_back(input);
             self.tick_soon(n);
@@ -98,12 +98,12 @@ impl World {
     }
 
     pub(crate) fn tick_soon(&mut self, n: usize) {
-        let rng = self.luck.of(Stream::Server(n));
+        let rng = self.randomness.of(RandomStream::Server(n));
         let mut micros = rng.below(200);
         let (late, until) = self.servers[n].sluggish;
         if until > self.time {
             micros += rng.below(late);
-            self.bite(Fault::SlowServer, Place::Server(n));
+            self.record_effect(Fault::SlowServer, FaultSite::Server(n));
         }
         self.tick_by(n, self.time + Duration::from_micros(micros));
     }
@@ -112,7 +112,7 @@ impl World {
         let server = &self.servers[n];
         let until = server.paused_until.unwrap_or(at);
         if until > at {
-            self.bite(Fault::Pause, Place::Server(n));
+            self.record_effect(Fault::Pause, FaultSite::Server(n));
         }
         let (server, at) = (&mut self.servers[n], at.max(until));
         if server.tick_at.is_none_or(|due| due > at) {
@@ -143,28 +143,28 @@ impl World {
             replica.handle_timeout(now);
         }
         replica.flush(now);
-        self.bite_by(off_by);
+        self.record_effect_of(off_by);
         let mut outputs = Vec::new();
         while let Some(output) = replica.poll_output() {
             outputs.push(output);
         }
         replica.assert_invariants();
         if self.is_watched() {
-            replica.broadcast().assert_asks();
+            replica.broadcast().assert_repair_pending();
         }
-        self.felt.full += u64::from(replica.broadcast().is_full());
-        self.felt.unsaved = self.felt.unsaved.max(replica.broadcast().unsaved_bytes());
-        self.check_beliefs(n, &replica)?;
+        self.overload.full += u64::from(replica.broadcast().is_full());
+        self.overload.unsaved = self.overload.unsaved.max(replica.broadcast().unsaved_bytes());
+        self.check_peer_state(n, &replica)?;
         let deadline = replica.next_deadline();
         self.servers[n].replica = Some(replica);
         if !self.forks.is_empty() {
-            self.check_twin(n)?;
+            self.check_forked_run(n)?;
         }
         if self.servers[n].expired.is_some() {
-            self.check_outside(n)?;
+            self.check_expired_writes_nothing(n)?;
         }
         for output in outputs {
-            self.note_made(n, &output)?;
+            self.record_fork_events(n, &output)?;
             self.perform(n, output)?;
         }
         if let Some(at) = deadline {
@@ -179,7 +179,7 @@ impl World {
             Output::Send { links, class, frame, cost } => {
                 self.check_haves(n, &frame)?;
                 for LinkId(cable) in links {
-                    self.send_said(cable, n, class, Said::Frame(frame.clone()), cost);
+                    self.send_payload(cable, n, class, Payload::Frame(frame.clone()), cost);
                     self.send_unknown(cable, n, class);
                 }
             }
@@ -189,30 +189,31 @@ impl World {
                 let (least, jitter) = self.swarm.fsync_micros;
                 let slow = self.servers[n].slow_micros;
                 if slow > 0 {
-                    self.bite(Fault::SlowDisk, Place::Server(n));
+                    self.record_effect(Fault::SlowDisk, FaultSite::Server(n));
                 }
-                let micros = least + slow + self.luck.of(Stream::Disk(n)).below(jitter);
+                let micros = least + slow + self.randomness.of(RandomStream::Disk(n)).below(jitter);
                 assert!(self.servers[n].saving.is_none(), "one write at a time");
                 if !batch.entries.is_empty()
-                    && let Some(strike) = self.servers[n].tear.take()
+                    && let Some(strike) = self.servers[n].torn_write.take()
                 {
-                    self.later(micros / 2, Action::Tear { server: n, run, strike });
+                    self.later(micros / 2, Action::Tear { server: n, run, injection: strike });
                 }
                 self.servers[n].saving = Some((token, batch));
                 self.later(micros, Action::Persisted { server: n, run, token });
             }
             Output::Read(token, query) => {
-                let micros = 50 + self.luck.of(Stream::Disk(n)).below(3000);
+                let micros = 50 + self.randomness.of(RandomStream::Disk(n)).below(3000);
                 self.later(micros, Action::Read { server: n, run, token, query });
             }
             Output::Password(token, work) => {
-                self.give(n, Input::PasswordDone(token, password(&work)));
+                self.send_input(n, Input::PasswordDone(token, password(&work)));
             }
             Output::Deliver { sessions, item, cost } => {
-                self.check_said(n, &sessions, &item)?;
-                self.felt.item(&item)?;
+                self.check_item(n, &sessions, &item)?;
+                self.overload.record_item(&item)?;
                 for SessionId(line) in sessions {
-                    if self.is_of_another(line, n) || self.tell_visitor(n, line, &item, cost) {
+                    if self.is_of_another(line, n) || self.deliver_to_visitor(n, line, &item, cost)
+                    {
                         continue;
                     }
                     self.send_item(line, &item, cost);
@@ -222,11 +223,13 @@ impl World {
             Output::CloseSession(SessionId(line)) | Output::DropSession(SessionId(line)) => {
                 self.end_visit(n, line);
                 if !self.is_of_another(line, n) {
-                    self.close_line(line);
+                    self.close_connection(line);
                 }
             }
             Output::Damaged(why) => self.on_damage(n, &why)?,
-            Output::Log(_, what) if what.starts_with("FORK: ") => self.on_fork_said(n, &what)?,
+            Output::Log(_, what) if what.starts_with("FORK: ") => {
+                self.on_fork_reported(n, &what)?
+            }
             Output::Log(..) => {}
         }
         Ok(())
@@ -243,23 +246,23 @@ impl World {
             return Ok(());
         }
         if server.full && server.saving.as_ref().is_some_and(|(saving, _)| *saving == token) {
-            self.bite(Fault::DiskFull, Place::Server(n));
-            self.give(n, Input::PersistFailed(token, "no space left".into()));
+            self.record_effect(Fault::DiskFull, FaultSite::Server(n));
+            self.send_input(n, Input::PersistFailed(token, "no space left".into()));
             self.later(DISK_RETRY_MICROS, Action::Persisted { server: n, run, token });
             return Ok(());
         }
         let Some((_, batch)) = server.saving.take_if(|(saving, _)| *saving == token) else {
             return Ok(());
         };
-        if self.plant == Some(Plant::LyingDisk) {
+        if self.planted_fault == Some(PlantedFault::LyingDisk) {
             server.unsynced = Some(Box::new(server.disk.clone()));
         }
         let committed = match server.commit(&batch) {
             Ok(committed) => committed,
             Err(why) => return self.on_damage(n, &why),
         };
-        self.give(n, Input::Persisted(token, committed));
-        self.check_kept(n, &batch)?;
+        self.send_input(n, Input::Persisted(token, committed));
+        self.check_unknown_stored(n, &batch)?;
         self.check_unmixed(n)
     }
 
@@ -276,17 +279,17 @@ impl World {
         }
         let read = server.disk.try_read(query);
         let found = read.as_ref().err().cloned();
-        self.give(n, Input::ReadDone(token, read.unwrap_or_else(Rows::Failed)));
+        self.send_input(n, Input::ReadDone(token, read.unwrap_or_else(Rows::Failed)));
         found.map_or(Ok(()), |why| self.on_damage(n, &why))
     }
 
     /// Kills the process. A write in progress may or may not complete, and both must be safe.
     pub(crate) fn kill(&mut self, n: usize) {
-        let written = self.luck.of(Stream::Server(n)).one_in(2);
+        let written = self.randomness.of(RandomStream::Server(n)).one_in(2);
         if !self.servers[n].is_alive() {
             return;
         }
-        self.note_down(n);
+        self.record_down(n);
         let server = &mut self.servers[n];
         server.replica = None;
         server.paused_until = None;
@@ -305,7 +308,7 @@ impl World {
         }
         let run = server.run;
         let cables: Vec<(u64, usize)> = self
-            .cables
+            .links
             .iter()
             .filter_map(|(id, c)| {
                 let side = c.ends.iter().position(|end| *end == n)?;
@@ -313,26 +316,26 @@ impl World {
             })
             .collect();
         for (cable, to) in cables {
-            let rng = self.luck.of(Stream::Server(n));
+            let rng = self.randomness.of(RandomStream::Server(n));
             if rng.one_in(2) {
                 let delay = rng.below(500_000);
-                self.later(delay, Action::LinkHint { cable, to });
+                self.later(delay, Action::LinkHint { link: cable, to });
             }
         }
         let lines: Vec<(usize, u64)> = self
-            .lines
+            .connections
             .values_mut()
             .filter(|line| line.server == n && line.run == run)
             .map(|line| {
                 line.up_at_server = false;
-                (line.person, line.conn.0)
+                (line.user, line.conn.0)
             })
             .collect();
         for (person, conn) in lines {
-            let rng = self.luck.of(Stream::Server(n));
+            let rng = self.randomness.of(RandomStream::Server(n));
             if !rng.one_in(4) {
                 let delay = rng.below(120_000);
-                self.later(delay, Action::ClientHint { person, conn });
+                self.later(delay, Action::ClientHint { user: person, conn });
             }
         }
     }

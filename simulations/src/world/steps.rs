@@ -12,11 +12,11 @@ use chatty_core::time::Time;
 use chatty_core::wire::frame::Class;
 
 use super::{Failure, World};
+use crate::environment::server_links::Payload;
 use crate::faults::Fault;
-use crate::network::Said;
-use crate::person::room_name;
-use crate::schedule::Does;
-use crate::strike::Relent;
+use crate::injection::FaultStep;
+use crate::schedule::UserAction;
+use crate::user::room_name;
 
 /// A scheduled event.
 #[derive(Clone, Debug)]
@@ -30,45 +30,45 @@ pub(crate) enum Action {
     /// A stopped server starts.
     Start { server: usize },
     /// A frame arrives.
-    Frame { cable: u64, to: usize, class: Class, said: Said, cost: usize, sent: Time },
+    Frame { link: u64, to: usize, class: Class, payload: Payload, cost: usize, sent: Time },
     /// One end of a link between servers comes up.
-    CableUp { cable: u64, to: usize },
+    LinkUp { link: u64, to: usize },
     /// One end learns that the other closed the link.
-    CableDown { cable: u64, to: usize },
+    LinkDown { link: u64, to: usize },
     /// The kernel signals to a server that its peer's process is gone.
-    LinkHint { cable: u64, to: usize },
+    LinkHint { link: u64, to: usize },
     /// Servers dial the peers that they have no link to.
     Redial,
     /// A client's dial reaches the server's address.
-    Dial { person: usize, conn: u64, server: usize, sent: Time },
+    Dial { user: usize, conn: u64, server: usize, sent: Time },
     /// A client's request arrives.
-    Request { line: u64, request: Request, sent: Time },
+    Request { connection: u64, request: Request, sent: Time },
     /// A server's item arrives.
-    Item { line: u64, item: Arc<Item>, cost: usize, sent: Time },
+    Item { connection: u64, item: Arc<Item>, cost: usize, sent: Time },
     /// A client learns that its dial failed or its connection is gone.
-    Disconnected { person: usize, conn: u64 },
+    Disconnected { user: usize, conn: u64 },
     /// A server learns that a client's connection is gone.
-    SessionDown { line: u64 },
+    SessionDown { connection: u64 },
     /// The kernel signals to a client that its server's process is gone.
-    ClientHint { person: usize, conn: u64 },
+    ClientHint { user: usize, conn: u64 },
     /// A client's timer fires.
-    Timer { person: usize },
+    Timer { user: usize },
     /// A client's journal write completes.
-    Kept { person: usize, life: u64, batch: u64 },
+    JournalWritten { user: usize, life: u64, batch: u64 },
     /// A user performs an action.
-    Act { person: usize, does: Does },
+    Act { user: usize, action: UserAction },
     /// A user performs a random action, as in the first edition.
-    ActFirst { person: usize },
+    ActFirst { user: usize },
     /// A user sends a message to the first room.
-    Say { person: usize },
+    Send { user: usize },
     /// The injection with this index starts.
-    Strike(usize),
+    Inject(usize),
     /// A fault starts, with its targets chosen only now, as in the first edition.
-    LateStrike(Fault),
+    LateInject(Fault),
     /// This injection crashes a server during a write.
-    Tear { server: usize, run: u64, strike: usize },
+    Tear { server: usize, run: u64, injection: usize },
     /// A fault ends or takes its next step.
-    Relent(Relent),
+    FaultStep(FaultStep),
 }
 
 impl World {
@@ -105,7 +105,7 @@ impl World {
 
     /// Runs until a condition holds, checking every 50 simulated milliseconds. Returns `false` on
     /// timeout.
-    pub(crate) fn go_until(
+    pub(crate) fn run_until(
         &mut self,
         limit: Duration,
         holds: impl Fn(&Self) -> bool,
@@ -116,12 +116,12 @@ impl World {
                 return Ok(true);
             }
             let next = self.time + Duration::from_millis(50);
-            self.go_to(next)?;
+            self.run_to(next)?;
         }
         Ok(holds(self))
     }
 
-    pub(crate) fn go_to(&mut self, end: Time) -> Result<(), Failure> {
+    pub(crate) fn run_to(&mut self, end: Time) -> Result<(), Failure> {
         while let Some(entry) = self.queue.first_entry() {
             let (time, _) = *entry.key();
             if time > end {
@@ -130,7 +130,7 @@ impl World {
             let action = entry.remove();
             self.time = time;
             self.steps += 1;
-            self.note(&action);
+            self.record_step(&action);
             self.step(action).map_err(|what| self.failure(what))?;
         }
         self.time = end;
@@ -138,12 +138,16 @@ impl World {
     }
 
     /// Adds an action to the trace hash, and prints it if narration is on.
-    fn note(&mut self, action: &Action) {
-        (self.time, std::mem::discriminant(action)).hash(&mut self.trace);
+    fn record_step(&mut self, action: &Action) {
+        (self.time, std::mem::discriminant(action)).hash(&mut self.step_hasher);
         match action {
-            Action::Frame { cable, to, said, .. } => (cable, to, said).hash(&mut self.trace),
-            Action::Item { line, item, .. } => (line, item).hash(&mut self.trace),
-            Action::Request { line, request, .. } => (line, request).hash(&mut self.trace),
+            Action::Frame { link: cable, to, payload: said, .. } => {
+                (cable, to, said).hash(&mut self.step_hasher)
+            }
+            Action::Item { connection: line, item, .. } => (line, item).hash(&mut self.step_hasher),
+            Action::Request { connection: line, request, .. } => {
+                (line, request).hash(&mut self.step_hasher)
+            }
             _ => {}
         }
         if self.narrate && !matches!(action, Action::Tick { .. } | Action::Redial) {
@@ -161,40 +165,48 @@ impl World {
                 return self.on_read(server, run, token, &query);
             }
             Action::Start { server } => self.start_server(server),
-            Action::Frame { cable, to, class, said, cost, sent } => {
+            Action::Frame { link: cable, to, class, payload: said, cost, sent } => {
                 return self.on_frame(cable, to, class, said, cost, sent);
             }
-            Action::CableUp { cable, to } => self.on_cable_up(cable, to),
-            Action::CableDown { cable, to } => self.on_cable_down(cable, to),
-            Action::LinkHint { cable, to } => self.tell_link(cable, to, Input::Hint(LinkId(cable))),
+            Action::LinkUp { link: cable, to } => self.on_link_up(cable, to),
+            Action::LinkDown { link: cable, to } => self.on_link_down(cable, to),
+            Action::LinkHint { link: cable, to } => {
+                self.notify_link(cable, to, Input::Hint(LinkId(cable)))
+            }
             Action::Redial => {
                 self.redial();
-                if self.is_many() {
-                    self.operate();
+                if self.is_current_edition() {
+                    self.run_operator();
                 }
-                return self.watch_liveness();
+                return self.check_liveness();
             }
-            Action::Dial { person, conn, server, sent } => {
+            Action::Dial { user: person, conn, server, sent } => {
                 self.on_dial(person, conn, server, sent);
             }
-            Action::Request { line, request, sent } => self.on_request(line, request, sent),
-            Action::Item { line, item, cost, sent } => {
+            Action::Request { connection: line, request, sent } => {
+                self.on_request(line, request, sent)
+            }
+            Action::Item { connection: line, item, cost, sent } => {
                 return self.on_item(line, &item, cost, sent);
             }
-            Action::Disconnected { person, conn } => return self.on_disconnected(person, conn),
-            Action::SessionDown { line } => self.on_session_down(line),
-            Action::ClientHint { person, conn } => return self.on_client_hint(person, conn),
-            Action::Timer { person } => return self.on_timer(person),
-            Action::Kept { person, life, batch } => return self.on_kept(person, life, batch),
-            Action::Act { person, does } => return self.act(person, &does),
-            Action::ActFirst { person } => return self.act_first(person),
-            Action::Say { person } => {
-                return self.say(person, Target::Room(room_name(0)), Level::Replicated);
+            Action::Disconnected { user: person, conn } => {
+                return self.on_disconnected(person, conn);
             }
-            Action::Strike(nth) => self.on_strike(nth),
-            Action::LateStrike(fault) => self.on_late_strike(fault),
-            Action::Tear { server, run, strike } => self.on_tear(server, run, strike),
-            Action::Relent(relent) => return self.relent(relent),
+            Action::SessionDown { connection: line } => self.on_session_down(line),
+            Action::ClientHint { user: person, conn } => return self.on_client_hint(person, conn),
+            Action::Timer { user: person } => return self.on_timer(person),
+            Action::JournalWritten { user: person, life, batch } => {
+                return self.on_journal_written(person, life, batch);
+            }
+            Action::Act { user: person, action: does } => return self.act(person, &does),
+            Action::ActFirst { user: person } => return self.act_first(person),
+            Action::Send { user: person } => {
+                return self.send_message(person, Target::Room(room_name(0)), Level::Replicated);
+            }
+            Action::Inject(nth) => self.on_injection(nth),
+            Action::LateInject(fault) => self.on_late_injection(fault),
+            Action::Tear { server, run, injection: strike } => self.on_tear(server, run, strike),
+            Action::FaultStep(relent) => return self.advance_fault(relent),
         }
         Ok(())
     }

@@ -249,7 +249,8 @@ impl World {
                     let mut body = Vec::new();
                     request.encode_body(&mut body);
                     assert!(body.len() < FRAME_BYTES_MAX, "a request that nobody takes");
-                    let read = Request::decode(request.kind(), &body).and_then(features::checked);
+                    let read =
+                        Request::decode(request.kind(), &body).and_then(features::validate_body);
                     assert_eq!(read.as_ref(), Ok(&request));
                     self.asked.push(request);
                     if self.asked.len() > 16 {

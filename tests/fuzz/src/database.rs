@@ -12,10 +12,12 @@ use chatty_core::event::Msg;
 use chatty_core::id::{Log, Origin, RoomId};
 use chatty_core::kit::Disk;
 use chatty_core::store::scrub;
-use chatty_core::store::{Batch, Count, Entry, Query, Reader as _, Rows, Store as _, StoreError};
+use chatty_core::store::{
+    Batch, Entry, Query, Reader as _, RetentionCount, Rows, Store as _, StoreError,
+};
 use chatty_core::time::Key;
 use chatty_core::vector::Vector;
-use chatty_server::store::{Begun, Table, begin, note_damage};
+use chatty_server::store::{OpenedStore, Table, note_damage, open_for_run};
 use fjall::{Database, KeyspaceCreateOptions, PersistMode};
 use tempfile::TempDir;
 
@@ -71,14 +73,14 @@ fn written() -> Vec<Entry> {
 
 /// A file of a healthy database, without its trailing zeros. A journal is preallocated to 64 MiB,
 /// and copying that would dominate the run time.
-struct Kept {
+struct TemplateFile {
     /// Relative to the database's folder.
     path: PathBuf,
     bytes: Vec<u8>,
     length: u64,
 }
 
-impl Kept {
+impl TemplateFile {
     fn of(folder: &Path, file: &Path) -> Self {
         let mut bytes = fs::read(file).expect("a file");
         let is_journal = file.extension().is_some_and(|extension| extension == "jnl");
@@ -102,10 +104,10 @@ impl Kept {
 
 /// The files of a healthy database, created once. The first half of its events is in tables and the
 /// rest in the journal.
-fn template() -> &'static [Kept] {
-    static TEMPLATE: OnceLock<Vec<Kept>> = OnceLock::new();
+fn template() -> &'static [TemplateFile] {
+    static TEMPLATE: OnceLock<Vec<TemplateFile>> = OnceLock::new();
     TEMPLATE.get_or_init(|| {
-        let folder = TempDir::new_in(place()).expect("a folder");
+        let folder = TempDir::new_in(temp_root()).expect("a folder");
         let db = folder.path().join("db");
         let all = written();
         let (tables, journal) = all.split_at(all.len() / 2);
@@ -113,13 +115,13 @@ fn template() -> &'static [Kept] {
         flush(&db);
         put(&db, journal);
         let files = files_in(folder.path());
-        files.iter().map(|file| Kept::of(folder.path(), file)).collect()
+        files.iter().map(|file| TemplateFile::of(folder.path(), file)).collect()
     })
 }
 
 /// Writes events as a server does.
 fn put(db: &Path, events: &[Entry]) {
-    let mut store = begin(db, Origin::new(99), 0).expect("a database").store;
+    let mut store = open_for_run(db, Origin::new(99), 0).expect("a database").store;
     for entries in events.chunks(8) {
         let batch = Batch { entries: entries.to_vec(), ..Batch::default() };
         store.commit(&batch).expect("a commit");
@@ -136,12 +138,12 @@ fn flush(db: &Path) {
 }
 
 /// Writes a healthy database into a folder and returns its files.
-fn put_sound(folder: &Path) -> Vec<PathBuf> {
+fn write_template(folder: &Path) -> Vec<PathBuf> {
     template().iter().map(|file| file.put(folder)).collect()
 }
 
 /// A directory for temporary files, in memory if possible.
-fn place() -> PathBuf {
+fn temp_root() -> PathBuf {
     let memory = Path::new("/dev/shm");
     if memory.is_dir() { memory.to_owned() } else { std::env::temp_dir() }
 }
@@ -162,8 +164,8 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
 /// Inserts arbitrary rows for startup, a client or a repair to encounter.
 pub(crate) fn rows(bytes: &[u8]) {
     watch_panics();
-    let folder = TempDir::new_in(place()).expect("a folder");
-    put_sound(folder.path());
+    let folder = TempDir::new_in(temp_root()).expect("a folder");
+    write_template(folder.path());
     let db = folder.path().join("db");
     {
         let database = Database::builder(&db).worker_threads(1).open().expect("a database");
@@ -178,19 +180,19 @@ pub(crate) fn rows(bytes: &[u8]) {
         }
         database.persist(PersistMode::SyncAll).expect("written");
     }
-    judge(&db);
+    check_recovery(&db);
 }
 
 /// Corrupts the database's files.
 pub(crate) fn files(bytes: &[u8]) {
     watch_panics();
-    let folder = TempDir::new_in(place()).expect("a folder");
-    let all = put_sound(folder.path());
+    let folder = TempDir::new_in(temp_root()).expect("a folder");
+    let all = write_template(folder.path());
     let mut input = Input::new(bytes);
     while !input.is_empty() {
         damage(&input.one(&all), &mut input);
     }
-    judge(&folder.path().join("db"));
+    check_recovery(&folder.path().join("db"));
 }
 
 /// Truncates, removes or partly overwrites a file.
@@ -217,9 +219,9 @@ fn damage(path: &Path, input: &mut Input<'_>) {
 
 /// Starts as a server does, reads everything and repairs any damage. Afterwards nothing may be
 /// wrong, and nothing may exist that was not written unless its chain proves it.
-fn judge(db: &Path) {
+fn check_recovery(db: &Path) {
     for _ in 0..3 {
-        let begun = match begin(db, Origin::new(100), 0) {
+        let begun = match open_for_run(db, Origin::new(100), 0) {
             Ok(begun) => begun,
             // Another version's database is reported and left alone.
             Err(StoreError::Unusable(_)) => {
@@ -231,7 +233,7 @@ fn judge(db: &Path) {
                 panic!("a start does not mend: {why}")
             }
         };
-        let found = look_at(&begun);
+        let found = find_damage(&begun);
         assert_no_own_panic();
         let Some(why) = found else { return };
         drop(begun);
@@ -241,7 +243,7 @@ fn judge(db: &Path) {
 }
 
 /// Reads everything and describes any damage.
-fn look_at(begun: &Begun) -> Option<String> {
+fn find_damage(begun: &OpenedStore) -> Option<String> {
     let within: Arc<Vector> =
         Arc::new(begun.loaded.logs.iter().map(|held| (held.log, held.upto)).collect());
     let rooms: Arc<[RoomId]> = begun.loaded.sums.iter().map(|(room, _)| *room).collect();
@@ -249,7 +251,7 @@ fn look_at(begun: &Begun) -> Option<String> {
     while let Some(piece) = at {
         let query = Query::Scrub { at: piece, within: within.clone(), rooms: rooms.clone() };
         match ask(begun, &query) {
-            Ok(Rows::Scrubbed(piece)) => match piece.wrong() {
+            Ok(Rows::Scrubbed(piece)) => match piece.problem() {
                 Some(why) => return Some(why.into()),
                 None => at = piece.next,
             },
@@ -259,7 +261,7 @@ fn look_at(begun: &Begun) -> Option<String> {
     }
     let page = Query::Page { room: room(), before: Key::MAX, limit: 50, within: within.clone() };
     let message = written().first().and_then(|entry| entry.event.identity()).map(Query::Message);
-    let count = Query::Count { room: room(), count: Count::begin(10, 0) };
+    let count = Query::Count { room: room(), count: RetentionCount::new(10, 0) };
     let since = Query::Since {
         cursor: Vector::new(),
         within,
@@ -273,7 +275,7 @@ fn look_at(begun: &Begun) -> Option<String> {
         .find_map(|query| ask(begun, &query).err())
 }
 
-fn ask(begun: &Begun, query: &Query) -> Result<Rows, String> {
+fn ask(begun: &OpenedStore, query: &Query) -> Result<Rows, String> {
     let reader = begun.store.reader();
     match catch_unwind(AssertUnwindSafe(|| reader.read(query))) {
         Ok(Ok(rows)) => Ok(rows),

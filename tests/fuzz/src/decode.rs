@@ -21,7 +21,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 use crate::input::Input;
 
 /// Checks that whatever decodes also survives a round trip.
-fn again<T: Wire + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> Option<T> {
+fn round_trip<T: Wire + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> Option<T> {
     let mut input = Input::new(bytes);
     let frame = T::decode(input.byte(), input.rest()).ok()?;
     let mut body = Vec::new();
@@ -37,21 +37,21 @@ pub(crate) fn frame(bytes: &[u8]) {
         body.push(0); // what a newer version appends
         assert_eq!(Hello::decode(&body), Ok(hello));
     }
-    match again::<Frame>(bytes) {
-        Some(Frame::Events(events)) => events.events.iter().for_each(|event| look_at(event)),
-        Some(Frame::Range(range)) => range.events.iter().for_each(|event| look_at(event)),
+    match round_trip::<Frame>(bytes) {
+        Some(Frame::Events(events)) => events.events.iter().for_each(|event| check_event(event)),
+        Some(Frame::Range(range)) => range.events.iter().for_each(|event| check_event(event)),
         Some(_) | None => {}
     }
 }
 
 pub(crate) fn request(bytes: &[u8]) {
-    if let Some(request) = again::<Request>(bytes) {
-        let _ = features::checked(request);
+    if let Some(request) = round_trip::<Request>(bytes) {
+        let _ = features::validate_body(request);
     }
 }
 
 pub(crate) fn item(bytes: &[u8]) {
-    if let Some(item) = again::<Item>(bytes) {
+    if let Some(item) = round_trip::<Item>(bytes) {
         let short = item.too_long();
         assert_eq!(short.request(), item.request(), "whoever asked is answered");
     }
@@ -64,11 +64,11 @@ pub(crate) fn event(bytes: &[u8]) {
         assert_eq!(Body::decode(body.kind(), &body.encode()), Some(body));
     }
     if let Ok(event) = postcard::from_bytes::<Event>(bytes) {
-        look_at(&event);
+        check_event(&event);
     }
 }
 
-fn look_at(event: &Event) {
+fn check_event(event: &Event) {
     let log = Log::of(Origin::new(1));
     let _ = (event.cost(), event.identity(), event.mid.unix_ms(), event.hlc.ms());
     let written = write_of(log, event);
@@ -130,13 +130,13 @@ pub(crate) fn text(bytes: &[u8]) {
 }
 
 /// Yields bytes in chunks of these lengths, cyclically.
-struct InPieces<'a> {
+struct ChunkedReader<'a> {
     bytes: &'a [u8],
     lengths: Vec<usize>,
     nth: usize,
 }
 
-impl AsyncRead for InPieces<'_> {
+impl AsyncRead for ChunkedReader<'_> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         _: &mut Context<'_>,
@@ -156,7 +156,7 @@ pub(crate) fn framing(bytes: &[u8]) {
     let lengths: Vec<usize> = input.piece().iter().map(|n| usize::from(*n).max(1)).collect();
     let stream = input.rest();
     let lengths = if lengths.is_empty() { vec![usize::MAX] } else { lengths };
-    let mut reader = FrameReader::new(InPieces { bytes: stream, lengths, nth: 0 });
+    let mut reader = FrameReader::new(ChunkedReader { bytes: stream, lengths, nth: 0 });
     let mut rest = stream;
     loop {
         let expected = first_frame(rest);
@@ -165,24 +165,24 @@ pub(crate) fn framing(bytes: &[u8]) {
             panic!("bytes are there and the reader waits");
         };
         match (read, expected) {
-            (Ok(Some(frame)), First::Frame(expected, after)) => {
+            (Ok(Some(frame)), FirstFrame::Frame(expected, after)) => {
                 let mut encoded = bytes::BytesMut::new();
                 put_frame(&mut encoded, frame.kind, |to| to.extend_from_slice(&frame.body))
                     .expect("what was read can be written");
                 assert_eq!((&encoded[..], frame), (&rest[..rest.len() - after.len()], expected));
                 rest = after;
             }
-            (Ok(None), First::End)
-            | (Err(FrameError::TooLong { .. }), First::TooLong)
-            | (Err(FrameError::Empty), First::Empty)
-            | (Err(FrameError::Truncated), First::Truncated) => return,
+            (Ok(None), FirstFrame::End)
+            | (Err(FrameError::TooLong { .. }), FirstFrame::TooLong)
+            | (Err(FrameError::Empty), FirstFrame::Empty)
+            | (Err(FrameError::Truncated), FirstFrame::Truncated) => return,
             (read, _) => panic!("{read:?} out of {rest:?}"),
         }
     }
 }
 
 /// The start of a stream according to a minimal reference parser.
-enum First<'a> {
+enum FirstFrame<'a> {
     Frame(RawFrame, &'a [u8]),
     End,
     TooLong,
@@ -190,19 +190,19 @@ enum First<'a> {
     Truncated,
 }
 
-fn first_frame(bytes: &[u8]) -> First<'_> {
+fn first_frame(bytes: &[u8]) -> FirstFrame<'_> {
     if bytes.is_empty() {
-        return First::End;
+        return FirstFrame::End;
     }
-    let Some((length, rest)) = bytes.split_first_chunk::<4>() else { return First::Truncated };
+    let Some((length, rest)) = bytes.split_first_chunk::<4>() else { return FirstFrame::Truncated };
     let length = u32::from_be_bytes(*length) as usize;
     match (length, rest.split_at_checked(length)) {
-        (0, _) => First::Empty,
-        (length, _) if length > FRAME_BYTES_MAX => First::TooLong,
-        (_, None) => First::Truncated,
+        (0, _) => FirstFrame::Empty,
+        (length, _) if length > FRAME_BYTES_MAX => FirstFrame::TooLong,
+        (_, None) => FirstFrame::Truncated,
         (_, Some((frame, after))) => {
             let body = bytes::Bytes::copy_from_slice(&frame[1..]);
-            First::Frame(RawFrame { kind: frame[0], body }, after)
+            FirstFrame::Frame(RawFrame { kind: frame[0], body }, after)
         }
     }
 }

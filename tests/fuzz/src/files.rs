@@ -8,8 +8,8 @@ use chatty_client::{Cluster, outbox};
 use chatty_core::client::{Journal, Note};
 use chatty_core::config::Timing;
 use chatty_net::pki::Validity;
-use chatty_net::{Authority, Fingerprint, Identity, in_time};
-use chatty_server::{backup, config as server_config, credentials};
+use chatty_net::{Authority, Fingerprint, Identity, check_validity};
+use chatty_server::{backup, config as server_config, identity::credentials};
 use rustls::pki_types::CertificateDer;
 
 use crate::input::Input;
@@ -20,8 +20,8 @@ pub(crate) fn certificate(bytes: &[u8]) {
     let read = Identity::from_certificate(&der);
     if let Ok(validity) = Validity::of(&der) {
         let any = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
-        let _ = (validity.left(any), validity.begins() <= validity.ends());
-        let _ = in_time(validity, any);
+        let _ = (validity.remaining(any), validity.not_before() <= validity.not_after());
+        let _ = check_validity(validity, any);
         if let Ok((_, of)) = read {
             assert_eq!(of, validity);
         }
@@ -46,14 +46,14 @@ pub(crate) fn config(bytes: &[u8]) {
         }
     };
     assert!(!config.address().is_empty(), "a server is in its own list");
-    let timing = Timing { floor_period: config.floor_period, ..Timing::default() };
+    let timing = Timing { floor_period: config.retention_period, ..Timing::default() };
     let mut world = World::new(config.servers.clone(), config.name.clone(), |core| {
         core.feeds = config.feeds;
         core.limits = config.limits.clone();
         core.retention = config.retention;
         core.timing = timing;
     });
-    world.talk();
+    world.run_basic_scenario();
 }
 
 pub(crate) fn client_files(bytes: &[u8]) {

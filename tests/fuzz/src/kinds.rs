@@ -8,7 +8,7 @@
 mod events;
 mod frames;
 mod items;
-mod notes;
+mod journal;
 mod requests;
 mod rows;
 
@@ -90,7 +90,7 @@ pub fn values(target: &str) -> Vec<Kind> {
         "item" => numbered(items::values()),
         "event" => events::values(),
         "rows" | "database" => rows::values(),
-        "client_files" => notes::values(),
+        "client_files" => journal::values(),
         _ => panic!("{target} has no kinds"),
     }
 }
@@ -106,7 +106,7 @@ pub fn known(target: &str) -> BTreeSet<String> {
         "item" => numbers::<Item>(),
         "event" => events::known(),
         "rows" | "database" => rows::known(),
-        "client_files" => notes::known(),
+        "client_files" => journal::known(),
         _ => panic!("{target} has no kinds"),
     }
 }
@@ -122,7 +122,7 @@ pub fn of(target: &str, bytes: &[u8]) -> BTreeSet<String> {
         "item" => number_of::<Item>(bytes),
         "event" => events::of(bytes),
         "rows" | "database" => rows::of(bytes),
-        "client_files" => notes::of(bytes),
+        "client_files" => journal::of(bytes),
         _ => panic!("{target} has no kinds"),
     }
 }

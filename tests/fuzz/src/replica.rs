@@ -20,7 +20,7 @@ use chatty_core::kit::{self, Disk, Fsync, Server, WALL_MS};
 use chatty_core::session::{
     Attach, Direct, Item, Level, Mode, Plain, Request, Send, ServerAddr, Target,
 };
-use chatty_core::store::Loaded;
+use chatty_core::store::LoadedState;
 use chatty_core::vector::Vector;
 use chatty_core::wire::frame::{Class, Frame, Ping, SERVER_MINOR};
 use chatty_core::wire::{FRAME_BYTES_MAX, Wire};
@@ -42,7 +42,7 @@ pub(crate) struct World {
     last_link: u64,
     sessions: [Option<SessionId>; 4],
     /// How many events of each log the peers have sent, and the chain value there.
-    said: BTreeMap<Log, (u64, u64)>,
+    announced: BTreeMap<Log, (u64, u64)>,
     /// The newest token that a client was given.
     token: Vec<u8>,
 }
@@ -118,13 +118,13 @@ impl World {
         me: Slot,
         change: impl FnOnce(&mut Config),
     ) -> Self {
-        Self::begin(servers, me, &Loaded::default(), change)
+        Self::begin(servers, me, &LoadedState::default(), change)
     }
 
     pub(crate) fn begin(
         servers: Vec<ServerAddr>,
         slot: Slot,
-        loaded: &Loaded,
+        loaded: &LoadedState,
         change: impl FnOnce(&mut Config),
     ) -> Self {
         let mut config = kit::config(1, 3);
@@ -139,16 +139,16 @@ impl World {
             links: [None; 2],
             last_link: 0,
             sessions: [None; 4],
-            said: BTreeMap::new(),
+            announced: BTreeMap::new(),
             token: Vec::new(),
         }
     }
 
     /// Runs an ordinary scenario: peers link, a user sends a message, and time passes.
-    pub(crate) fn talk(&mut self) {
+    pub(crate) fn run_basic_scenario(&mut self) {
         for nth in 0..2 {
             self.link_up(nth, peer_origin(nth), 1, Standing::Sound);
-            self.give(Happened::Frame(self.link(nth), Frame::Vector(frames::no_haves())));
+            self.input(Happened::Frame(self.link(nth), Frame::Vector(frames::no_haves())));
         }
         self.session_up(0);
         self.attach(0, Vector::new());
@@ -171,9 +171,9 @@ impl World {
         self.ask(0, |request| Request::from(Who { request, room: "lobby".into() }));
         self.ask(0, |request| Request::Status(Plain { request }));
         for _ in 0..8 {
-            self.pass(700);
+            self.advance(700);
         }
-        self.give(Happened::Drain);
+        self.input(Happened::Drain);
         let _ = self.server.replica.drain();
     }
 
@@ -183,40 +183,40 @@ impl World {
                 let (kind, body) = (input.byte(), input.piece());
                 if let Ok(frame) = Frame::decode(kind, body) {
                     let link = self.link(input.below(2));
-                    self.give(Happened::Frame(link, frame));
+                    self.input(Happened::Frame(link, frame));
                 }
             }
             3..=9 => {
                 let link = self.link(input.below(2));
                 let frame = self.frame(input);
-                self.give(Happened::Frame(link, frame));
+                self.input(Happened::Frame(link, frame));
             }
             10 => self.link_up_or_down(input),
             11..=12 => {
                 let (kind, body) = (input.byte(), input.piece());
                 if let Ok(request) = Request::decode(kind, body) {
                     let session = self.session(input.below(4));
-                    self.give(Happened::Request(session, request));
+                    self.input(Happened::Request(session, request));
                 }
             }
             13..=17 => {
                 let session = self.session(input.below(4));
                 let request = self.request(input);
-                self.give(Happened::Request(session, request));
+                self.input(Happened::Request(session, request));
             }
             18 => {
                 let nth = input.below(4);
                 match self.sessions[nth].take() {
-                    Some(session) => self.give(Happened::SessionDown(session)),
+                    Some(session) => self.input(Happened::SessionDown(session)),
                     None => {
                         self.session_up(nth);
                         self.attach(nth, Vector::new());
                     }
                 }
             }
-            19 => self.pass(u64::from(input.byte()) * 20),
+            19 => self.advance(u64::from(input.byte()) * 20),
             20 => self.set_clock(input),
-            21 => self.turn_disk(input),
+            21 => self.step_disk(input),
             22 => self.network(input),
             _ => self.operate(input),
         }
@@ -233,7 +233,7 @@ impl World {
     fn link_up_or_down(&mut self, input: &mut Input<'_>) {
         let nth = input.below(2);
         if let Some(link) = self.links[nth].take() {
-            self.give(Happened::LinkDown(link));
+            self.input(Happened::LinkDown(link));
             return;
         }
         let origin = match input.byte() % 4 {
@@ -253,12 +253,12 @@ impl World {
         let server = ServerId::new(10 * (nth as u128 + 1) + u128::from(generation));
         let minor = SERVER_MINOR;
         let peer = Peer { slot, generation, server, origin, standing, minor };
-        self.give(Happened::LinkUp(link, peer));
+        self.input(Happened::LinkUp(link, peer));
     }
 
     fn session_up(&mut self, nth: usize) {
         self.sessions[nth] = Some(self.server.session());
-        self.look();
+        self.check_outputs();
     }
 
     fn attach(&mut self, nth: usize, cursor: Vector) {
@@ -270,12 +270,12 @@ impl World {
             rooms: Vec::new(),
             direct: Direct::Take,
         };
-        self.give(Happened::Request(self.session(nth), Request::Attach(attach)));
+        self.input(Happened::Request(self.session(nth), Request::Attach(attach)));
     }
 
     fn ask(&mut self, nth: usize, request: impl FnOnce(RequestId) -> Request) {
         let request = request(self.server.request());
-        self.give(Happened::Request(self.session(nth), request));
+        self.input(Happened::Request(self.session(nth), request));
     }
 
     fn set_clock(&mut self, input: &mut Input<'_>) {
@@ -289,26 +289,26 @@ impl World {
         self.server.now.wall_ms = about;
         if input.byte().is_multiple_of(4) {
             let certified = Happened::Certificate(input.number(about), input.number(about));
-            self.give(certified);
+            self.input(certified);
         }
-        self.pass(0);
+        self.advance(0);
     }
 
-    fn turn_disk(&mut self, input: &mut Input<'_>) {
+    fn step_disk(&mut self, input: &mut Input<'_>) {
         match input.byte() % 5 {
-            0 => self.server.fsync = Fsync::AtOnce,
+            0 => self.server.fsync = Fsync::Immediate,
             1 => self.server.fsync = Fsync::Stuck,
             2 => {
                 if let Some((token, _)) = self.server.writes.front() {
                     let failed = Happened::PersistFailed(*token, "no room".into());
-                    self.give(failed);
+                    self.input(failed);
                 }
             }
             _ => {
                 self.server.persist();
                 self.server.read();
-                self.server.turn();
-                self.look();
+                self.server.run_until_idle();
+                self.check_outputs();
             }
         }
     }
@@ -321,14 +321,14 @@ impl World {
             2 => Happened::Hint(link),
             _ => Happened::Drained(self.session(input.below(4)), input.number(1000) as usize),
         };
-        self.give(happened);
+        self.input(happened);
     }
 
     fn operate(&mut self, input: &mut Input<'_>) {
         match input.byte() % 8 {
-            0 => self.give(Happened::Drain),
-            1 => self.give(Happened::Resume),
-            2 => self.give(Happened::Stop),
+            0 => self.input(Happened::Drain),
+            1 => self.input(Happened::Resume),
+            2 => self.input(Happened::Stop),
             3 => self.restart(),
             _ => {
                 let ping = Ping { sent_micros: input.number(0), clock_ms: input.number(WALL_MS) };
@@ -338,7 +338,7 @@ impl World {
                 } else {
                     Frame::Pong(ping)
                 };
-                self.give(Happened::Frame(link, frame));
+                self.input(Happened::Frame(link, frame));
             }
         }
     }
@@ -355,22 +355,22 @@ impl World {
         self.server.restart(self.config.clone());
         self.links = [None; 2];
         self.sessions = [None; 4];
-        self.server.turn();
-        self.look();
+        self.server.run_until_idle();
+        self.check_outputs();
     }
 
-    fn pass(&mut self, ms: u64) {
-        self.server.pass(Duration::from_millis(ms));
-        self.look();
+    fn advance(&mut self, ms: u64) {
+        self.server.advance(Duration::from_millis(ms));
+        self.check_outputs();
     }
 
-    fn give(&mut self, happened: Happened) {
-        self.server.give(happened);
-        self.look();
+    fn input(&mut self, happened: Happened) {
+        self.server.input(happened);
+        self.check_outputs();
     }
 
     /// Checks that all outputs decode, and forgets the connections that the server closed.
-    fn look(&mut self) {
+    fn check_outputs(&mut self) {
         let _ = self.server.replica.state();
         for (_, frame) in self.server.sent.drain(..) {
             let mut body = Vec::new();
@@ -378,7 +378,7 @@ impl World {
             assert!(body.len() < FRAME_BYTES_MAX, "a frame that nobody takes: {frame:?}");
             assert_eq!(Frame::decode(frame.kind(), &body).as_ref(), Ok(&*frame));
         }
-        for (_, item, _) in self.server.told.drain(..) {
+        for (_, item, _) in self.server.delivered.drain(..) {
             let mut body = Vec::new();
             item.encode_body(&mut body);
             assert_eq!(Item::decode(item.kind(), &body).as_ref(), Ok(&*item));

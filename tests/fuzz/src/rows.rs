@@ -1,7 +1,7 @@
 //! Fuzzes the decoding of database rows, and a replica that starts from them.
 
-use chatty_core::store::{Loaded, StoreError};
-use chatty_server::store::{Found, Table, read_row};
+use chatty_core::store::{LoadedState, StoreError};
+use chatty_server::store::{DecodedRow, Table, read_row};
 
 use crate::input::Input;
 use crate::replica::World;
@@ -13,7 +13,7 @@ pub(crate) fn next_row<'a>(input: &mut Input<'a>) -> (Table, &'a [u8], &'a [u8])
 
 pub(crate) fn run(bytes: &[u8]) {
     let mut input = Input::new(bytes);
-    let mut loaded = Loaded::default();
+    let mut loaded = LoadedState::default();
     while !input.is_empty() {
         let (table, key, value) = next_row(&mut input);
         match read_row(table, key, value) {
@@ -24,30 +24,33 @@ pub(crate) fn run(bytes: &[u8]) {
     }
     let (servers, me) = World::cluster();
     let mut world = World::begin(servers, me, &loaded, |_| {});
-    world.talk();
+    world.run_basic_scenario();
 }
 
 /// Loads a row as the store does, with one row per key.
-fn load(loaded: &mut Loaded, found: Found) {
+fn load(loaded: &mut LoadedState, found: DecodedRow) {
     match found {
-        Found::Head(head) => {
+        DecodedRow::Head(head) => {
             loaded.logs.retain(|held| held.log != head.log);
             loaded.logs.push(head);
         }
-        Found::Register(key, value) => {
+        DecodedRow::Register(key, value) => {
             loaded.registers.retain(|(held, _)| *held != key);
             loaded.registers.push((key, value));
         }
-        Found::Sum(room, sum) => {
+        DecodedRow::Sum(room, sum) => {
             loaded.sums.retain(|(held, _)| *held != room);
             loaded.sums.push((room, sum));
         }
-        Found::Disk(server, log, upto) => loaded.disks.push((server, log, upto)),
-        Found::Slot(holder) => loaded.slots.push(holder),
-        Found::Standing(standing) => loaded.standing = standing,
-        Found::Time(time) => loaded.time = Some(time),
-        Found::Events(entries) => assert!(entries.iter().all(|entry| entry.event.cost() > 0)),
-        Found::Keys(_, keys) => assert!(keys.len() <= 8),
-        Found::Place(_) | Found::Lost(..) | Found::Run(..) | Found::Unasked => {}
+        DecodedRow::Disk(server, log, upto) => loaded.disks.push((server, log, upto)),
+        DecodedRow::Slot(holder) => loaded.slots.push(holder),
+        DecodedRow::Health(standing) => loaded.disk_health = standing,
+        DecodedRow::Time(time) => loaded.time = Some(time),
+        DecodedRow::Events(entries) => assert!(entries.iter().all(|entry| entry.event.cost() > 0)),
+        DecodedRow::Keys(_, keys) => assert!(keys.len() <= 8),
+        DecodedRow::Position(_)
+        | DecodedRow::Lost(..)
+        | DecodedRow::Run(..)
+        | DecodedRow::Unknown => {}
     }
 }

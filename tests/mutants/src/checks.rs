@@ -17,7 +17,7 @@ const MEMORY_KIB: u64 = 3 << 20;
 /// The signal that ends a check that takes too long.
 const SIGKILL: i32 = 9;
 /// Starts a test in an empty folder, with only a loopback network.
-const ALONE: &str = "mount -t tmpfs -o size=1g none \"$TMPDIR\" && cd \"$TMPDIR\" && \
+const SANDBOX_SCRIPT: &str = "mount -t tmpfs -o size=1g none \"$TMPDIR\" && cd \"$TMPDIR\" && \
                      ip link set lo up && \"$0\" \"$@\"; exit $?";
 
 /// The simulator seeds tried on a mutant, in stages. Most mutants are caught in the first.
@@ -45,12 +45,12 @@ fn limited(program: &Path, seconds: u64) -> Command {
 
 /// Runs one test in its own mount, network and PID namespaces, which end with it or at the time
 /// limit. Any path, address or process that a mutant invents is thus harmless.
-pub fn alone(program: &Path, test: &str, folder: &Path, limit: Duration) -> Command {
+pub fn sandboxed(program: &Path, test: &str, folder: &Path, limit: Duration) -> Command {
     let mut command = Command::new("timeout");
     command.args(["--foreground", "--signal", "KILL", &limit.as_secs().to_string()]);
     command.args(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child"]);
     command.args(["--mount-proc", "--propagation", "private", "setsid", "sh", "-c"]);
-    command.arg(format!("ulimit -v {MEMORY_KIB}; {ALONE}")).arg(program);
+    command.arg(format!("ulimit -v {MEMORY_KIB}; {SANDBOX_SCRIPT}")).arg(program);
     command.args(["--exact", "--test-threads", "1", test]).stdout(Stdio::null());
     // Hide the caller's environment too.
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -67,7 +67,7 @@ fn quiet(mut command: Command) -> Command {
 }
 
 /// The outcome that a check's exit status implies, or `None` if it passed.
-pub fn judged(status: ExitStatus, by: String) -> Option<Outcome> {
+pub fn outcome_of(status: ExitStatus, by: String) -> Option<Outcome> {
     if status.success() {
         return None;
     }
@@ -183,7 +183,7 @@ impl Tests {
         if let Some(name) = failed {
             return Ok(Some(Outcome { verdict: Verdict::Caught, by: name }));
         }
-        Ok(judged(status, running))
+        Ok(outcome_of(status, running))
     }
 }
 
@@ -214,7 +214,7 @@ impl Simulator {
     }
 
     /// Whether any seed reaches it.
-    pub fn meets(&self, id: u32) -> bool {
+    pub fn reaches(&self, id: u32) -> bool {
         self.reach.contains(&id)
     }
 
@@ -223,7 +223,7 @@ impl Simulator {
     /// # Errors
     /// They cannot be started.
     pub fn check(&self, id: u32) -> Result<Option<Outcome>, String> {
-        if !self.meets(id) {
+        if !self.reaches(id) {
             return Ok(None);
         }
         for (first, seeds) in SEEDS {
@@ -232,7 +232,7 @@ impl Simulator {
                 .status()
                 .map_err(|error| error.to_string())?;
             let by = format!("simulator, seeds {first} to {}", first + seeds - 1);
-            if let Some(outcome) = judged(status, by) {
+            if let Some(outcome) = outcome_of(status, by) {
                 return Ok(Some(outcome));
             }
         }

@@ -8,13 +8,13 @@ mod checks;
 mod explained;
 mod list;
 mod results;
-mod seen;
+mod test_failures;
 mod session;
 #[cfg(test)]
 mod tests;
 mod totals;
 mod weave;
-mod woven;
+mod workspace;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -130,7 +130,9 @@ fn run(cli: &Cli) -> Result<(), String> {
         jobs: cli.jobs,
     };
     if cli.tests.is_some() {
-        return seen::look(&mut session, |test, kept| cli.names(test) && cli.wants(kept, false));
+        return test_failures::check_tests(&mut session, |test, kept| {
+            cli.names(test) && cli.wants(kept, false)
+        });
     }
     if !cli.totals {
         let (k, n) = shard(cli.shard.as_deref())?;
@@ -145,7 +147,7 @@ fn run(cli: &Cli) -> Result<(), String> {
                 .filter(|mutant| cli.wants(session.results.of(mutant), explained.has(mutant)))
                 .collect(),
         };
-        session.results.tidy(&mutants)?;
+        session.results.prune(&mutants)?;
         if cli.compare.is_some() {
             return session.compare(&wanted);
         }

@@ -8,7 +8,7 @@ use std::fmt::{self, Display, Formatter};
 use std::path::{Path, PathBuf};
 
 use crate::list::Mutant;
-use crate::woven::write;
+use crate::workspace::write;
 
 /// The result of trying a mutant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,7 +64,7 @@ impl Outcome {
 #[derive(Debug)]
 pub struct Results {
     folder: PathBuf,
-    kept: BTreeMap<String, Kept>,
+    kept: BTreeMap<String, StoredOutcomes>,
 }
 
 fn file_of(folder: &Path, source: &str) -> PathBuf {
@@ -73,10 +73,10 @@ fn file_of(folder: &Path, source: &str) -> PathBuf {
 }
 
 /// The fingerprint and outcome for each name.
-pub type Kept = BTreeMap<String, (String, Outcome)>;
+pub type StoredOutcomes = BTreeMap<String, (String, Outcome)>;
 
 /// Reads a results file. A missing file is empty.
-pub fn read(path: &Path) -> Kept {
+pub fn read(path: &Path) -> StoredOutcomes {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     text.lines().filter_map(parse).collect()
 }
@@ -120,7 +120,7 @@ impl Results {
     ///
     /// # Errors
     /// A file cannot be written or removed.
-    pub fn tidy(&self, mutants: &[Mutant]) -> Result<(), String> {
+    pub fn prune(&self, mutants: &[Mutant]) -> Result<(), String> {
         for source in self.kept.keys() {
             self.save(source, mutants)?;
         }

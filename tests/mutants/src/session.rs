@@ -12,7 +12,7 @@ use crate::explained;
 use crate::list::Mutant;
 use crate::results::{Outcome, Results, Verdict};
 use crate::weave;
-use crate::woven::{Copy, Program, Refused};
+use crate::workspace::{CompileError, Program, WovenWorkspace};
 
 /// The checks that a surviving mutant has passed.
 pub const BY_TESTS: &str = "tests";
@@ -48,10 +48,10 @@ pub struct Session<'a> {
 }
 
 /// The woven copy, the programs built of it, and what the compiler refuses.
-type Built = (Copy, Vec<PathBuf>, BTreeMap<u32, Refused>);
+type Built = (WovenWorkspace, Vec<PathBuf>, BTreeMap<u32, CompileError>);
 
 impl Session<'_> {
-    fn keep(&mut self, mutant: &Mutant, verdict: Verdict, by: &str) -> Result<(), String> {
+    fn record(&mut self, mutant: &Mutant, verdict: Verdict, by: &str) -> Result<(), String> {
         let by = by.split_whitespace().collect::<Vec<_>>().join(" ");
         self.results.set(mutant, Outcome { verdict, by });
         self.results.save(&mutant.file, self.mutants)
@@ -90,7 +90,7 @@ impl Session<'_> {
                 continue;
             };
             if is_final(mutant, why) {
-                self.keep(mutant, Verdict::Unviable, &format!("{} {}", why.code, why.message))?;
+                self.record(mutant, Verdict::Unviable, &format!("{} {}", why.code, why.message))?;
             }
         }
         let tests = Tests::new(one(programs)?, &self.scratch())?;
@@ -104,7 +104,7 @@ impl Session<'_> {
             wanted.into_iter().partition(|mutant| woven.contains(&mutant.id));
         self.begin();
         let left = self.try_all(&inside, BY_TESTS, |id| tests.check(id))?;
-        self.alone(&copy, &tests, &alone)?;
+        self.try_separately(&copy, &tests, &alone)?;
         Ok(left)
     }
 
@@ -123,11 +123,11 @@ impl Session<'_> {
         let (simulator, inside) = self.simulator(wanted)?;
         let (mut tried, mut met, mut caught) = (0, 0, 0);
         let check = |mutant: &&Mutant| simulator.check(mutant.id);
-        each(self.jobs, self.until, &inside, check, |mutant, said| {
+        run_parallel(self.jobs, self.until, &inside, check, |mutant, said| {
             tried += 1;
-            met += u32::from(simulator.meets(mutant.id));
+            met += u32::from(simulator.reaches(mutant.id));
             caught += u32::from(said.is_some());
-            tell(
+            print_outcome(
                 mutant,
                 &said.unwrap_or(Outcome { verdict: Verdict::Missed, by: "simulator".into() }),
             );
@@ -171,7 +171,7 @@ impl Session<'_> {
     ) -> Result<Vec<&'m Mutant>, String> {
         let mut left = Vec::new();
         let check = |mutant: &&Mutant| check(mutant.id);
-        each(self.jobs, self.until, mutants, check, |mutant, said| {
+        run_parallel(self.jobs, self.until, mutants, check, |mutant, said| {
             if !self.judge(mutant, said, by)? {
                 left.push(*mutant);
             }
@@ -184,8 +184,8 @@ impl Session<'_> {
     fn judge(&mut self, m: &Mutant, said: Option<Outcome>, by: &str) -> Result<bool, String> {
         let is_done = said.is_some();
         let outcome = said.unwrap_or(Outcome { verdict: Verdict::Missed, by: by.into() });
-        tell(m, &outcome);
-        self.keep(m, outcome.verdict, &outcome.by)?;
+        print_outcome(m, &outcome);
+        self.record(m, outcome.verdict, &outcome.by)?;
         Ok(is_done)
     }
 
@@ -200,7 +200,7 @@ impl Session<'_> {
                 return Err(format!("{file} changed meanwhile; run it again for the rest"));
             }
         }
-        let mut refused: BTreeMap<u32, Refused> = BTreeMap::new();
+        let mut refused: BTreeMap<u32, CompileError> = BTreeMap::new();
         let kept = self.root.join("target/mutants/refused.txt");
         let known: BTreeSet<String> = std::fs::read_to_string(&kept)
             .unwrap_or_default()
@@ -220,7 +220,7 @@ impl Session<'_> {
         loop {
             let woven: Vec<&Mutant> =
                 self.mutants.iter().filter(|mutant| !left_out.contains(&mutant.id)).collect();
-            let copy = Copy::new(self.root, self.name, &woven)?;
+            let copy = WovenWorkspace::new(self.root, self.name, &woven)?;
             println!("building {program:?} with {} mutants", copy.woven().len());
             match copy.build(program)? {
                 Ok(programs) => {
@@ -241,7 +241,12 @@ impl Session<'_> {
     }
 
     /// Tries the mutants that cannot be woven, with one build each.
-    fn alone(&mut self, copy: &Copy, tests: &Tests, mutants: &[&Mutant]) -> Result<(), String> {
+    fn try_separately(
+        &mut self,
+        copy: &WovenWorkspace,
+        tests: &Tests,
+        mutants: &[&Mutant],
+    ) -> Result<(), String> {
         println!("{} mutants need a build of their own", mutants.len());
         for mutant in mutants {
             if self.is_over() {
@@ -272,7 +277,7 @@ fn one(programs: Vec<PathBuf>) -> Result<PathBuf, String> {
 ///
 /// # Errors
 /// The first error from `check` or `take`.
-pub fn each<'i, T: Sync, S: Send>(
+pub fn run_parallel<'i, T: Sync, S: Send>(
     jobs: usize,
     until: Option<Instant>,
     items: &'i [T],
@@ -298,13 +303,13 @@ pub fn each<'i, T: Sync, S: Send>(
     })
 }
 
-fn tell(mutant: &Mutant, outcome: &Outcome) {
+fn print_outcome(mutant: &Mutant, outcome: &Outcome) {
     println!("{:<8} {} ({})", outcome.verdict, explained::name_of(mutant), outcome.by);
 }
 
 /// Whether a compiler error in the woven text also applies to the mutant alone, as when a type
 /// lacks a value or an operator. Errors about moves and some `impl Trait` types may not.
-fn is_final(mutant: &Mutant, why: &Refused) -> bool {
+fn is_final(mutant: &Mutant, why: &CompileError) -> bool {
     let is_same = !mutant.returns.contains("impl") || weave::is_iterator(&mutant.returns);
     let codes = ["E0271", "E0277", "E0308", "E0369", "E0368", "E0599", "E0600"];
     is_same && codes.contains(&why.code.as_str())

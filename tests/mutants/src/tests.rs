@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use crate::explained::Explained;
 use crate::list::{Genre, Mutant};
-use crate::seen::{nearest, text_of};
+use crate::test_failures::{nearest, text_of};
 use crate::weave::{Constants, replace, weave};
 
 /// Creates a mutant that replaces the first occurrence of `part` in `source` with `replacement`.
@@ -26,11 +26,11 @@ fn mutant(id: u32, source: &str, genre: Genre, part: &str, replacement: &str) ->
 fn woven(source: &str, mutants: &[Mutant]) -> String {
     let mutants: Vec<&Mutant> = mutants.iter().collect();
     let woven = weave(source, &mutants, &BTreeSet::new()).unwrap();
-    for (place, id) in &woven.places {
+    for (place, id) in &woven.ranges {
         let mutant = mutants.iter().find(|mutant| mutant.id == *id).unwrap();
         assert!(woven.text[place.clone()].contains(&mutant.replacement));
     }
-    assert_eq!(woven.places.len(), mutants.len(), "all are in it");
+    assert_eq!(woven.ranges.len(), mutants.len(), "all are in it");
     woven.text
 }
 
@@ -78,7 +78,7 @@ fn function_mutant_can_return_different_iterator_type() {
         ..mutant(1, source, Genre::FnValue, "if c { return g(); } h()", "::std::iter::empty()")
     };
     let woven = weave(source, &[&other], &BTreeSet::new()).unwrap();
-    assert_eq!((woven.text.as_str(), woven.places.len()), (source, 0));
+    assert_eq!((woven.text.as_str(), woven.ranges.len()), (source, 0));
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn constants_depend_on_transitively_called_functions() {
     let source = "const A: u8 = f(); const fn f() -> u8 { g() } const fn g() -> u8 { 1 } \
                   const fn h() -> u8 { g() }";
     constants.read(source).unwrap();
-    assert_eq!(constants.closed(), ["f".to_string(), "g".to_string()].into());
+    assert_eq!(constants.transitive_closure(), ["f".to_string(), "g".to_string()].into());
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn unsupported_mutants_leave_source_unchanged() {
     {
         let one = mutant(1, source, genre, part, other);
         let woven = weave(source, &[&one], &BTreeSet::new()).unwrap();
-        assert_eq!((woven.text.as_str(), woven.places.len()), (source, 0));
+        assert_eq!((woven.text.as_str(), woven.ranges.len()), (source, 0));
         let alone = replace(source, &one, &BTreeSet::new()).unwrap();
         assert_eq!(alone, source.replacen(part, other, 1));
     }
@@ -150,9 +150,9 @@ fn related_mutants_and_one_per_function_are_tried_first() {
     };
     let mutants = [
         reached(1, "store/mod.rs", "f"),
-        reached(2, "chat/marks.rs", "g"),
-        reached(3, "chat/marks.rs", "g"),
-        reached(4, "chat/marks.rs", "h"),
+        reached(2, "chat/read_markers.rs", "g"),
+        reached(3, "chat/read_markers.rs", "g"),
+        reached(4, "chat/read_markers.rs", "h"),
         reached(5, "chat/mod.rs", "i"),
     ];
     let tests_of = BTreeMap::from([(1, 1), (2, 9), (3, 9), (4, 2), (5, 1)]);

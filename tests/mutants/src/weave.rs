@@ -21,7 +21,7 @@ pub struct Woven {
     /// The text.
     pub text: String,
     /// The byte range of each mutant's code.
-    pub places: Vec<(Range<usize>, u32)>,
+    pub ranges: Vec<(Range<usize>, u32)>,
 }
 
 /// Text inserted around a range of the source.
@@ -29,7 +29,7 @@ struct Edit {
     range: Range<usize>,
     before: String,
     /// The byte ranges of mutant code in `before`.
-    places: Vec<(Range<usize>, u32)>,
+    ranges: Vec<(Range<usize>, u32)>,
     after: &'static str,
     /// Whether the range itself is removed.
     cut: bool,
@@ -58,7 +58,7 @@ impl Constants {
     }
 
     /// All functions that must stay `const`.
-    pub fn closed(mut self) -> BTreeSet<String> {
+    pub fn transitive_closure(mut self) -> BTreeSet<String> {
         loop {
             let more: BTreeSet<String> = self
                 .called
@@ -168,7 +168,7 @@ pub fn replace(
     weaver.edits.push(Edit {
         range: mutant.range.clone(),
         before: mutant.replacement.clone(),
-        places: Vec::new(),
+        ranges: Vec::new(),
         after: "",
         cut: true,
     });
@@ -215,7 +215,7 @@ impl<'a> Weaver<'a> {
             before += " } else ";
         }
         before += "{ ";
-        self.edits.push(Edit { range, before, places, after: " })", cut: false });
+        self.edits.push(Edit { range, before, ranges: places, after: " })", cut: false });
     }
 
     fn function(&mut self, signature: &syn::Signature, block: &syn::Block) {
@@ -225,7 +225,7 @@ impl<'a> Weaver<'a> {
             self.edits.push(Edit {
                 range: self.range(constness.span()),
                 before: String::new(),
-                places: Vec::new(),
+                ranges: Vec::new(),
                 after: "",
                 cut: true,
             });
@@ -266,7 +266,7 @@ impl<'a> Weaver<'a> {
             false => (body.start..body.start, ""),
         };
         before += if boxed { "crate::woven::any({ " } else { "" };
-        self.edits.push(Edit { range, before, places, after, cut: false });
+        self.edits.push(Edit { range, before, ranges: places, after, cut: false });
     }
 
     fn constant(&mut self, expression: &syn::Expr) {
@@ -324,7 +324,7 @@ impl<'ast> Visit<'ast> for Weaver<'_> {
                 }
             };
             let places = vec![(0..before.len(), mutant.id)];
-            self.edits.push(Edit { range, before, places, after, cut: false });
+            self.edits.push(Edit { range, before, ranges: places, after, cut: false });
         }
         if let Some(guard) = guard {
             let mutants = self.mutants(guard.start, Genre::MatchArmGuard);
@@ -382,7 +382,7 @@ fn render(source: &str, edits: Vec<Edit>) -> Woven {
         let base = woven.text.len();
         woven.text += &edit.before;
         let moved = |place: &Range<usize>| base + place.start..base + place.end;
-        woven.places.extend(edit.places.iter().map(|(place, id)| (moved(place), *id)));
+        woven.ranges.extend(edit.ranges.iter().map(|(place, id)| (moved(place), *id)));
         if edit.cut {
             at = edit.range.end;
         } else if edit.range.is_empty() {

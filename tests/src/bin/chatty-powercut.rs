@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use chatty_tests::powercut::{Plan, Scene, explore};
+use chatty_tests::powercut::{Plan, Scenario, explore};
 use clap::Parser;
 
 /// Records what chatty does to its disk, rebuilds the disk as a power cut at many moments could have
@@ -14,7 +14,7 @@ use clap::Parser;
 struct Args {
     /// Only these: talk, tables, mend, backup, restore, renew, outbox.
     #[arg(value_parser = scene)]
-    scenes: Vec<Scene>,
+    scenes: Vec<Scenario>,
     /// How many disks to rebuild for each.
     #[arg(long, default_value_t = 200)]
     states: u64,
@@ -29,16 +29,16 @@ struct Args {
     dir: Option<PathBuf>,
 }
 
-fn scene(name: &str) -> Result<Scene, String> {
-    Scene::ALL.into_iter().find(|scene| scene.name() == name).ok_or_else(|| {
-        let all: Vec<&str> = Scene::ALL.iter().map(|scene| scene.name()).collect();
+fn scene(name: &str) -> Result<Scenario, String> {
+    Scenario::ALL.into_iter().find(|scene| scene.name() == name).ok_or_else(|| {
+        let all: Vec<&str> = Scenario::ALL.iter().map(|scene| scene.name()).collect();
         format!("there are {}", all.join(", "))
     })
 }
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    let scenes = if args.scenes.is_empty() { Scene::ALL.to_vec() } else { args.scenes };
+    let scenes = if args.scenes.is_empty() { Scenario::ALL.to_vec() } else { args.scenes };
     let folder = args.dir.unwrap_or_else(|| {
         std::env::temp_dir().join(format!("chatty-powercut-{}", std::process::id()))
     });
@@ -46,7 +46,7 @@ fn main() -> ExitCode {
     for scene in scenes {
         let begun = Instant::now();
         let (states_wanted, seed, forget) = (args.states, args.seed, args.forget.clone());
-        match explore(&Plan { scene, states: states_wanted, seed, forget }, &folder) {
+        match explore(&Plan { scenario: scene, states: states_wanted, seed, forget }, &folder) {
             Ok(outcome) => {
                 println!(
                     "{}: {} disks ({} with something unsynced), {} failed; longest start {} ms; {} s",

@@ -79,7 +79,7 @@ struct TortureArguments {
     rounds: u32,
     /// Only this fault, alone.
     #[arg(long, value_name = "FAULT")]
-    only: Option<Wanted>,
+    only: Option<FaultArg>,
     /// Only the round of this number.
     #[arg(long, value_name = "NUMBER")]
     round: Option<u32>,
@@ -93,9 +93,9 @@ struct TortureArguments {
 
 /// A fault as a command-line argument.
 #[derive(Debug, Clone, Copy)]
-struct Wanted(Fault);
+struct FaultArg(Fault);
 
-impl ValueEnum for Wanted {
+impl ValueEnum for FaultArg {
     fn value_variants<'a>() -> &'a [Self] {
         const { &wanted() }
     }
@@ -105,11 +105,11 @@ impl ValueEnum for Wanted {
     }
 }
 
-const fn wanted() -> [Wanted; Fault::ALL.len()] {
-    let mut all = [Wanted(Fault::Kill); Fault::ALL.len()];
+const fn wanted() -> [FaultArg; Fault::ALL.len()] {
+    let mut all = [FaultArg(Fault::Kill); Fault::ALL.len()];
     let mut n = 0;
     while n < all.len() {
-        all[n] = Wanted(Fault::ALL[n]);
+        all[n] = FaultArg(Fault::ALL[n]);
         n += 1;
     }
     all
@@ -137,8 +137,8 @@ fn main() -> ExitCode {
         _ => run(&arguments),
     };
     match verdict {
-        Ok(Verdict::Kept) => ExitCode::SUCCESS,
-        Ok(Verdict::Idle | Verdict::Broken) => ExitCode::FAILURE,
+        Ok(Verdict::Passed) => ExitCode::SUCCESS,
+        Ok(Verdict::Inconclusive | Verdict::Failed) => ExitCode::FAILURE,
         Err(why) => {
             eprintln!("chatty-rounds: {why}");
             ExitCode::FAILURE
@@ -173,12 +173,12 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
         Rounds::Torture(_) => Err("torture has a folder of its own".into()),
     };
     match &verdict {
-        Ok(Verdict::Kept) => {
+        Ok(Verdict::Passed) => {
             println!("every promise was kept (seed {seed})");
             fs::remove_dir_all(&folder).map_err(|e| format!("{}: {e}", folder.display()))?;
         }
-        Ok(Verdict::Idle) => println!("some rules had nothing to judge (seed {seed})"),
-        Ok(Verdict::Broken) => {
+        Ok(Verdict::Inconclusive) => println!("some rules had nothing to judge (seed {seed})"),
+        Ok(Verdict::Failed) => {
             println!("A PROMISE WAS BROKEN (seed {seed}): see {}", folder.display());
         }
         Err(_) => eprintln!("what there is of the run: {}", folder.display()),
@@ -257,11 +257,11 @@ fn torture_inside(
     };
     let verdict = rounds::torture(&what, work, base)?;
     match verdict {
-        Verdict::Kept => println!("every promise was kept (seed {seed})"),
-        Verdict::Idle => {
+        Verdict::Passed => println!("every promise was kept (seed {seed})"),
+        Verdict::Inconclusive => {
             println!("some rules had nothing to judge: nothing is proven (seed {seed})")
         }
-        Verdict::Broken => println!("A PROMISE WAS BROKEN (seed {seed}): see {}", base.display()),
+        Verdict::Failed => println!("A PROMISE WAS BROKEN (seed {seed}): see {}", base.display()),
     }
     Ok(verdict)
 }

@@ -52,15 +52,15 @@ pub(super) fn threads(pid: Pid) -> Vec<String> {
 
 /// Kills these processes, including stopped ones, and waits until they have released their ports
 /// and files.
-pub(super) fn end(pids: &[Pid]) {
+pub(super) fn kill_all(pids: &[Pid]) {
     for pid in pids {
         let _ = kill(*pid, Signal::SIGKILL);
     }
-    wait_for_the_end(pids);
+    wait_for_exit(pids);
 }
 
 /// Waits until these killed processes have released their ports and files.
-pub(super) fn wait_for_the_end(pids: &[Pid]) {
+pub(super) fn wait_for_exit(pids: &[Pid]) {
     // Don't panic on a timeout, because this also runs while a test is failing.
     let until = Instant::now() + SHORT;
     while !pids.iter().all(|pid| has_ended(*pid)) && Instant::now() < until {

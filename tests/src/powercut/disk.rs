@@ -14,14 +14,14 @@ use std::path::Path;
 
 use chatty_core::rng::Rng;
 
-use super::trace::Deed;
+use super::trace::FileOp;
 
 const PAGE: usize = 4096;
 const SECTOR: usize = 512;
 
 /// Which directory changes survive a power cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Names {
+pub enum DirectoryDurability {
     /// A prefix that includes at least the last synced change, as on most file systems.
     InOrder,
     /// Only what was synced.
@@ -86,25 +86,25 @@ impl Content {
 }
 
 #[derive(Clone, Debug)]
-enum Since {
+enum UnsyncedChange {
     Write(u64, Vec<u8>),
     Resize(u64),
 }
 
 /// A file's synced contents and the changes made since.
 #[derive(Clone, Debug, Default)]
-struct Kept {
+struct FileState {
     synced: Content,
-    since: Vec<Since>,
+    unsynced: Vec<UnsyncedChange>,
     length: u64,
 }
 
-impl Kept {
+impl FileState {
     fn sync(&mut self) {
-        for change in self.since.drain(..) {
+        for change in self.unsynced.drain(..) {
             match change {
-                Since::Write(at, bytes) => self.synced.write(at, &bytes),
-                Since::Resize(length) => self.synced.resize(length),
+                UnsyncedChange::Write(at, bytes) => self.synced.write(at, &bytes),
+                UnsyncedChange::Resize(length) => self.synced.resize(length),
             }
         }
     }
@@ -112,7 +112,7 @@ impl Kept {
     /// One possible state of the file if the power is cut now.
     fn after_cut(&self, rng: &mut Rng, unit: usize) -> Content {
         let mut content = self.synced.clone();
-        if self.since.is_empty() {
+        if self.unsynced.is_empty() {
             return content;
         }
         // Vary the loss rate from almost nothing to almost everything.
@@ -120,15 +120,15 @@ impl Kept {
         let mut stale: BTreeSet<u64> = BTreeSet::new();
         let mut length = content.length;
         let mut grows = true;
-        for change in &self.since {
+        for change in &self.unsynced {
             grows &= rng.below(16) >= lost_of_16;
             match change {
-                Since::Resize(to) if grows => {
+                UnsyncedChange::Resize(to) if grows => {
                     content.resize(*to);
                     length = *to;
                 }
-                Since::Resize(_) => {}
-                Since::Write(at, bytes) => {
+                UnsyncedChange::Resize(_) => {}
+                UnsyncedChange::Write(at, bytes) => {
                     let end = at + bytes.len() as u64;
                     let mut from = *at;
                     while from < end {
@@ -156,7 +156,7 @@ impl Kept {
 /// The disk model. See the module documentation.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
-    files: Vec<Kept>,
+    files: Vec<FileState>,
     now: Folders,
     /// The entries that certainly survive if changes persist in order. `pending` has the later
     /// changes.
@@ -172,13 +172,13 @@ impl Disk {
     /// It cannot be read.
     pub fn of(folder: &Path) -> io::Result<Self> {
         let mut disk = Self { now: vec![BTreeMap::new()], ..Self::default() };
-        disk.take_in(folder, 0)?;
+        disk.import(folder, 0)?;
         disk.in_order = disk.now.clone();
         disk.synced = disk.now.clone();
         Ok(disk)
     }
 
-    fn take_in(&mut self, from: &Path, into: FolderId) -> io::Result<()> {
+    fn import(&mut self, from: &Path, into: FolderId) -> io::Result<()> {
         for entry in fs::read_dir(from)? {
             let entry = entry?;
             let kind = entry.file_type()?;
@@ -186,9 +186,9 @@ impl Disk {
                 self.now.push(BTreeMap::new());
                 let id = self.now.len() - 1;
                 self.now[into].insert(entry.file_name(), Node::Folder(id));
-                self.take_in(&entry.path(), id)?;
+                self.import(&entry.path(), id)?;
             } else if kind.is_file() {
-                let mut kept = Kept::default();
+                let mut kept = FileState::default();
                 let bytes = fs::read(entry.path())?;
                 for (nth, page) in bytes.chunks(PAGE).enumerate() {
                     if page.iter().any(|byte| *byte != 0) {
@@ -212,7 +212,7 @@ impl Disk {
     }
 
     /// The folder that contains a path, and its name there.
-    fn place(&self, path: &Path) -> Result<(FolderId, OsString), String> {
+    fn split_path(&self, path: &Path) -> Result<(FolderId, OsString), String> {
         let strange = || format!("{} lies nowhere", path.display());
         let name = path.file_name().ok_or_else(strange)?.to_owned();
         match self.find(path.parent().unwrap_or(Path::new(""))) {
@@ -221,7 +221,7 @@ impl Disk {
         }
     }
 
-    fn file(&mut self, path: &Path) -> Result<&mut Kept, String> {
+    fn file(&mut self, path: &Path) -> Result<&mut FileState, String> {
         match self.find(path) {
             Some(Node::File(id)) => Ok(&mut self.files[id]),
             _ => Err(format!("{} is no file", path.display())),
@@ -237,51 +237,51 @@ impl Disk {
     ///
     /// # Errors
     /// The operation is impossible in this state, so the recording is incomplete.
-    pub fn apply(&mut self, deed: &Deed) -> Result<(), String> {
+    pub fn apply(&mut self, deed: &FileOp) -> Result<(), String> {
         match deed {
-            Deed::Open { path, empty } => {
+            FileOp::Open { path, empty } => {
                 if self.find(path).is_none() {
-                    let (folder, name) = self.place(path)?;
-                    self.files.push(Kept::default());
+                    let (folder, name) = self.split_path(path)?;
+                    self.files.push(FileState::default());
                     self.change(vec![(folder, name, Some(Node::File(self.files.len() - 1)))]);
                 } else if *empty {
-                    self.apply(&Deed::Resize(path.clone(), 0))?;
+                    self.apply(&FileOp::Resize(path.clone(), 0))?;
                 }
             }
-            Deed::Write { path, at, bytes } => {
+            FileOp::Write { path, at, bytes } => {
                 let file = self.file(path)?;
                 let at = at.unwrap_or(file.length);
                 file.length = file.length.max(at + bytes.len() as u64);
-                file.since.push(Since::Write(at, bytes.clone()));
+                file.unsynced.push(UnsyncedChange::Write(at, bytes.clone()));
             }
-            Deed::Resize(path, length) => {
+            FileOp::Resize(path, length) => {
                 let file = self.file(path)?;
                 file.length = *length;
-                file.since.push(Since::Resize(*length));
+                file.unsynced.push(UnsyncedChange::Resize(*length));
             }
-            Deed::Sync(path) => match self.find(path) {
+            FileOp::Sync(path) => match self.find(path) {
                 Some(Node::File(id)) => self.files[id].sync(),
                 Some(Node::Folder(id)) => self.sync_folder(id),
                 None => return Err(format!("{} is not there", path.display())),
             },
-            Deed::Rename(from, to) => {
+            FileOp::Rename(from, to) => {
                 let node =
                     self.find(from).ok_or_else(|| format!("no {} to rename", from.display()))?;
-                let ((from, old), (to, new)) = (self.place(from)?, self.place(to)?);
+                let ((from, old), (to, new)) = (self.split_path(from)?, self.split_path(to)?);
                 self.change(vec![(from, old, None), (to, new, Some(node))]);
             }
-            Deed::Link(from, to) => {
+            FileOp::Link(from, to) => {
                 let node =
                     self.find(from).ok_or_else(|| format!("no {} to link", from.display()))?;
-                let (folder, name) = self.place(to)?;
+                let (folder, name) = self.split_path(to)?;
                 self.change(vec![(folder, name, Some(node))]);
             }
-            Deed::Remove(path) => {
-                let (folder, name) = self.place(path)?;
+            FileOp::Remove(path) => {
+                let (folder, name) = self.split_path(path)?;
                 self.change(vec![(folder, name, None)]);
             }
-            Deed::Folder(path) => {
-                let (folder, name) = self.place(path)?;
+            FileOp::Folder(path) => {
+                let (folder, name) = self.split_path(path)?;
                 for folders in [&mut self.now, &mut self.in_order, &mut self.synced] {
                     folders.push(BTreeMap::new());
                 }
@@ -301,21 +301,21 @@ impl Disk {
     }
 
     /// Whether any change is unsynced.
-    pub fn is_unsure(&self) -> bool {
-        !self.pending.is_empty() || self.files.iter().any(|file| !file.since.is_empty())
+    pub fn has_unsynced(&self) -> bool {
+        !self.pending.is_empty() || self.files.iter().any(|file| !file.unsynced.is_empty())
     }
 
     /// Writes one possible state after a power cut into a new folder.
     ///
     /// # Errors
     /// The folder cannot be written.
-    pub fn cut(&self, rng: &mut Rng, names: Names, to: &Path) -> io::Result<()> {
+    pub fn cut(&self, rng: &mut Rng, names: DirectoryDurability, to: &Path) -> io::Result<()> {
         let unit = if rng.below(2) == 0 { PAGE } else { SECTOR };
         let mut folders = match names {
-            Names::InOrder => self.in_order.clone(),
-            Names::Synced => self.synced.clone(),
+            DirectoryDurability::InOrder => self.in_order.clone(),
+            DirectoryDurability::Synced => self.synced.clone(),
         };
-        if names == Names::InOrder {
+        if names == DirectoryDurability::InOrder {
             let arrived = rng.below(self.pending.len() as u64 + 1) as usize;
             self.pending.iter().take(arrived).for_each(|change| apply(&mut folders, change));
         }
@@ -356,7 +356,7 @@ mod tests {
 
     /// All contents of file `a` that a power cut after these operations can leave. `None` means no
     /// file.
-    fn left(deeds: &[Deed], names: Names) -> BTreeSet<Option<Vec<u8>>> {
+    fn left(deeds: &[FileOp], names: DirectoryDurability) -> BTreeSet<Option<Vec<u8>>> {
         let folder =
             std::env::temp_dir().join(format!("chatty-cut-{}-{names:?}", std::process::id()));
         let mut disk = Disk { now: vec![BTreeMap::new()], ..Disk::default() };
@@ -377,26 +377,29 @@ mod tests {
     fn synced_data_survives_and_unsynced_sectors_may() {
         let a = || "a".into();
         let deeds = [
-            Deed::Open { path: a(), empty: false },
-            Deed::Write { path: a(), at: Some(0), bytes: b"old".to_vec() },
-            Deed::Sync(a()),
-            Deed::Sync("".into()),
-            Deed::Write { path: a(), at: Some(0), bytes: b"new".to_vec() },
+            FileOp::Open { path: a(), empty: false },
+            FileOp::Write { path: a(), at: Some(0), bytes: b"old".to_vec() },
+            FileOp::Sync(a()),
+            FileOp::Sync("".into()),
+            FileOp::Write { path: a(), at: Some(0), bytes: b"new".to_vec() },
         ];
         let all = BTreeSet::from([Some(b"old".to_vec()), Some(b"new".to_vec())]);
-        assert_eq!(left(&deeds, Names::InOrder), all);
-        assert_eq!(left(&deeds, Names::Synced), all);
+        assert_eq!(left(&deeds, DirectoryDurability::InOrder), all);
+        assert_eq!(left(&deeds, DirectoryDurability::Synced), all);
     }
 
     #[test]
     fn name_in_unsynced_folder_may_be_lost() {
         let deeds = [
-            Deed::Open { path: "b".into(), empty: false },
-            Deed::Write { path: "b".into(), at: None, bytes: b"x".to_vec() },
-            Deed::Sync("b".into()),
-            Deed::Rename("b".into(), "a".into()),
+            FileOp::Open { path: "b".into(), empty: false },
+            FileOp::Write { path: "b".into(), at: None, bytes: b"x".to_vec() },
+            FileOp::Sync("b".into()),
+            FileOp::Rename("b".into(), "a".into()),
         ];
-        assert_eq!(left(&deeds, Names::InOrder), BTreeSet::from([None, Some(b"x".to_vec())]));
-        assert_eq!(left(&deeds, Names::Synced), BTreeSet::from([None]));
+        assert_eq!(
+            left(&deeds, DirectoryDurability::InOrder),
+            BTreeSet::from([None, Some(b"x".to_vec())])
+        );
+        assert_eq!(left(&deeds, DirectoryDurability::Synced), BTreeSet::from([None]));
     }
 }

@@ -7,8 +7,8 @@
 //! method is that of ALICE (Pillai et al., OSDI 2014).
 
 mod disk;
-mod place;
-mod scenes;
+mod fixture;
+mod scenarios;
 mod trace;
 
 use std::collections::BTreeMap;
@@ -22,20 +22,20 @@ use std::time::Duration;
 use chatty_core::rng::Rng;
 
 use crate::ports::Ports;
-use disk::Names;
-pub use scenes::Scene;
-use scenes::{Lines, Recording, record, revive};
+use disk::DirectoryDurability;
+pub use scenarios::Scenario;
+use scenarios::{Recording, SentMessages, record, recover};
 
 /// The number of servers started in parallel.
 const WORKERS: u16 = 2;
 /// How many failures are reported in full.
-const TOLD_MAX: usize = 20;
+const DETAILED_FAILURES_MAX: usize = 20;
 
 /// The parameters of an exploration.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The scenario to record.
-    pub scene: Scene,
+    pub scenario: Scenario,
     /// How many disk states to check.
     pub states: u64,
     /// The same seed cuts at the same points of a recording, although no two recordings are
@@ -61,7 +61,7 @@ pub struct Outcome {
 }
 
 /// One disk state to check.
-struct Left {
+struct CrashState {
     name: String,
     nth: u64,
     /// When the power was cut.
@@ -74,7 +74,7 @@ struct Left {
 /// # Errors
 /// The scenario cannot be recorded here.
 pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
-    let (scene, ports) = (plan.scene, Ports::take());
+    let (scene, ports) = (plan.scenario, Ports::take());
     let folder = folder.join(scene.name());
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
@@ -102,11 +102,11 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
 
 /// Chooses the cut points: half uniformly, and half near directory changes, which are rare and the
 /// most error-prone.
-fn moments(recording: &Recording, states: u64, rng: &mut Rng) -> Vec<usize> {
-    use trace::Deed;
-    let plain = |deed: &Deed| matches!(deed, Deed::Write { .. } | Deed::Sync(_));
+fn cut_points(recording: &Recording, states: u64, rng: &mut Rng) -> Vec<usize> {
+    use trace::FileOp;
+    let plain = |deed: &FileOp| matches!(deed, FileOp::Write { .. } | FileOp::Sync(_));
     let steps = recording.steps.iter().enumerate();
-    let rare: Vec<usize> = steps.filter(|(_, s)| !plain(&s.deed)).map(|(nth, _)| nth).collect();
+    let rare: Vec<usize> = steps.filter(|(_, s)| !plain(&s.op)).map(|(nth, _)| nth).collect();
     let all = recording.steps.len() as u64 + 1;
     let mut moments: Vec<usize> = (0..states)
         .map(|nth| match rare.get(rng.below(rare.len() as u64 + 1) as usize) {
@@ -123,26 +123,30 @@ fn cut(
     recording: &Recording,
     folder: &Path,
     plan: &Plan,
-    mut give: impl FnMut(Left) -> bool,
+    mut give: impl FnMut(CrashState) -> bool,
 ) -> Result<(), String> {
     let mut rng = Rng::new(plan.seed);
-    let is_forgotten = |deed: &trace::Deed| match (deed, &plan.forget) {
-        (trace::Deed::Sync(path), Some(what)) => path.to_string_lossy().contains(what),
+    let is_forgotten = |deed: &trace::FileOp| match (deed, &plan.forget) {
+        (trace::FileOp::Sync(path), Some(what)) => path.to_string_lossy().contains(what),
         _ => false,
     };
     let mut disk = recording.before.clone();
     let mut done = 0;
-    for (nth, moment) in moments(recording, plan.states, &mut rng).into_iter().enumerate() {
-        let deeds = recording.steps[done..moment].iter().map(|step| &step.deed);
+    for (nth, moment) in cut_points(recording, plan.states, &mut rng).into_iter().enumerate() {
+        let deeds = recording.steps[done..moment].iter().map(|step| &step.op);
         deeds.filter(|deed| !is_forgotten(deed)).try_for_each(|deed| disk.apply(deed))?;
         done = moment;
-        let names = if rng.below(4) == 0 { Names::Synced } else { Names::InOrder };
-        let torn = disk.is_unsure();
+        let names = if rng.below(4) == 0 {
+            DirectoryDurability::Synced
+        } else {
+            DirectoryDurability::InOrder
+        };
+        let torn = disk.has_unsynced();
         let to = folder.join(format!("cut-{nth}"));
         disk.cut(&mut rng, names, &to).map_err(|error| error.to_string())?;
         let at = recording.steps.get(moment).map_or(f64::MAX, |step| step.begun);
         let name = format!("before step {moment} of {}, names: {names:?}", recording.steps.len());
-        if !give(Left { name, nth: nth as u64, at, torn }) {
+        if !give(CrashState { name, nth: nth as u64, at, torn }) {
             break;
         }
     }
@@ -150,20 +154,20 @@ fn cut(
 }
 
 fn work(
-    scene: Scene,
+    scene: Scenario,
     recording: &Recording,
     folder: &Path,
     port: u16,
-    hear: &Mutex<Receiver<Left>>,
+    hear: &Mutex<Receiver<CrashState>>,
     outcome: &Mutex<Outcome>,
 ) {
     loop {
         let next = hear.lock().unwrap_or_else(PoisonError::into_inner).recv();
         let Ok(left) = next else { return };
         let root = folder.join(format!("cut-{}", left.nth));
-        let looked = recording.place.moved(&root, port).and_then(|place| {
+        let looked = recording.fixture.moved(&root, port).and_then(|place| {
             let reported = recording.done.is_some_and(|done| done < left.at);
-            let (lines, took) = revive(scene, &place, reported)?;
+            let (lines, took) = recover(scene, &place, reported)?;
             compare(&recording.lines, left.at, &lines).map(|()| took)
         });
         let mut outcome = outcome.lock().unwrap_or_else(PoisonError::into_inner);
@@ -177,7 +181,7 @@ fn work(
                 }
                 let _ = fs::remove_file(root.with_extension("log"));
             }
-            Err(why) if outcome.failures.len() < TOLD_MAX => {
+            Err(why) if outcome.failures.len() < DETAILED_FAILURES_MAX => {
                 outcome.failures.push(format!("{} ({}): {why}", left.name, root.display()));
             }
             Err(_) => outcome.failures.push(left.name),
@@ -187,7 +191,7 @@ fn work(
 
 /// Checks that everything acknowledged before `at` exists exactly once, and that nothing exists
 /// that was not sent.
-fn compare(said: &Lines, at: f64, found: &[String]) -> Result<(), String> {
+fn compare(said: &SentMessages, at: f64, found: &[String]) -> Result<(), String> {
     let short = |text: &str| text.chars().take(30).collect::<String>();
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for text in found {

@@ -20,11 +20,11 @@ const CALLS: &str = "openat,open,creat,close,lseek,write,pwrite64,fsync,fdatasyn
 const BYTES_MAX: &str = "67108864";
 /// The line endings of calls that have not returned yet, or never did because the process was
 /// killed.
-const OPEN: [&str; 4] = [" <unfinished ...>", " <detached ...>", "= ?", "= ? <unavailable>"];
+const UNFINISHED: [&str; 4] = [" <unfinished ...>", " <detached ...>", "= ?", "= ? <unavailable>"];
 
 /// One operation on the file system.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum FileOp {
     /// A file is opened and created if necessary.
     Open {
         /// The file.
@@ -61,7 +61,7 @@ pub struct Step {
     /// When it started, as Unix time in seconds.
     pub begun: f64,
     /// The operation.
-    pub deed: Deed,
+    pub op: FileOp,
 }
 
 /// An `strace` command that records file operations in `log`. The traced program must use absolute
@@ -87,7 +87,7 @@ pub fn read(log: &[u8], root: &Path) -> Result<Vec<Step>, String> {
     let mut cut_off: Vec<(f64, String)> = std::mem::take(&mut reader.begun).into_values().collect();
     cut_off.sort_by(|(one, _), (other, _)| one.total_cmp(other));
     for (begun, call) in cut_off {
-        steps.extend(reader.cut_off(begun, &call).map_err(|why| explained(&why, &call))?);
+        steps.extend(reader.interrupted(begun, &call).map_err(|why| explained(&why, &call))?);
     }
     Ok(steps)
 }
@@ -120,7 +120,7 @@ impl Reader<'_> {
             (None, Some(_)) => return Err("an end without a beginning".into()),
             (Some(_), None) => return Err("a call after one that never came back".into()),
         };
-        if let Some(first) = OPEN.iter().find_map(|end| call.strip_suffix(*end)) {
+        if let Some(first) = UNFINISHED.iter().find_map(|end| call.strip_suffix(*end)) {
             self.begun.insert(thread.into(), (time, first.into()));
             return Ok(None);
         }
@@ -139,12 +139,12 @@ impl Reader<'_> {
             .and_then(|digits| digits.parse().ok())
             .ok_or("a result that is no number")?;
         let (name, arguments) = parts(call)?;
-        let deed = self.deed(name, &arguments, number)?;
-        Ok(deed.map(|deed| Step { begun, deed }))
+        let deed = self.parse_op(name, &arguments, number)?;
+        Ok(deed.map(|deed| Step { begun, op: deed }))
     }
 
     /// The effect of a call that never returned.
-    fn cut_off(&mut self, begun: f64, call: &str) -> Result<Option<Step>, String> {
+    fn interrupted(&mut self, begun: f64, call: &str) -> Result<Option<Step>, String> {
         let (name, arguments) = parts(call)?;
         // The process died before its memory could be read, so the call never started.
         if arguments.iter().any(|argument| argument.starts_with("0x")) {
@@ -152,30 +152,35 @@ impl Reader<'_> {
         }
         // For a write this is its byte count. The result of other calls does not matter.
         let whole = arguments.get(2).and_then(|bytes| bytes.parse().ok()).unwrap_or(0);
-        let deed = self.deed(name, &arguments, whole)?.and_then(|deed| self.seen(deed));
-        Ok(deed.map(|deed| Step { begun, deed }))
+        let deed = self.parse_op(name, &arguments, whole)?.and_then(|deed| self.observed(deed));
+        Ok(deed.map(|deed| Step { begun, op: deed }))
     }
 
     /// The part of an operation that is visible in the folder.
-    fn seen(&self, mut deed: Deed) -> Option<Deed> {
+    fn observed(&self, mut deed: FileOp) -> Option<FileOp> {
         let length = |path: &Path| fs::metadata(self.root.join(path)).ok().map(|file| file.len());
         let is_seen = match &mut deed {
-            Deed::Write { path, at, bytes } => {
+            FileOp::Write { path, at, bytes } => {
                 let file = fs::read(self.root.join(path)).unwrap_or_default();
                 let arrived = arrived(&file, *at, bytes);
                 bytes.truncate(arrived);
                 arrived > 0
             }
-            Deed::Open { path, empty } => length(path).is_some_and(|now| now == 0 || !*empty),
-            Deed::Resize(path, to) => length(path) == Some(*to),
-            Deed::Rename(path, _) | Deed::Remove(path) => length(path).is_none(),
-            Deed::Link(_, path) | Deed::Folder(path) => length(path).is_some(),
-            Deed::Sync(_) => false,
+            FileOp::Open { path, empty } => length(path).is_some_and(|now| now == 0 || !*empty),
+            FileOp::Resize(path, to) => length(path) == Some(*to),
+            FileOp::Rename(path, _) | FileOp::Remove(path) => length(path).is_none(),
+            FileOp::Link(_, path) | FileOp::Folder(path) => length(path).is_some(),
+            FileOp::Sync(_) => false,
         };
         is_seen.then_some(deed)
     }
 
-    fn deed(&mut self, name: &str, all: &[&str], result: u64) -> Result<Option<Deed>, String> {
+    fn parse_op(
+        &mut self,
+        name: &str,
+        all: &[&str],
+        result: u64,
+    ) -> Result<Option<FileOp>, String> {
         let argument = |nth: usize| all.get(nth).copied().ok_or("too few arguments");
         let deed = match name {
             "openat" | "open" | "creat" => {
@@ -189,7 +194,7 @@ impl Reader<'_> {
                 let file = u32::try_from(result).map_err(|_| "no file")?;
                 self.files.insert(file, (!flags.contains("O_APPEND")).then_some(0));
                 let (made, empty) = (flags.contains("O_CREAT"), flags.contains("O_TRUNC"));
-                (made || empty).then_some(path).flatten().map(|path| Deed::Open { path, empty })
+                (made || empty).then_some(path).flatten().map(|path| FileOp::Open { path, empty })
             }
             "close" => {
                 self.files.remove(&number(argument(0)?)?);
@@ -210,23 +215,23 @@ impl Reader<'_> {
                 if let Some(at) = held {
                     *at += result;
                 }
-                Some(Deed::Write { path, at, bytes })
+                Some(FileOp::Write { path, at, bytes })
             }
             "pwrite64" => {
                 let Some(path) = self.open(argument(0)?)? else { return Ok(None) };
                 let mut bytes = text(argument(1)?)?;
                 bytes.truncate(usize::try_from(result).unwrap_or(usize::MAX));
                 let at = argument(3)?.parse().map_err(|_| "no place")?;
-                Some(Deed::Write { path, at: Some(at), bytes })
+                Some(FileOp::Write { path, at: Some(at), bytes })
             }
-            "fsync" | "fdatasync" => self.open(argument(0)?)?.map(Deed::Sync),
+            "fsync" | "fdatasync" => self.open(argument(0)?)?.map(FileOp::Sync),
             "ftruncate" => {
                 let length = argument(1)?.parse().map_err(|_| "no length")?;
-                self.open(argument(0)?)?.map(|path| Deed::Resize(path, length))
+                self.open(argument(0)?)?.map(|path| FileOp::Resize(path, length))
             }
             "truncate" => {
                 let length = argument(1)?.parse().map_err(|_| "no length")?;
-                self.path(argument(0)?)?.map(|path| Deed::Resize(path, length))
+                self.path(argument(0)?)?.map(|path| FileOp::Resize(path, length))
             }
             "rename" | "link" => {
                 let (from, to) = (self.path(argument(0)?)?, self.path(argument(1)?)?);
@@ -237,10 +242,10 @@ impl Reader<'_> {
                 let to = self.below(argument(2)?, argument(3)?)?;
                 two(name, from, to)?
             }
-            "unlink" | "rmdir" => self.path(argument(0)?)?.map(Deed::Remove),
-            "unlinkat" => self.below(argument(0)?, argument(1)?)?.map(Deed::Remove),
-            "mkdir" => self.path(argument(0)?)?.map(Deed::Folder),
-            "mkdirat" => self.below(argument(0)?, argument(1)?)?.map(Deed::Folder),
+            "unlink" | "rmdir" => self.path(argument(0)?)?.map(FileOp::Remove),
+            "unlinkat" => self.below(argument(0)?, argument(1)?)?.map(FileOp::Remove),
+            "mkdir" => self.path(argument(0)?)?.map(FileOp::Folder),
+            "mkdirat" => self.below(argument(0)?, argument(1)?)?.map(FileOp::Folder),
             // It guarantees nothing.
             "sync_file_range" => None,
             // Any call is allowed on other descriptors, such as sockets.
@@ -297,10 +302,10 @@ fn arrived(file: &[u8], at: Option<u64>, bytes: &[u8]) -> usize {
     there.iter().zip(bytes).take_while(|(there, written)| there == written).count()
 }
 
-fn two(name: &str, from: Option<PathBuf>, to: Option<PathBuf>) -> Result<Option<Deed>, String> {
+fn two(name: &str, from: Option<PathBuf>, to: Option<PathBuf>) -> Result<Option<FileOp>, String> {
     match (from, to) {
-        (Some(from), Some(to)) if name.starts_with("link") => Ok(Some(Deed::Link(from, to))),
-        (Some(from), Some(to)) => Ok(Some(Deed::Rename(from, to))),
+        (Some(from), Some(to)) if name.starts_with("link") => Ok(Some(FileOp::Link(from, to))),
+        (Some(from), Some(to)) => Ok(Some(FileOp::Rename(from, to))),
         (None, None) => Ok(None),
         _ => Err("a file crosses the border of the recorded folder".into()),
     }

@@ -9,8 +9,8 @@ use chatty_simulations::history::{History, Server};
 
 use super::faults::{clock, disks, links, power, processes, relayed};
 use super::recorder::Recorder;
-use super::stage::Stage;
-use super::table::Row;
+use super::report::table::Row;
+use super::testbed::Testbed;
 
 /// A fault that can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,11 +55,11 @@ pub enum Fault {
 
 /// What a fault affects, which determines its compatibility with others.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Takes {
+enum FaultImpact {
     /// The delivery or timing of packets.
     Packets,
     /// Links between servers.
-    Ways,
+    Links,
     /// A process.
     Process,
     /// All processes.
@@ -67,9 +67,9 @@ enum Takes {
     /// A disk.
     Disk,
     /// Free space on a disk.
-    Room,
+    DiskSpace,
     /// Nothing, as long as all other servers are available.
-    NothingAmongAll,
+    NeedsAllServers,
 }
 
 impl Fault {
@@ -119,18 +119,18 @@ impl Fault {
         }
     }
 
-    const fn takes(self) -> Takes {
+    const fn impact(self) -> FaultImpact {
         match self {
-            Self::Kill | Self::Stop => Takes::Process,
-            Self::KillAll => Takes::Processes,
-            Self::CutPair | Self::CutOneWay | Self::Isolate => Takes::Ways,
-            Self::Loss | Self::Narrow | Self::Far | Self::Reorder => Takes::Packets,
-            Self::Wipe | Self::Rollback => Takes::Disk,
-            Self::FullDisk => Takes::Room,
+            Self::Kill | Self::Stop => FaultImpact::Process,
+            Self::KillAll => FaultImpact::Processes,
+            Self::CutPair | Self::CutOneWay | Self::Isolate => FaultImpact::Links,
+            Self::Loss | Self::Narrow | Self::Far | Self::Reorder => FaultImpact::Packets,
+            Self::Wipe | Self::Rollback => FaultImpact::Disk,
+            Self::FullDisk => FaultImpact::DiskSpace,
             // Other servers must detect a wrong clock or a copy, a drain waits for them, and
             // dedicated disks are given to one server after another.
             Self::RollingRestart | Self::Copy | Self::Clock | Self::Power | Self::DeadDisk => {
-                Takes::NothingAmongAll
+                FaultImpact::NeedsAllServers
             }
         }
     }
@@ -138,12 +138,12 @@ impl Fault {
     /// Whether chatty's guarantees hold under both faults at once, and both have a visible effect.
     /// Only one disk is lost at a time (`docs/guarantees.md`), and faults that peers must detect
     /// need those peers.
-    pub fn goes_with(self, other: Self) -> bool {
+    pub fn is_compatible_with(self, other: Self) -> bool {
         if self == other {
             return false;
         }
         let (first, second) = (self.min(other), self.max(other));
-        match (first.takes(), second.takes()) {
+        match (first.impact(), second.impact()) {
             // A limited link may carry less than is sent. A drain, which waits for every disk, then
             // never ends, and a server that cannot hear the original mistakes its copy for a
             // restart. A server that receives nothing writes nothing, so no disk failure shows.
@@ -157,15 +157,18 @@ impl Fault {
             {
                 false
             }
-            (Takes::Packets, _) | (_, Takes::Packets) => true,
-            (Takes::NothingAmongAll, _) | (_, Takes::NothingAmongAll) => false,
+            (FaultImpact::Packets, _) | (_, FaultImpact::Packets) => true,
+            (FaultImpact::NeedsAllServers, _) | (_, FaultImpact::NeedsAllServers) => false,
             // If its peers are partitioned or dead, nobody detects a rolled-back disk.
-            (Takes::Ways | Takes::Processes, Takes::Disk) => second != Self::Rollback,
+            (FaultImpact::Links | FaultImpact::Processes, FaultImpact::Disk) => {
+                second != Self::Rollback
+            }
             // A killed server may have no space to start.
-            (Takes::Processes, Takes::Room) => false,
-            (Takes::Process, Takes::Processes) | (Takes::Processes, Takes::Process) => false,
-            (Takes::Disk, Takes::Disk) => false,
-            (Takes::Disk, Takes::Room) => first == Self::Wipe,
+            (FaultImpact::Processes, FaultImpact::DiskSpace) => false,
+            (FaultImpact::Process, FaultImpact::Processes)
+            | (FaultImpact::Processes, FaultImpact::Process) => false,
+            (FaultImpact::Disk, FaultImpact::Disk) => false,
+            (FaultImpact::Disk, FaultImpact::DiskSpace) => first == Self::Wipe,
             _ => true,
         }
     }
@@ -173,16 +176,16 @@ impl Fault {
     /// The order in which a round injects its faults. Processes die after links have become lossy,
     /// not before.
     pub fn rank(self) -> usize {
-        match self.takes() {
-            Takes::Packets => 0,
-            Takes::Ways => 1,
-            Takes::Disk | Takes::Room | Takes::NothingAmongAll => 2,
-            Takes::Process | Takes::Processes => 3,
+        match self.impact() {
+            FaultImpact::Packets => 0,
+            FaultImpact::Links => 1,
+            FaultImpact::Disk | FaultImpact::DiskSpace | FaultImpact::NeedsAllServers => 2,
+            FaultImpact::Process | FaultImpact::Processes => 3,
         }
     }
 
     /// Picks the fault's victims and parameters at random.
-    pub fn draw(self, dice: &mut Dice) -> Box<dyn Strike> {
+    pub fn draw(self, dice: &mut FaultRng) -> Box<dyn FaultInjection> {
         match self {
             Self::Kill => Box::new(processes::Kill::draw(dice)),
             Self::KillAll => Box::new(processes::KillAll::draw(dice)),
@@ -192,11 +195,11 @@ impl Fault {
             Self::CutOneWay => Box::new(links::Cut::draw_one_way(dice)),
             Self::Isolate => Box::new(links::Isolate::draw(dice)),
             Self::Loss => Box::new(links::Loss::draw(dice)),
-            Self::Narrow => Box::new(links::Narrowed::draw(dice)),
-            Self::Far => Box::new(relayed::Far::draw(dice)),
+            Self::Narrow => Box::new(links::BandwidthFault::draw(dice)),
+            Self::Far => Box::new(relayed::HighLatency::draw(dice)),
             Self::Reorder => Box::new(relayed::Reorder::draw(dice)),
             Self::Wipe => Box::new(disks::Wipe::draw(dice)),
-            Self::Copy => Box::new(disks::Copy::draw(dice)),
+            Self::Copy => Box::new(disks::DuplicateServer::draw(dice)),
             Self::Rollback => Box::new(disks::Rollback::draw(dice)),
             Self::FullDisk => Box::new(disks::FullDisk::draw(dice)),
             Self::Clock => Box::new(clock::Skew::draw(dice)),
@@ -208,7 +211,7 @@ impl Fault {
 
 /// Picks victims and parameters for the faults of one round.
 #[derive(Debug)]
-pub struct Dice {
+pub struct FaultRng {
     rng: Rng,
     /// The servers that no fault of the round has claimed yet, in random order.
     victims: Vec<Server>,
@@ -216,7 +219,7 @@ pub struct Dice {
     longest: Duration,
 }
 
-impl Dice {
+impl FaultRng {
     /// For this many servers, and faults that last at most this long.
     pub fn new(seed: u64, servers: usize, longest: Duration) -> Self {
         let mut dice = Self { rng: Rng::new(seed), victims: Vec::new(), servers, longest };
@@ -265,16 +268,16 @@ pub fn shuffle<T>(all: &mut [T], rng: &mut Rng) {
 }
 
 /// The round that a fault is injected into.
-pub struct Scene<'a> {
+pub struct RoundContext<'a> {
     /// The servers.
-    pub stage: &'a mut Stage,
+    pub stage: &'a mut Testbed,
     /// Records the history.
     pub recorder: &'a Recorder,
     /// A timestamped, human-readable log of actions and observations.
     pub notes: Vec<String>,
 }
 
-impl Scene<'_> {
+impl RoundContext<'_> {
     /// Logs an action or an observation.
     pub fn note(&mut self, what: impl std::fmt::Display) {
         let micros = self.recorder.now().as_micros();
@@ -284,30 +287,30 @@ impl Scene<'_> {
 
 /// A fault with its victims and parameters. A round injects it, waits for its effect, lets it last
 /// and heals it. An error in any step is a finding, just like a violated guarantee.
-pub trait Strike {
+pub trait FaultInjection {
     /// Describes the fault and its victims.
-    fn says(&self) -> String;
+    fn describe(&self) -> String;
 
     /// Injects the fault.
     ///
     /// # Errors
     /// What went wrong.
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String>;
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String>;
 
     /// Waits until the fault and its required consequences are visible.
     ///
     /// # Errors
     /// What did not appear.
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String>;
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String>;
 
     /// How long it lasts after it has taken effect.
-    fn lasts(&self) -> Duration;
+    fn duration(&self) -> Duration;
 
     /// Heals the fault and returns the evidence that it happened.
     ///
     /// # Errors
     /// What did not heal, or that there is no evidence.
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String>;
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String>;
 
     /// Whether it can be healed only after the other faults.
     fn ends_last(&self) -> bool {
@@ -321,12 +324,12 @@ pub trait Strike {
     }
 
     /// Whether a client that loses its server can fail over meanwhile.
-    fn leaves_another(&self) -> bool {
+    fn allows_failover(&self) -> bool {
         true
     }
 
     /// Returns what clients received that they must not have under this fault.
-    fn judge(&self, _history: &History) -> Vec<String> {
+    fn check_history(&self, _history: &History) -> Vec<String> {
         Vec::new()
     }
 

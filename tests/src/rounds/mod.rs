@@ -9,25 +9,18 @@
 //! loopback, or on separate virtual hosts (`network`) if the fault needs that. The artifacts of a
 //! failed round are saved in a folder (`report`).
 
-mod cases;
-mod clock;
-mod crowd;
+mod report;
+mod fake_clock;
+mod clients;
 mod fault;
 mod faults;
-mod keep;
-mod machines;
+mod network;
 mod modes;
-mod pen;
-mod place;
 mod recorder;
 mod relay;
 mod round;
-mod session;
-mod square;
-mod stage;
-mod table;
+mod testbed;
 mod timeline;
-mod told;
 mod torture;
 
 use std::collections::BTreeMap;
@@ -35,13 +28,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_simulations::history::{
-    Figures, History, Rule, Session, Stall, Verdict as Found, Violation, figures, judge,
+    History, HistoryStats, Rule, Session, Stall, Verdict as Found, Violation, evaluate, stats,
 };
 
-use crowd::THROUGHOUT;
-use table::{Cell, Row};
+use clients::pool::LONG_LIVED_PREFIXES;
+use report::table::{Cell, Row};
 
-pub use clock::Clock;
+pub use fake_clock::FakeClock;
 pub use fault::Fault;
 pub use faults::volumes::{SMALL_RESERVE_MIB, Volume, move_onto_small};
 pub use torture::Torture;
@@ -74,11 +67,11 @@ pub struct Options {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// No guarantee was violated. Nothing is left of the run.
-    Kept,
+    Passed,
     /// No guarantee was violated, but some rule was never exercised.
-    Idle,
+    Inconclusive,
     /// A guarantee was violated or a round did not converge. The artifacts are in the folder.
-    Broken,
+    Failed,
 }
 
 /// Runs this many rounds of a fault.
@@ -109,24 +102,25 @@ pub fn torture(torture: &Torture, work: &Path, broken: &Path) -> Result<Verdict,
 }
 
 /// A finished round with the checker's results.
-struct Judged {
+struct CheckedRound {
     history: History,
     violations: Vec<Violation>,
     /// How often each rule was exercised.
     judged: BTreeMap<Rule, u64>,
-    figures: Figures,
+    figures: HistoryStats,
     /// Descriptions of what did not converge.
-    troubles: Vec<String>,
+    errors: Vec<String>,
 }
 
-impl Judged {
+impl CheckedRound {
     fn new(history: History, troubles: Vec<String>) -> Self {
-        let (Found { broken, judged }, figures) = (judge(&history), figures(&history));
-        Self { history, violations: broken, judged, figures, troubles }
+        let (Found { violations: broken, exercised: judged }, figures) =
+            (evaluate(&history), stats(&history));
+        Self { history, violations: broken, judged, figures, errors: troubles }
     }
 
-    fn is_kept(&self) -> bool {
-        self.violations.is_empty() && self.troubles.is_empty()
+    fn passed(&self) -> bool {
+        self.violations.is_empty() && self.errors.is_empty()
     }
 
     fn broken(&self, rules: &[Rule]) -> usize {
@@ -137,7 +131,7 @@ impl Judged {
     fn stalls(&self) -> BTreeMap<Session, Stall> {
         let stays = |who: &Session| {
             let name = self.history.sessions.get(*who);
-            name.is_some_and(|name| THROUGHOUT.iter().any(|begin| name.starts_with(begin)))
+            name.is_some_and(|name| LONG_LIVED_PREFIXES.iter().any(|begin| name.starts_with(begin)))
         };
         let stalls = self.figures.stalls.iter().filter(|(who, _)| stays(who));
         stalls.map(|(who, stall)| (*who, *stall)).collect()
@@ -155,7 +149,7 @@ impl Judged {
 
     /// The cells that every table has.
     fn cells(&self) -> Row {
-        let Figures {
+        let HistoryStats {
             sent,
             replicated,
             stored_only,
@@ -179,7 +173,7 @@ impl Judged {
             ("saved by its sender", Cell::Count(*repaired)),
             ("doubled", Cell::Count(self.broken(&[Rule::Duplicated]))),
             ("out of order", Cell::Count(self.broken(&[Rule::Reordered]))),
-            ("other faults", Cell::Count(self.broken(&others) + self.troubles.len())),
+            ("other faults", Cell::Count(self.broken(&others) + self.errors.len())),
         ]
     }
 }

@@ -4,20 +4,22 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chatty_core::session::Level;
-use chatty_simulations::history::{Did, History, Rule, Server, Session, Shown, Stall, What};
+use chatty_simulations::history::{
+    ClientOp, History, OpKind, Rule, SeenMessage, Server, Session, Stall,
+};
 
-use super::cases::Cases;
-use super::crowd::Mix;
-use super::fault::{Dice, Fault, Strike};
+use super::clients::pool::ClientMix;
+use super::fault::{Fault, FaultInjection, FaultRng};
 use super::faults::links::Isolate;
-use super::keep::keep;
-use super::machines;
-use super::round::{Ends, Lived, Plan, live};
-use super::stage::{Ground, Stage};
-use super::table::{Cell, Row, Table, merged};
+use super::network;
+use super::report::artifacts::save_artifacts;
+use super::report::coverage::RuleCoverage;
+use super::report::partition::partition_table;
+use super::report::table::{Cell, Row, Table, merged};
+use super::round::{HealMode, RoundPlan, RoundResult, run_round};
+use super::testbed::{NetworkMode, Testbed};
 use super::timeline::Timeline;
-use super::told::told;
-use super::{Judged, Mode, Options, Verdict};
+use super::{CheckedRound, Mode, Options, Verdict};
 use crate::ports::Ports;
 
 const SERVERS: usize = 3;
@@ -28,29 +30,30 @@ const AFTERWARDS: Duration = Duration::from_millis(1200);
 const LONGEST: Duration = Duration::from_secs(10);
 
 impl Mode {
-    fn plan(self, round: u32, options: &Options) -> Plan {
-        let mut dice = Dice::new(options.seed ^ (u64::from(round) << 32), SERVERS, LONGEST);
-        let mut one = |fault: Fault| -> Vec<Box<dyn Strike>> { vec![fault.draw(&mut dice)] };
+    fn plan(self, round: u32, options: &Options) -> RoundPlan {
+        let mut dice = FaultRng::new(options.seed ^ (u64::from(round) << 32), SERVERS, LONGEST);
+        let mut one =
+            |fault: Fault| -> Vec<Box<dyn FaultInjection>> { vec![fault.draw(&mut dice)] };
         let (acts, from, to) = match self {
             Self::Kill => (vec![one(Fault::Kill)], 300, 3300),
             Self::All => (vec![one(Fault::KillAll)], 1000, 3000),
             Self::Wipe => ((0..SERVERS).map(|_| one(Fault::Wipe)).collect(), 500, 1000),
         };
-        Plan {
+        RoundPlan {
             rooms: rooms(&format!("round-{round}")),
-            square: format!("round-{round}"),
+            activity_room: format!("round-{round}"),
             founder: round as usize % SERVERS,
             rate: options.rate,
-            mix: Mix::Plain,
+            mix: ClientMix::Plain,
             lead: dice.millis(from, to),
             afterwards: AFTERWARDS,
-            ends: Ends::InTalk,
+            ends: HealMode::UnderLoad,
             acts,
         }
     }
 
     /// The additional table cells for this mode.
-    fn cells(self, judged: &Judged) -> Row {
+    fn cells(self, judged: &CheckedRound) -> Row {
         let longest = |of: &mut dyn Iterator<Item = &Stall>| {
             Cell::Longest(of.map(Stall::longest).max().unwrap_or_default())
         };
@@ -83,15 +86,15 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
     let folder = &options.folder;
     let ports = options.port.is_none().then(Ports::take);
     let port = options.port.or(ports.as_ref().map(Ports::base)).unwrap_or_default();
-    let mut stage = Stage::build(folder, SERVERS, Ground::Loopback(port))?;
+    let mut stage = Testbed::build(folder, SERVERS, NetworkMode::Loopback(port))?;
     let mut earlier = Vec::new();
     let mut table = Table::default();
-    let mut cases = Cases::default();
-    let mut verdict = Verdict::Kept;
+    let mut cases = RuleCoverage::default();
+    let mut verdict = Verdict::Passed;
     for round in 1..=rounds {
         let began = Instant::now();
-        let lived = live(&mut stage, mode.plan(round, options))?;
-        let mut cells = vec![("round", Cell::Word(round.to_string()))];
+        let lived = run_round(&mut stage, mode.plan(round, options))?;
+        let mut cells = vec![("round", Cell::Text(round.to_string()))];
         cells.extend(merged(lived.cells.clone()));
         cells.extend(lived.judged.cells());
         cells.extend(mode.cells(&lived.judged));
@@ -99,11 +102,11 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
         table.add(cells);
         cases.add(&lived.judged.judged);
         eprintln!("{}", table.last_row());
-        if !lived.judged.is_kept() {
-            verdict = Verdict::Broken;
-            keep(&folder.join(format!("round-{round}")), &lived, &stage.servers)?;
+        if !lived.judged.passed() {
+            verdict = Verdict::Failed;
+            save_artifacts(&folder.join(format!("round-{round}")), &lived, &stage.servers)?;
         }
-        if !lived.judged.troubles.is_empty() {
+        if !lived.judged.errors.is_empty() {
             eprintln!("the servers did not come to rest: no more rounds");
             break;
         }
@@ -117,52 +120,52 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
         if lost.is_empty() { "as they were" } else { "not as they were" }
     );
     for lost in lost {
-        verdict = Verdict::Broken;
+        verdict = Verdict::Failed;
         eprintln!("{lost}");
     }
     Ok(verdict)
 }
 
 pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
-    machines::lay(SERVERS)?;
-    let mut stage = Stage::build(&options.folder, SERVERS, Ground::Machines)?;
+    network::create_hosts(SERVERS)?;
+    let mut stage = Testbed::build(&options.folder, SERVERS, NetworkMode::VirtualHosts)?;
     let isolate = Isolate::of(vec![2], vec![0, 1], cut);
-    eprintln!("all talk; {}", isolate.says());
-    let plan = Plan {
+    eprintln!("all talk; {}", isolate.describe());
+    let plan = RoundPlan {
         rooms: rooms("partition"),
-        square: "partition".into(),
+        activity_room: "partition".into(),
         founder: 0,
         rate: options.rate,
-        mix: Mix::Plain,
+        mix: ClientMix::Plain,
         lead: Duration::from_secs(2),
         afterwards: Duration::ZERO,
-        ends: Ends::InQuiet,
+        ends: HealMode::Idle,
         acts: vec![vec![Box::new(isolate)]],
     };
-    let lived = live(&mut stage, plan)?;
-    let Lived { judged, rest, .. } = &lived;
-    println!("{}", told(&judged.history));
-    let mut cells = vec![("partition", Cell::Word(format!("{} s", cut.as_secs_f64())))];
+    let lived = run_round(&mut stage, plan)?;
+    let RoundResult { judged, convergence_time: rest, .. } = &lived;
+    println!("{}", partition_table(&judged.history));
+    let mut cells = vec![("partition", Cell::Text(format!("{} s", cut.as_secs_f64())))];
     cells.extend(judged.cells());
     let in_minority = Cell::Count(judged.broken(&[Rule::MinorityReplicated]));
     cells.push(("replicated in the minority", in_minority));
     cells.push(("heal to equal digests", Cell::Longest(*rest)));
     let mut table = Table::default();
     table.add(cells);
-    let mut cases = Cases::default();
+    let mut cases = RuleCoverage::default();
     cases.add(&judged.judged);
     println!("{table}\n{cases}");
-    if judged.is_kept() {
-        return Ok(Verdict::Kept);
+    if judged.passed() {
+        return Ok(Verdict::Passed);
     }
-    keep(&options.folder.join("round-1"), &lived, &stage.servers)?;
-    Ok(Verdict::Broken)
+    save_artifacts(&options.folder.join("round-1"), &lived, &stage.servers)?;
+    Ok(Verdict::Failed)
 }
 
 /// Rereads the timelines of all rounds from every server and describes those that have changed.
 pub(super) fn reread(
-    stage: &Stage,
-    earlier: &[(Timeline, Vec<Shown>)],
+    stage: &Testbed,
+    earlier: &[(Timeline, Vec<SeenMessage>)],
 ) -> Result<Vec<String>, String> {
     let mut lost = Vec::new();
     let timelines: Vec<_> = earlier.iter().map(|(timeline, _)| timeline.clone()).collect();
@@ -181,7 +184,7 @@ pub(super) fn reread(
 
 fn victim_of(history: &History) -> Option<Server> {
     history.ops.iter().find_map(|op| match op.what {
-        What::Down(server) => Some(server),
+        OpKind::Down(server) => Some(server),
         _ => None,
     })
 }
@@ -192,10 +195,10 @@ fn only_stored_when_killed(history: &History) -> usize {
     let mut levels = BTreeMap::new();
     for op in &history.ops {
         match &op.what {
-            What::Client(session, Did::Answered { ticket, level, .. }) => {
+            OpKind::Client(session, ClientOp::Answered { ticket, level, .. }) => {
                 levels.insert((*session, *ticket), *level);
             }
-            What::Down(_) => break,
+            OpKind::Down(_) => break,
             _ => {}
         }
     }
@@ -207,10 +210,10 @@ fn clients_of(history: &History, victim: Server) -> Vec<Session> {
     let mut at = BTreeMap::new();
     for op in &history.ops {
         match &op.what {
-            What::Client(session, Did::Attached { server, .. }) => {
+            OpKind::Client(session, ClientOp::Attached { server, .. }) => {
                 at.insert(*session, *server);
             }
-            What::Down(server) if *server == victim => break,
+            OpKind::Down(server) if *server == victim => break,
             _ => {}
         }
     }

@@ -6,17 +6,17 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use chatty_core::id::{AccountId, RoomId, Slot};
 use chatty_core::time::Time;
-use chatty_simulations::history::{Did, History, Op, Server, Session, What};
+use chatty_simulations::history::{ClientOp, History, Op, OpKind, Server, Session};
 
 /// Records the operations and events of all sessions of a round, by one clock.
 #[derive(Debug)]
 pub struct Recorder {
     began: Instant,
-    live: Mutex<Live>,
+    live: Mutex<RecorderState>,
 }
 
 #[derive(Debug, Default)]
-struct Live {
+struct RecorderState {
     history: History,
     /// How many messages each session was shown of each room.
     shown: BTreeMap<(Session, RoomId), usize>,
@@ -35,10 +35,13 @@ impl Recorder {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let began_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
         let history = History { servers, rooms, began_ms, ..History::default() };
-        Self { began: Instant::now(), live: Mutex::new(Live { history, ..Live::default() }) }
+        Self {
+            began: Instant::now(),
+            live: Mutex::new(RecorderState { history, ..RecorderState::default() }),
+        }
     }
 
-    fn live(&self) -> MutexGuard<'_, Live> {
+    fn live(&self) -> MutexGuard<'_, RecorderState> {
         // Keep what a panicked session has recorded.
         self.live.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -71,29 +74,29 @@ impl Recorder {
     }
 
     /// Records something that happened now.
-    pub fn note(&self, what: What) {
+    pub fn note(&self, what: OpKind) {
         self.note_at(self.now(), what);
     }
 
     /// Records a session's operation or event.
-    pub fn did(&self, session: Session, did: Did) {
-        self.note(What::Client(session, did));
+    pub fn did(&self, session: Session, did: ClientOp) {
+        self.note(OpKind::Client(session, did));
     }
 
     /// Records something that happened at `at`.
-    pub fn note_at(&self, at: Time, what: What) {
+    pub fn note_at(&self, at: Time, what: OpKind) {
         let mut live = self.live();
         match &what {
-            What::Client(session, Did::Saw { room, .. }) => {
+            OpKind::Client(session, ClientOp::Saw { room, .. }) => {
                 *live.shown.entry((*session, *room)).or_default() += 1;
             }
             // A session that was out of the room for a while need not receive everything.
-            What::Client(session, Did::Opened { room, .. })
+            OpKind::Client(session, ClientOp::Opened { room, .. })
                 if !live.closed.contains(&(*session, *room)) =>
             {
                 live.opened.insert((*session, *room));
             }
-            What::Client(session, Did::Closed(room)) => {
+            OpKind::Client(session, ClientOp::Closed(room)) => {
                 live.opened.remove(&(*session, *room));
                 live.closed.insert((*session, *room));
             }
@@ -109,7 +112,7 @@ impl Recorder {
 
     /// Records that a session left cleanly before the end of the round. It is no longer waited for.
     pub fn left(&self, session: Session) {
-        self.did(session, Did::Ended);
+        self.did(session, ClientOp::Ended);
         let mut live = self.live();
         live.unsettled.remove(&session);
         live.opened.retain(|(other, _)| *other != session);
@@ -117,13 +120,13 @@ impl Recorder {
 
     /// Records that a session ended prematurely.
     pub fn ended(&self, session: Session, why: String) {
-        self.did(session, Did::Ended);
+        self.did(session, ClientOp::Ended);
         self.live().ended.insert(session, why);
     }
 
     /// How many acknowledgements have arrived so far.
     pub fn answers(&self) -> usize {
-        let is_answer = |op: &&Op| matches!(op.what, What::Client(_, Did::Answered { .. }));
+        let is_answer = |op: &&Op| matches!(op.what, OpKind::Client(_, ClientOp::Answered { .. }));
         self.live().history.ops.iter().filter(is_answer).count()
     }
 

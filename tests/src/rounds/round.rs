@@ -7,15 +7,15 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use chatty_core::id::RoomId;
 use chatty_core::session::Level;
 use chatty_core::time::Time;
-use chatty_simulations::history::{Did, History, Server, Session, Shown, Stall, What};
+use chatty_simulations::history::{ClientOp, History, OpKind, SeenMessage, Server, Session, Stall};
 
-use super::Judged;
-use super::crowd::{Crowd, Mix, THROUGHOUT, comers_of, guests_of};
-use super::fault::{Scene, Strike};
+use super::CheckedRound;
+use super::clients::pool::{ClientMix, ClientPool, LONG_LIVED_PREFIXES, actors_for, clients_for};
+use super::clients::sender::Phase;
+use super::fault::{FaultInjection, RoundContext};
 use super::recorder::Recorder;
-use super::session::Phase;
-use super::stage::Stage;
-use super::table::Row;
+use super::report::table::Row;
+use super::testbed::Testbed;
 use super::timeline::Timeline;
 
 /// Clients must receive acknowledgements during a fault that lasts longer than this.
@@ -26,67 +26,67 @@ const STAMP_SLACK_MS: u64 = 2000;
 const STORED_AFTER: Duration = Duration::from_secs(2);
 
 /// The plan of a round.
-pub struct Plan {
+pub struct RoundPlan {
     /// The new rooms in which messages are sent.
     pub rooms: Vec<String>,
     /// The new room in which all other actions are performed.
-    pub square: String,
+    pub activity_room: String,
     /// The server at which that room's founder starts.
     pub founder: Server,
     /// The total message rate of the plain senders, per second.
     pub rate: u32,
     /// The kinds of clients.
-    pub mix: Mix,
+    pub mix: ClientMix,
     /// How long clients send before each act.
     pub lead: Duration,
     /// How long clients send after the last act.
     pub afterwards: Duration,
     /// Whether clients are sending when a fault is healed.
-    pub ends: Ends,
+    pub ends: HealMode,
     /// The faults. Those of one act are concurrent, and the acts run in sequence.
-    pub acts: Vec<Vec<Box<dyn Strike>>>,
+    pub acts: Vec<Vec<Box<dyn FaultInjection>>>,
 }
 
 /// What clients do when a fault is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ends {
+pub enum HealMode {
     /// They keep sending.
-    InTalk,
+    UnderLoad,
     /// They stop sending and wait for acknowledgements.
-    InQuiet,
+    Idle,
 }
 
 /// The result of a round.
-pub struct Lived {
+pub struct RoundResult {
     /// What the checker found.
-    pub judged: Judged,
+    pub judged: CheckedRound,
     /// What was done, with times.
     pub notes: Vec<String>,
     /// The evidence that the faults happened.
-    pub proofs: Vec<String>,
+    pub evidence: Vec<String>,
     /// The timelines of its rooms.
-    pub timelines: Vec<(Timeline, Vec<Shown>)>,
+    pub timelines: Vec<(Timeline, Vec<SeenMessage>)>,
     /// The time from the end of all faults and sending until all servers agreed.
-    pub rest: Duration,
+    pub convergence_time: Duration,
     /// The faults' table cells.
     pub cells: Row,
 }
 
 /// Runs a round.
-pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
+pub fn run_round(stage: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResult, String> {
     let began_ms = unix_ms();
-    let rooms: Vec<_> = plan.rooms.iter().chain([&plan.square]).cloned().collect();
+    let rooms: Vec<_> = plan.rooms.iter().chain([&plan.activity_room]).cloned().collect();
     let recorder = Arc::new(Recorder::new(stage.names(), &rooms));
-    let crowd = gather(stage, &plan, recorder.clone())?;
-    crowd.now(Phase::Talking);
-    let mut scene = Scene { stage, recorder: &recorder, notes: Vec::new() };
+    let crowd = connect_clients(stage, &plan, recorder.clone())?;
+    crowd.set_phase(Phase::Sending);
+    let mut scene = RoundContext { stage, recorder: &recorder, notes: Vec::new() };
     let mut proofs = Vec::new();
     let mut spans = Vec::new();
     let mut troubles = Vec::new();
     for act in &mut plan.acts {
         // The timing is part of the fault, so it is random rather than awaited.
         std::thread::sleep(plan.lead);
-        match play(act, &mut scene, plan.ends, &crowd, &mut proofs) {
+        match inject_faults(act, &mut scene, plan.ends, &crowd, &mut proofs) {
             Ok(span) => spans.push(span),
             Err(why) => {
                 scene.note(&why);
@@ -101,10 +101,10 @@ pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
         }
     }
     std::thread::sleep(plan.afterwards);
-    if plan.ends == Ends::InTalk {
+    if plan.ends == HealMode::UnderLoad {
         troubles.extend(crowd.wait_turns().err());
     }
-    crowd.now(Phase::Quiet);
+    crowd.set_phase(Phase::Quiet);
     let quiet = Instant::now();
     let mut same = scene.stage.converge();
     let rest = quiet.elapsed();
@@ -118,62 +118,66 @@ pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
     let public = rooms.iter().map(|room| Timeline::public(room, stage.accounts()));
     let all: Vec<_> = public.chain(crowd.conversations()).collect();
     let timelines = read_all(stage, &all, &recorder, &crowd, &mut troubles);
-    read_states(stage, &plan.square, &recorder, &mut troubles);
+    read_states(stage, &plan.activity_room, &recorder, &mut troubles);
     troubles.extend(crowd.end(stage.watcher()).err());
     let history = recorder.history();
     for (act, (from, until)) in plan.acts.iter().zip(spans) {
         troubles.extend(unanswered(act, &history, from, until));
-        troubles.extend(act.iter().flat_map(|strike| strike.judge(&history)));
+        troubles.extend(act.iter().flat_map(|strike| strike.check_history(&history)));
     }
-    troubles.extend(wrong_stamps(&timelines, began_ms));
-    troubles.extend(not_taken(&history));
+    troubles.extend(wrong_timestamps(&timelines, began_ms));
+    troubles.extend(rejected_messages(&history));
     let cells = plan.acts.iter().flatten().flat_map(|strike| strike.cells()).collect();
-    let mut judged = Judged::new(history, troubles);
+    let mut judged = CheckedRound::new(history, troubles);
     if plan.acts.iter().all(|act| leaves_servers(act)) {
         let too_long = stalled(&judged, stage.servers.len());
-        judged.troubles.extend(too_long);
+        judged.errors.extend(too_long);
     }
-    Ok(Lived { judged, notes, proofs, timelines, rest, cells })
+    Ok(RoundResult { judged, notes, evidence: proofs, timelines, convergence_time: rest, cells })
 }
 
-fn gather(stage: &Stage, plan: &Plan, recorder: Arc<Recorder>) -> Result<Crowd, String> {
+fn connect_clients(
+    stage: &Testbed,
+    plan: &RoundPlan,
+    recorder: Arc<Recorder>,
+) -> Result<ClientPool, String> {
     let names = stage.names();
     // Each server has one sender.
     let talkers = u32::try_from(names.len()).unwrap_or(u32::MAX);
     let says_every = Duration::from_secs(1) * talkers / plan.rate.max(1);
     let guests = names.iter().enumerate().flat_map(|(server, name)| {
-        let place = stage.place_of(server);
-        guests_of(place, name, &plan.rooms, says_every, plan.mix, stage.accounts())
+        let place = stage.client_runtime(server);
+        clients_for(place, name, &plan.rooms, says_every, plan.mix, stage.accounts())
     });
     // The activity room's founder connects first.
     let order = (0..names.len()).map(|n| (n + plan.founder) % names.len());
     let comers = order.flat_map(|server| {
         let (name, is_founder) = (&names[server], server == plan.founder);
-        let all = comers_of(name, &plan.square, &plan.rooms, is_founder, stage.accounts());
-        all.into_iter().map(move |comer| (stage.place_of(server), comer))
+        let all = actors_for(name, &plan.activity_room, &plan.rooms, is_founder, stage.accounts());
+        all.into_iter().map(move |comer| (stage.client_runtime(server), comer))
     });
-    Crowd::gather(stage.cluster(), recorder, guests.collect(), comers.collect())
+    ClientPool::connect(stage.cluster(), recorder, guests.collect(), comers.collect())
 }
 
 /// Injects concurrent faults and heals them. Returns when all had taken effect and when the first
 /// was healed.
-fn play(
-    act: &mut [Box<dyn Strike>],
-    scene: &mut Scene<'_>,
-    ends: Ends,
-    crowd: &Crowd,
+fn inject_faults(
+    act: &mut [Box<dyn FaultInjection>],
+    scene: &mut RoundContext<'_>,
+    ends: HealMode,
+    crowd: &ClientPool,
     proofs: &mut Vec<String>,
 ) -> Result<(Time, Time), String> {
     for strike in &mut *act {
-        scene.note(strike.says());
-        strike.strike(scene)?;
-        strike.shows(scene)?;
+        scene.note(strike.describe());
+        strike.inject(scene)?;
+        strike.wait_for_effect(scene)?;
     }
     let from = scene.recorder.now();
-    std::thread::sleep(act.iter().map(|strike| strike.lasts()).max().unwrap_or_default());
+    std::thread::sleep(act.iter().map(|strike| strike.duration()).max().unwrap_or_default());
     let until = scene.recorder.now();
-    if ends == Ends::InQuiet {
-        crowd.now(Phase::Quiet);
+    if ends == HealMode::Idle {
+        crowd.set_phase(Phase::Quiet);
     }
     let (last, first): (Vec<_>, Vec<_>) = act.iter_mut().partition(|strike| strike.ends_last());
     for strike in first.into_iter().chain(last) {
@@ -186,19 +190,19 @@ fn play(
 
 /// Reads all timelines from all servers.
 fn read_all(
-    stage: &Stage,
+    stage: &Testbed,
     all: &[Timeline],
     recorder: &Recorder,
-    crowd: &Crowd,
+    crowd: &ClientPool,
     troubles: &mut Vec<String>,
-) -> Vec<(Timeline, Vec<Shown>)> {
+) -> Vec<(Timeline, Vec<SeenMessage>)> {
     let mut timelines = Vec::new();
     for server in 0..stage.servers.len() {
         match stage.read(server, all) {
             Ok(read) => {
                 let read: Vec<_> = all.iter().cloned().zip(read).collect();
                 for (timeline, lines) in &read {
-                    recorder.note(What::Final(server, timeline.room, lines.clone()));
+                    recorder.note(OpKind::Final(server, timeline.room, lines.clone()));
                 }
                 if timelines.is_empty() {
                     crowd.wait_shown(&read);
@@ -212,10 +216,10 @@ fn read_all(
 }
 
 /// Reads the activity room's state, other than its timeline, from all servers.
-fn read_states(stage: &Stage, square: &str, recorder: &Recorder, troubles: &mut Vec<String>) {
+fn read_states(stage: &Testbed, square: &str, recorder: &Recorder, troubles: &mut Vec<String>) {
     for server in 0..stage.servers.len() {
         match stage.read_state(server, square) {
-            Ok(state) => recorder.note(What::State(server, RoomId::public(square), state)),
+            Ok(state) => recorder.note(OpKind::RoomState(server, RoomId::public(square), state)),
             Err(why) => troubles.push(why),
         }
     }
@@ -224,7 +228,7 @@ fn read_states(stage: &Stage, square: &str, recorder: &Recorder, troubles: &mut 
 /// Reports if no message was acknowledged as `replicated` for a long time although a majority was
 /// available.
 fn unanswered(
-    act: &[Box<dyn Strike>],
+    act: &[Box<dyn FaultInjection>],
     history: &History,
     from: Time,
     until: Time,
@@ -237,12 +241,13 @@ fn unanswered(
     let mut said = std::collections::BTreeSet::new();
     for op in history.ops.iter().filter(|op| from < op.at && op.at < until) {
         match &op.what {
-            What::Client(session, Did::Sent { ticket, .. }) => {
+            OpKind::Client(session, ClientOp::Sent { ticket, .. }) => {
                 said.insert((*session, *ticket));
             }
-            What::Client(session, Did::Answered { ticket, level: Level::Replicated, .. })
-                if said.contains(&(*session, *ticket)) =>
-            {
+            OpKind::Client(
+                session,
+                ClientOp::Answered { ticket, level: Level::Replicated, .. },
+            ) if said.contains(&(*session, *ticket)) => {
                 return None;
             }
             _ => {}
@@ -255,14 +260,14 @@ fn unanswered(
 }
 
 /// Whether every client can always reach some server.
-fn leaves_servers(act: &[Box<dyn Strike>]) -> bool {
+fn leaves_servers(act: &[Box<dyn FaultInjection>]) -> bool {
     let one = matches!(act, [strike] if strike.leaves_majority());
-    one || act.iter().all(|strike| strike.leaves_another())
+    one || act.iter().all(|strike| strike.allows_failover())
 }
 
 /// Reports a client that waited longer than a failover and an acknowledgement should take.
-fn stalled(judged: &Judged, servers: usize) -> Option<String> {
-    let most = chatty_simulations::reach::longest(servers) + STORED_AFTER;
+fn stalled(judged: &CheckedRound, servers: usize) -> Option<String> {
+    let most = chatty_simulations::invariants::reachability::longest_outage(servers) + STORED_AFTER;
     let longest = judged.stalls().values().map(Stall::longest).max()?;
     (longest > most).then(|| {
         format!(
@@ -275,14 +280,15 @@ fn stalled(judged: &Judged, servers: usize) -> Option<String> {
 
 /// Reports messages of the long-lived senders that were rejected or never acknowledged. Nothing
 /// should forbid them to send.
-fn not_taken(history: &History) -> Option<String> {
+fn rejected_messages(history: &History) -> Option<String> {
     let talks = |session: &Session| {
-        history.sessions.get(*session).is_some_and(|name| name.starts_with(THROUGHOUT[0]))
+        history.sessions.get(*session).is_some_and(|name| name.starts_with(LONG_LIVED_PREFIXES[0]))
     };
     let mut all = history.ops.iter().filter_map(|op| match &op.what {
-        What::Client(session, Did::Refused { ticket, why } | Did::Doubted { ticket, why })
-            if talks(session) =>
-        {
+        OpKind::Client(
+            session,
+            ClientOp::Refused { ticket, why } | ClientOp::Indeterminate { ticket, why },
+        ) if talks(session) => {
             Some(format!("message {ticket} of {} was not taken: {why}", history.sessions[*session]))
         }
         _ => None,
@@ -297,7 +303,7 @@ fn unix_ms() -> u64 {
 }
 
 /// Reports messages with timestamps outside the round.
-fn wrong_stamps(timelines: &[(Timeline, Vec<Shown>)], began_ms: u64) -> Option<String> {
+fn wrong_timestamps(timelines: &[(Timeline, Vec<SeenMessage>)], began_ms: u64) -> Option<String> {
     let may = began_ms.saturating_sub(STAMP_SLACK_MS)..=unix_ms() + STAMP_SLACK_MS;
     let stamps = timelines.iter().flat_map(|(_, lines)| lines).map(|line| line.key.hlc.ms());
     let wrong: Vec<_> = stamps.filter(|ms| !may.contains(ms)).collect();
@@ -316,22 +322,22 @@ mod tests {
     use chatty_core::time::{Hlc, Key};
     use chatty_simulations::history::Op;
 
-    use super::super::fault::{Dice, Fault};
+    use super::super::fault::{Fault, FaultRng};
     use super::super::faults::links::Isolate;
     use super::*;
 
-    fn act(faults: &[Fault]) -> Vec<Box<dyn Strike>> {
-        let mut dice = Dice::new(1, 3, Duration::from_secs(5));
+    fn act(faults: &[Fault]) -> Vec<Box<dyn FaultInjection>> {
+        let mut dice = FaultRng::new(1, 3, Duration::from_secs(5));
         faults.iter().map(|fault| fault.draw(&mut dice)).collect()
     }
 
     /// A history with one message, sent and acknowledged at these seconds.
     fn answered(said: u64, told: u64, level: Level) -> History {
         let op =
-            |s: u64, did| Op { at: Time::from_micros(s * 1_000_000), what: What::Client(0, did) };
-        let sent = Did::Sent { ticket: 1, room: RoomId::public("lobby") };
+            |s: u64, did| Op { at: Time::from_micros(s * 1_000_000), what: OpKind::Client(0, did) };
+        let sent = ClientOp::Sent { ticket: 1, room: RoomId::public("lobby") };
         let (mid, key) = (Mid::default(), None);
-        let answer = Did::Answered { ticket: 1, mid, key, level, server: 0 };
+        let answer = ClientOp::Answered { ticket: 1, mid, key, level, server: 0 };
         History { ops: vec![op(said, sent), op(told, answer)], ..History::default() }
     }
 
@@ -339,7 +345,7 @@ mod tests {
     fn no_replication_despite_majority_is_a_finding() {
         let at = |s: u64| Time::from_micros(s * 1_000_000);
         let stop = act(&[Fault::Stop]);
-        let found = |act: &[Box<dyn Strike>], history: History| {
+        let found = |act: &[Box<dyn FaultInjection>], history: History| {
             unanswered(act, &history, at(10), at(15)).is_some()
         };
         assert!(!found(&stop, answered(11, 12, Level::Replicated)));
@@ -361,14 +367,14 @@ mod tests {
         let waits = |s: u64| {
             let history =
                 History { sessions: vec!["talker-s1".into()], ..answered(1, 1 + s, Level::Stored) };
-            stalled(&Judged::new(history, Vec::new()), 3)
+            stalled(&CheckedRound::new(history, Vec::new()), 3)
         };
         assert_eq!(waits(13), None);
         let found = waits(14).expect("a finding");
         assert!(found.contains("14000 ms (talker-s1)"), "{found}");
 
-        let mut dice = Dice::new(1, 5, Duration::from_secs(5));
-        let isolate = |apart: Vec<Server>| -> Box<dyn Strike> {
+        let mut dice = FaultRng::new(1, 5, Duration::from_secs(5));
+        let isolate = |apart: Vec<Server>| -> Box<dyn FaultInjection> {
             Box::new(Isolate::of(apart, vec![2, 3, 4], Duration::from_secs(5)))
         };
         let mut stop = || Fault::Stop.draw(&mut dice);
@@ -382,9 +388,9 @@ mod tests {
     fn rejected_sender_is_a_finding() {
         let refused = |name: &str| {
             let why = String::from("no");
-            let what = What::Client(0, Did::Refused { ticket: 7, why });
+            let what = OpKind::Client(0, ClientOp::Refused { ticket: 7, why });
             let ops = vec![Op { at: Time::default(), what }];
-            not_taken(&History { sessions: vec![name.into()], ops, ..History::default() })
+            rejected_messages(&History { sessions: vec![name.into()], ops, ..History::default() })
         };
         let found = refused("talker-s1").expect("a finding");
         assert!(found.contains("message 7 of talker-s1 was not taken: no"), "{found}");
@@ -396,11 +402,12 @@ mod tests {
         let now = unix_ms();
         let line = |ms: u64| {
             let key = Key { hlc: Hlc::at_ms(ms), ..Key::MIN };
-            let shown = Shown { account: AccountId::default(), mid: Mid::default(), key, body: 0 };
+            let shown =
+                SeenMessage { account: AccountId::default(), mid: Mid::default(), key, body: 0 };
             vec![(Timeline::public("lobby", std::path::Path::new("")), vec![shown])]
         };
-        assert_eq!(wrong_stamps(&line(now), now), None);
-        assert!(wrong_stamps(&line(now - 10_000), now).is_some());
-        assert!(wrong_stamps(&line(now + 10_000), now).is_some());
+        assert_eq!(wrong_timestamps(&line(now), now), None);
+        assert!(wrong_timestamps(&line(now - 10_000), now).is_some());
+        assert!(wrong_timestamps(&line(now + 10_000), now).is_some());
     }
 }

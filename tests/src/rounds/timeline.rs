@@ -6,12 +6,12 @@ use std::time::Duration;
 use chatty_client::{Chat, Cluster, Events, IdentityAt, Options, Start, Target};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::time::Key;
-use chatty_simulations::history::{Shown, State};
+use chatty_simulations::history::{RoomState, SeenMessage};
 
-use super::pen::shown_on;
+use super::clients::session_recorder::shown_on;
 
 /// An idle server answers immediately, so a timeout is a finding.
-const READ_PATIENCE: Duration = Duration::from_secs(10);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// The page size for reading a whole timeline.
 const PAGE_LINES: u32 = 500;
 
@@ -40,7 +40,7 @@ async fn attach(cluster: &Cluster, server: &str, reader: &Path) -> Result<(Chat,
     let options = Options {
         identity: IdentityAt::File(reader.into()),
         start: Start::Only(server.to_owned()),
-        patience: READ_PATIENCE,
+        patience: READ_TIMEOUT,
         ..Options::default()
     };
     Chat::connect(cluster, options).await.map_err(|error| failed(server, &error))
@@ -58,13 +58,13 @@ pub async fn read(
     cluster: &Cluster,
     server: &str,
     timelines: &[Timeline],
-) -> Result<Vec<Vec<Shown>>, String> {
+) -> Result<Vec<Vec<SeenMessage>>, String> {
     let mut all = Vec::new();
     for of_reader in timelines.chunk_by(|one, next| one.reader == next.reader) {
         let Some(first) = of_reader.first() else { continue };
         let (chat, _events) = attach(cluster, server, &first.reader).await?;
         for timeline in of_reader {
-            let lines = whole(&chat, &timeline.of).await;
+            let lines = read_all_pages(&chat, &timeline.of).await;
             all.push(lines.map_err(|error| failed(server, &error))?);
         }
         chat.leave_cluster().await;
@@ -72,8 +72,11 @@ pub async fn read(
     Ok(all)
 }
 
-async fn whole(chat: &Chat, of: &Target) -> Result<Vec<Shown>, chatty_client::Failure> {
-    let mut pages: Vec<Vec<Shown>> = Vec::new();
+async fn read_all_pages(
+    chat: &Chat,
+    of: &Target,
+) -> Result<Vec<SeenMessage>, chatty_client::Failure> {
+    let mut pages: Vec<Vec<SeenMessage>> = Vec::new();
     let mut before: Option<Key> = None;
     loop {
         let page = chat.page(of.clone(), before, PAGE_LINES).await?;
@@ -95,7 +98,7 @@ pub async fn state(
     server: &str,
     room: &str,
     reader: &Path,
-) -> Result<State, String> {
+) -> Result<RoomState, String> {
     let (chat, _events) = attach(cluster, server, reader).await?;
     let topic = chat.topic(room, None).await.map_err(|error| failed(server, &error))?;
     let people = chat.who(room).await.map_err(|error| failed(server, &error))?;
@@ -105,5 +108,5 @@ pub async fn state(
         .filter(|person| person.member)
         .map(|person| (person.account, person.nick))
         .collect();
-    Ok(State { topic, members: members.into_iter().collect() })
+    Ok(RoomState { topic, members: members.into_iter().collect() })
 }

@@ -10,28 +10,28 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use chatty_core::rng::Rng;
-use chatty_simulations::history::{History, Shown, Stall};
+use chatty_simulations::history::{History, SeenMessage, Stall};
 
-use super::cases::Cases;
-use super::crowd::Mix;
-use super::fault::{Dice, Fault, shuffle};
-use super::keep::keep;
-use super::machines;
+use super::clients::pool::ClientMix;
+use super::fault::{Fault, FaultRng, shuffle};
 use super::modes::reread;
-use super::round::{Ends, Lived, Plan, live};
-use super::stage::{Ground, Stage};
-use super::table::{Cell, Row, Table};
+use super::network;
+use super::report::artifacts::save_artifacts;
+use super::report::coverage::RuleCoverage;
+use super::report::table::{Cell, Row, Table};
+use super::round::{HealMode, RoundPlan, RoundResult, run_round};
+use super::testbed::{NetworkMode, Testbed};
 use super::timeline::Timeline;
-use super::{Judged, Verdict};
-use crate::system::at;
+use super::{CheckedRound, Verdict};
+use crate::system::with_path;
 
 /// How many rounds run on one cluster.
-const STRETCH: u32 = 10;
+const ROUNDS_PER_CLUSTER: u32 = 10;
 /// One round in this many has a second fault.
 const TWO_AT_ONCE: u64 = 3;
 const ROOMS: usize = 2;
 /// How many rounds it takes until every fault has occurred and every rule was exercised.
-const JUDGES_ALL: usize = 2 * Fault::ALL.len();
+const FULL_COVERAGE_ROUNDS: usize = 2 * Fault::ALL.len();
 const AFTERWARDS: Duration = Duration::from_millis(800);
 
 /// The options of a torture run.
@@ -55,13 +55,13 @@ pub struct Torture {
 
 /// One round of the schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Dealt {
+struct ScheduledRound {
     number: u32,
     servers: usize,
     faults: Vec<Fault>,
 }
 
-impl Dealt {
+impl ScheduledRound {
     fn names(&self) -> String {
         self.faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(" + ")
     }
@@ -69,7 +69,7 @@ impl Dealt {
 
 impl Torture {
     /// All rounds, in order.
-    fn deal(&self) -> Vec<Dealt> {
+    fn schedule(&self) -> Vec<ScheduledRound> {
         let mut rng = Rng::new(self.seed);
         let mut cards = Vec::new();
         let mut dealt = Vec::new();
@@ -80,40 +80,41 @@ impl Torture {
             }
             let mut faults: Vec<_> = cards.pop().into_iter().collect();
             if self.only.is_none() && rng.one_in(TWO_AT_ONCE) {
-                let goes = |fault: &Fault| faults.iter().all(|first| first.goes_with(*fault));
+                let goes =
+                    |fault: &Fault| faults.iter().all(|first| first.is_compatible_with(*fault));
                 let others: Vec<_> = Fault::ALL.into_iter().filter(goes).collect();
                 let second = others.get(rng.below(others.len() as u64) as usize);
                 faults.extend(second);
             }
-            let turn = if ((number - 1) / STRETCH).is_multiple_of(2) { 3 } else { 5 };
-            dealt.push(Dealt { number, servers: self.servers.unwrap_or(turn), faults });
+            let turn = if ((number - 1) / ROUNDS_PER_CLUSTER).is_multiple_of(2) { 3 } else { 5 };
+            dealt.push(ScheduledRound { number, servers: self.servers.unwrap_or(turn), faults });
         }
         dealt.retain(|dealt| self.round.is_none_or(|wanted| dealt.number == wanted));
         dealt
     }
 
-    fn plan(&self, dealt: &Dealt) -> Plan {
+    fn plan(&self, dealt: &ScheduledRound) -> RoundPlan {
         let seed = Rng::new(self.seed ^ (u64::from(dealt.number) << 32)).bits();
-        let mut dice = Dice::new(seed, dealt.servers, self.longest);
+        let mut dice = FaultRng::new(seed, dealt.servers, self.longest);
         let mut strikes: Vec<_> =
             dealt.faults.iter().map(|fault| (fault.rank(), fault.draw(&mut dice))).collect();
         strikes.sort_by_key(|(rank, _)| *rank);
         let number = dealt.number;
-        Plan {
+        RoundPlan {
             rooms: (1..=ROOMS).map(|n| format!("round-{number}-{n}")).collect(),
-            square: format!("round-{number}"),
+            activity_room: format!("round-{number}"),
             founder: number as usize % dealt.servers,
             rate: self.rate,
-            mix: Mix::Varied,
+            mix: ClientMix::Varied,
             lead: dice.millis(300, 1000),
             afterwards: AFTERWARDS,
-            ends: Ends::InTalk,
+            ends: HealMode::UnderLoad,
             acts: vec![strikes.into_iter().map(|(_, strike)| strike).collect()],
         }
     }
 
     /// The command that replays a round.
-    fn again(&self, dealt: &Dealt) -> String {
+    fn replay_command(&self, dealt: &ScheduledRound) -> String {
         let Self { rounds, seed, rate, .. } = self;
         let mut command = format!("scripts/torture --rounds {rounds} --seed {seed} --rate {rate}");
         if let Some(only) = self.only {
@@ -130,61 +131,61 @@ impl Torture {
     /// # Errors
     /// Why no round can be run.
     pub(super) fn run(&self, work: &Path, broken: &Path) -> Result<Verdict, String> {
-        let all = self.deal();
+        let all = self.schedule();
         let most = all.iter().map(|dealt| dealt.servers).max().ok_or("no round is to be lived")?;
-        machines::lay(most)?;
+        network::create_hosts(most)?;
         let mut run = Run { torture: self, work, broken, stage: None, summary: Summary::default() };
         for dealt in &all {
             run.round(dealt)?;
         }
-        run.end_stretch()?;
+        run.retire_cluster()?;
         let Summary { cases, broken, .. } = &run.summary;
         println!("{}\n{cases}", run.summary.table());
-        let judges_all = self.only.is_none() && all.len() >= JUDGES_ALL;
-        Ok(match (broken, cases.idle().is_empty()) {
-            (0, false) if judges_all => Verdict::Idle,
-            (0, _) => Verdict::Kept,
-            _ => Verdict::Broken,
+        let judges_all = self.only.is_none() && all.len() >= FULL_COVERAGE_ROUNDS;
+        Ok(match (broken, cases.unexercised().is_empty()) {
+            (0, false) if judges_all => Verdict::Inconclusive,
+            (0, _) => Verdict::Passed,
+            _ => Verdict::Failed,
         })
     }
 }
 
 /// A cluster and the messages of its rounds so far.
-struct Stretch {
-    stage: Stage,
+struct ReusedCluster {
+    stage: Testbed,
     first: u32,
     servers: usize,
-    earlier: Vec<(Timeline, Vec<Shown>)>,
+    earlier: Vec<(Timeline, Vec<SeenMessage>)>,
 }
 
 struct Run<'a> {
     torture: &'a Torture,
     work: &'a Path,
     broken: &'a Path,
-    stage: Option<Stretch>,
+    stage: Option<ReusedCluster>,
     summary: Summary,
 }
 
 impl Run<'_> {
-    fn round(&mut self, dealt: &Dealt) -> Result<(), String> {
+    fn round(&mut self, dealt: &ScheduledRound) -> Result<(), String> {
         let began = Instant::now();
-        let over = |stretch: &Stretch| {
-            stretch.servers != dealt.servers || dealt.number >= stretch.first + STRETCH
+        let over = |stretch: &ReusedCluster| {
+            stretch.servers != dealt.servers || dealt.number >= stretch.first + ROUNDS_PER_CLUSTER
         };
         if self.stage.as_ref().is_some_and(over) {
-            self.end_stretch()?;
+            self.retire_cluster()?;
         }
         let stretch = match &mut self.stage {
             Some(stretch) => stretch,
-            none => none.insert(self.torture.begin_stretch(self.work, dealt)?),
+            none => none.insert(self.torture.start_cluster(self.work, dealt)?),
         };
         let plan = self.torture.plan(dealt);
-        let drawn: Vec<_> = plan.acts.iter().flatten().map(|strike| strike.says()).collect();
+        let drawn: Vec<_> = plan.acts.iter().flatten().map(|strike| strike.describe()).collect();
         // Clients that cannot even connect are a finding like any other.
-        let lived = live(&mut stretch.stage, plan).unwrap_or_else(Lived::failed);
+        let lived = run_round(&mut stretch.stage, plan).unwrap_or_else(RoundResult::failed);
         let took = began.elapsed();
-        let Lived { judged, proofs, rest, .. } = &lived;
-        let verdict = if judged.is_kept() { "kept" } else { "BROKEN" };
+        let RoundResult { judged, evidence: proofs, convergence_time: rest, .. } = &lived;
+        let verdict = if judged.passed() { "kept" } else { "BROKEN" };
         eprintln!(
             "{:>3}/{} {} servers, {}: {}; {}; {} said, {} replicated; at rest after {} ms; longest stall {}; {verdict}, {:.1} s",
             dealt.number,
@@ -200,33 +201,37 @@ impl Run<'_> {
             took.as_secs_f64(),
         );
         self.summary.add(dealt, &lived, took);
-        if judged.is_kept() {
+        if judged.passed() {
             stretch.earlier.extend(lived.timelines);
             return Ok(());
         }
-        self.keep(dealt, &lived)
+        self.save_failed_round(dealt, &lived)
     }
 
     /// Saves a failed round with the servers' disks. The next round gets a new cluster.
-    fn keep(&mut self, dealt: &Dealt, lived: &Lived) -> Result<(), String> {
-        let Some(Stretch { stage, .. }) = self.stage.take() else { return Ok(()) };
+    fn save_failed_round(
+        &mut self,
+        dealt: &ScheduledRound,
+        lived: &RoundResult,
+    ) -> Result<(), String> {
+        let Some(ReusedCluster { stage, .. }) = self.stage.take() else { return Ok(()) };
         let name = format!("seed-{}-round-{}", self.torture.seed, dealt.number);
         let folder = self.broken.join(name);
         if folder.exists() {
-            fs::remove_dir_all(&folder).map_err(at(&folder))?;
+            fs::remove_dir_all(&folder).map_err(with_path(&folder))?;
         }
-        keep(&folder, lived, &stage.servers)?;
+        save_artifacts(&folder, lived, &stage.servers)?;
         let again = folder.join("again.txt");
-        fs::write(&again, self.torture.again(dealt) + "\n").map_err(at(&again))?;
+        fs::write(&again, self.torture.replay_command(dealt) + "\n").map_err(with_path(&again))?;
         let dir = stage.dir().to_owned();
         drop(stage);
-        fs::rename(&dir, folder.join("cluster")).map_err(at(&dir))?;
-        eprintln!("  kept in {}; again: {}", folder.display(), self.torture.again(dealt));
+        fs::rename(&dir, folder.join("cluster")).map_err(with_path(&dir))?;
+        eprintln!("  kept in {}; again: {}", folder.display(), self.torture.replay_command(dealt));
         Ok(())
     }
 
     /// Checks that the messages of all rounds on this cluster are unchanged, then discards it.
-    fn end_stretch(&mut self) -> Result<(), String> {
+    fn retire_cluster(&mut self) -> Result<(), String> {
         let Some(stretch) = &self.stage else { return Ok(()) };
         let lost = reread(&stretch.stage, &stretch.earlier).unwrap_or_else(|why| vec![why]);
         let messages: usize = stretch.earlier.iter().map(|(_, lines)| lines.len()).sum();
@@ -236,31 +241,32 @@ impl Run<'_> {
             return Ok(());
         }
         self.summary.broken += 1;
-        let lived = Lived::failed(lost.join("\n"));
-        let dealt = Dealt { number: stretch.first, servers: stretch.servers, faults: Vec::new() };
+        let lived = RoundResult::failed(lost.join("\n"));
+        let dealt =
+            ScheduledRound { number: stretch.first, servers: stretch.servers, faults: Vec::new() };
         eprintln!("what was said in the rounds from {} on is not as it was", stretch.first);
-        self.keep(&dealt, &lived)
+        self.save_failed_round(&dealt, &lived)
     }
 }
 
 impl Torture {
-    fn begin_stretch(&self, work: &Path, dealt: &Dealt) -> Result<Stretch, String> {
+    fn start_cluster(&self, work: &Path, dealt: &ScheduledRound) -> Result<ReusedCluster, String> {
         let folder = work.join(format!("from-{}", dealt.number));
-        let stage = Stage::build(&folder, dealt.servers, Ground::Machines)?;
+        let stage = Testbed::build(&folder, dealt.servers, NetworkMode::VirtualHosts)?;
         let (first, servers) = (dealt.number, dealt.servers);
-        Ok(Stretch { stage, first, servers, earlier: Vec::new() })
+        Ok(ReusedCluster { stage, first, servers, earlier: Vec::new() })
     }
 }
 
-impl Lived {
+impl RoundResult {
     /// The result of a round that could not be run.
     fn failed(why: String) -> Self {
         Self {
-            judged: Judged::new(History::default(), vec![why.clone()]),
+            judged: CheckedRound::new(History::default(), vec![why.clone()]),
             notes: vec![why],
-            proofs: Vec::new(),
+            evidence: Vec::new(),
             timelines: Vec::new(),
-            rest: Duration::ZERO,
+            convergence_time: Duration::ZERO,
             cells: Row::new(),
         }
     }
@@ -270,15 +276,15 @@ impl Lived {
 #[derive(Default)]
 struct Summary {
     rounds: Vec<(Fault, bool, Row)>,
-    cases: Cases,
+    cases: RuleCoverage,
     broken: usize,
     read_again: usize,
 }
 
 impl Summary {
-    fn add(&mut self, dealt: &Dealt, lived: &Lived, took: Duration) {
+    fn add(&mut self, dealt: &ScheduledRound, lived: &RoundResult, took: Duration) {
         let judged = &lived.judged;
-        let is_broken = usize::from(!judged.is_kept());
+        let is_broken = usize::from(!judged.passed());
         self.broken += is_broken;
         self.cases.add(&judged.judged);
         let stalls = judged.stalls();
@@ -286,7 +292,7 @@ impl Summary {
         let mut row = vec![("broken", Cell::Count(is_broken))];
         row.extend(judged.cells());
         row.push(("longest stall", Cell::Longest(stall)));
-        row.push(("to rest", Cell::Longest(lived.rest)));
+        row.push(("to rest", Cell::Longest(lived.convergence_time)));
         row.push(("longest round", Cell::Longest(took)));
         for (nth, fault) in dealt.faults.iter().enumerate() {
             // A round's figures count once.
@@ -304,11 +310,13 @@ impl Summary {
                 continue;
             }
             let mut row = vec![
-                ("fault", Cell::Word(fault.name().into())),
+                ("fault", Cell::Text(fault.name().into())),
                 ("rounds", Cell::Count(first)),
                 ("as a second", Cell::Count(of().count() - first)),
             ];
-            row.extend(super::table::merged(of().flat_map(|(_, _, row)| row.clone()).collect()));
+            row.extend(super::report::table::merged(
+                of().flat_map(|(_, _, row)| row.clone()).collect(),
+            ));
             table.add(row);
         }
         table
@@ -329,7 +337,7 @@ mod tests {
     #[test]
     fn hundred_rounds_cover_every_fault_and_both_cluster_sizes() {
         for seed in 0..20 {
-            let dealt = torture(100, seed).deal();
+            let dealt = torture(100, seed).schedule();
             let mut times: BTreeMap<Fault, usize> = BTreeMap::new();
             for round in &dealt {
                 *times.entry(round.faults[0]).or_default() += 1;
@@ -346,11 +354,11 @@ mod tests {
     fn single_round_replays_identically() {
         let all = torture(30, 7);
         let one = Torture { round: Some(23), ..all.clone() };
-        let among = &all.deal()[22];
-        assert_eq!(one.deal(), std::slice::from_ref(among));
+        let among = &all.schedule()[22];
+        assert_eq!(one.schedule(), std::slice::from_ref(among));
         let says = |torture: &Torture| {
             let plan = torture.plan(among);
-            plan.acts.iter().flatten().map(|strike| strike.says()).collect::<Vec<_>>()
+            plan.acts.iter().flatten().map(|strike| strike.describe()).collect::<Vec<_>>()
         };
         assert_eq!(says(&one), says(&all));
     }
@@ -359,10 +367,17 @@ mod tests {
     fn fault_compatibility_is_symmetric_and_excludes_two_lost_disks() {
         for (one, other) in Fault::ALL.iter().flat_map(|one| Fault::ALL.map(|other| (*one, other)))
         {
-            assert_eq!(one.goes_with(other), other.goes_with(one), "{one:?} {other:?}");
-            assert!(one != other || !one.goes_with(other), "{one:?}");
+            assert_eq!(
+                one.is_compatible_with(other),
+                other.is_compatible_with(one),
+                "{one:?} {other:?}"
+            );
+            assert!(one != other || !one.is_compatible_with(other), "{one:?}");
         }
-        assert!(!Fault::Wipe.goes_with(Fault::Rollback));
-        assert!(Fault::Wipe.goes_with(Fault::Loss) && Fault::Isolate.goes_with(Fault::Kill));
+        assert!(!Fault::Wipe.is_compatible_with(Fault::Rollback));
+        assert!(
+            Fault::Wipe.is_compatible_with(Fault::Loss)
+                && Fault::Isolate.is_compatible_with(Fault::Kill)
+        );
     }
 }

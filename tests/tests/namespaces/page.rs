@@ -1,4 +1,4 @@
-//! The web app as deployed in `docs/page.md`: one host name for all servers, with an address for
+//! The web app as deployed in `docs/web-hosting.md`: one host name for all servers, with an address for
 //! each. A user has it open at home.
 
 use chatty_tests::Browser;
@@ -137,7 +137,7 @@ impl Machines {
 
 #[test]
 fn web_app_behind_shared_hostname_survives_failover_and_network_change() {
-    if !Browser::is_there() {
+    if !Browser::is_available() {
         return;
     }
     let mut machines = Machines::new();
@@ -196,7 +196,7 @@ is_at 3
 
     #[test]
     fn documented_nginx_and_caddy_configs_work() {
-        if !Browser::is_there() {
+        if !Browser::is_available() {
             return;
         }
         // In runlevel 1, Debian doesn't start services on installation.

@@ -1,18 +1,18 @@
 //! Password accounts: registration, login, and the devices on which an account is logged in.
 
-use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
-use chatty_core::chat::features::password::ChangePassword;
-use chatty_core::chat::features::register::Register;
-use chatty_core::chat::features::reset::{MakeResetLink, PasswordResets};
+use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
+use chatty_core::chat::features::account::password::ChangePassword;
+use chatty_core::chat::features::account::register::RegisterAccount;
+use chatty_core::chat::features::account::reset::{MakeResetLink, PasswordResets};
 use chatty_core::client::Failure;
 use chatty_core::id::DeviceId;
 
-pub use chatty_core::chat::features::devices::{Device, Whose};
-pub use chatty_core::chat::features::reset::{PasswordReset, ResetLink};
+pub use chatty_core::chat::features::account::devices::{Device, Whose};
+pub use chatty_core::chat::features::account::reset::{PasswordReset, ResetLink};
 pub use chatty_core::types::secret::Secret;
 
 use super::task::Call;
-use super::{Chat, ConnectError, Entry, Events, Options, Reader, confused};
+use super::{Audience, Chat, ConnectError, Events, Options, SignIn, unexpected_answer};
 use crate::cluster::Cluster;
 use crate::identity::{IdentityAt, IdentityFile, nick_in};
 
@@ -46,7 +46,7 @@ pub async fn taken_name(
         IdentityAt::File(file) => file.exists(),
         IdentityAt::Nowhere => false,
     };
-    (!is_stored && crate::ask::is_name_taken(cluster, &name, link).await).then_some(name)
+    (!is_stored && crate::query::is_name_taken(cluster, &name, link).await).then_some(name)
 }
 
 impl Chat {
@@ -62,8 +62,8 @@ impl Chat {
         name: &str,
         password: Secret,
     ) -> Result<(Self, Events), ConnectError> {
-        let login = Entry::Login { name: name.to_owned(), password };
-        Self::begin(cluster, options, Reader::Person, login).await
+        let login = SignIn::Login { name: name.to_owned(), password };
+        Self::start_with(cluster, options, Audience::User, login).await
     }
 
     /// Sets a new password with the secret of a reset link, which logs out all other devices. Then
@@ -77,7 +77,7 @@ impl Chat {
         secret: Secret,
         password: Secret,
     ) -> Result<(Self, Events), ConnectError> {
-        Self::begin(cluster, options, Reader::Person, Entry::Reset { secret, password }).await
+        Self::start_with(cluster, options, Audience::User, SignIn::Reset { secret, password }).await
     }
 
     /// Creates a link with which a user sets a new password. It works once and expires after a day.
@@ -87,8 +87,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn reset_link(&self, nick: &str) -> Result<ResetLink, Failure> {
         let account = self.account_of(nick).await?;
-        let told = self.ask_told(MakeResetLink { account }).await?;
-        told.into_iter().next_back().ok_or_else(confused)
+        let told = self.query_updates(MakeResetLink { account }).await?;
+        told.into_iter().next_back().ok_or_else(unexpected_answer)
     }
 
     /// The latest resets of this account's password, newest first.
@@ -96,7 +96,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn password_resets(&self) -> Result<Vec<PasswordReset>, Failure> {
-        let told: Vec<PasswordResets> = self.ask_told(Devices {}).await?;
+        let told: Vec<PasswordResets> = self.query_updates(ListDevices {}).await?;
         Ok(told.into_iter().next_back().map(|told| told.resets).unwrap_or_default())
     }
 
@@ -108,7 +108,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn register(&self, name: &str, password: Secret) -> Result<(), Failure> {
         let (name, device) = (name.to_owned(), device_name(self.identity.as_ref()));
-        self.ask_feature(Register { name, password, device }).await?;
+        self.ask_feature(RegisterAccount { name, password, device }).await?;
         self.renewed().await
     }
 
@@ -126,8 +126,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn devices(&self) -> Result<Vec<Device>, Failure> {
-        let told: Vec<DevicesAre> = self.ask_told(Devices {}).await?;
-        told.into_iter().next_back().map(|told| told.devices).ok_or_else(confused)
+        let told: Vec<DeviceList> = self.query_updates(ListDevices {}).await?;
+        told.into_iter().next_back().map(|told| told.devices).ok_or_else(unexpected_answer)
     }
 
     /// Revokes a device, which then needs the password to log in again.
@@ -135,7 +135,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn take_back(&self, device: DeviceId) -> Result<(), Failure> {
-        self.ask_feature(TakeBack { device }).await.map(drop)
+        self.ask_feature(RevokeDevice { device }).await.map(drop)
     }
 
     async fn renewed(&self) -> Result<(), Failure> {

@@ -1,12 +1,12 @@
 //! Creating, listing and revoking invitations, and the chat's name that they show.
 
-use chatty_core::chat::features::chat_name::{ChatInfo, GetChatInfo, SetChatName};
+use chatty_core::chat::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
 use chatty_core::chat::features::invite::{
     CreatedInvitation, InvitationInfo, InvitationList, Invite, ListInvitations, RevokeInvitations,
 };
 use chatty_core::client::Failure;
 
-use super::{Chat, confused};
+use super::{Chat, unexpected_answer};
 
 impl Chat {
     /// Like [`Self::invite`], but also returns the invitation's ID and whom it admits.
@@ -23,7 +23,10 @@ impl Chat {
             Some(room) => Some(self.room_id(room).await?),
             None => None,
         };
-        self.ask_told(Invite { room, until_ms, people }).await?.pop().ok_or_else(confused)
+        self.query_updates(Invite { room, until_ms, people })
+            .await?
+            .pop()
+            .ok_or_else(unexpected_answer)
     }
 
     /// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
@@ -32,7 +35,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn invitations(&self) -> Result<Vec<InvitationInfo>, Failure> {
-        let pieces: Vec<InvitationList> = self.ask_told(ListInvitations {}).await?;
+        let pieces: Vec<InvitationList> = self.query_updates(ListInvitations {}).await?;
         // After a failover, the next server sends the list from its start.
         let start = pieces.iter().rposition(|piece| piece.is_first).unwrap_or(0);
         Ok(pieces.into_iter().skip(start).flat_map(|piece| piece.invitations).collect())
@@ -51,7 +54,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn chat_info(&self) -> Result<ChatInfo, Failure> {
-        self.ask_told(GetChatInfo {}).await?.pop().ok_or_else(confused)
+        self.query_updates(GetChatInfo {}).await?.pop().ok_or_else(unexpected_answer)
     }
 
     /// Sets the chat's name, or removes it if `name` is empty. Only the owner can.

@@ -3,22 +3,22 @@
 use std::time::Duration;
 
 use chatty_core::chat::features::TopicLine;
-use chatty_core::chat::features::ban::{Ban, Sentence};
-use chatty_core::chat::features::doors::{Door, Listing, SetRoom, Writers};
-use chatty_core::chat::features::group::Group;
-use chatty_core::chat::features::hand_over::HandOver;
-use chatty_core::chat::features::let_in::LetIn;
-use chatty_core::chat::features::quiet::Quiet;
-use chatty_core::chat::features::settings::Switch;
-use chatty_core::chat::features::whom::Whom;
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::moderation::admit::AdmitUser;
+use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
+use chatty_core::chat::features::moderation::quiet::SetReadOnly;
+use chatty_core::chat::features::moderation::transfer::TransferRoom;
+use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::policy::{Door, Listing, SetRoom, Writers};
+use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::event::{Rank, Retention};
 
-use super::names::check;
-use super::{Chat, confused};
+use super::names::check_room_ref;
+use super::{Chat, unexpected_answer};
 
-fn whom(nick: &str) -> Whom {
-    Whom::Nick(nick.to_owned())
+fn by_nick(nick: &str) -> UserRef {
+    UserRef::Nick(nick.to_owned())
 }
 
 impl Chat {
@@ -34,8 +34,8 @@ impl Chat {
         reason: &str,
     ) -> Result<(), Failure> {
         let for_ms = time.map_or(0, |time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
-        let sentence = Sentence::Banned { for_ms, reason: reason.to_owned() };
-        let ban = Ban { room: self.room_id(room).await?, whom: whom(nick), sentence };
+        let sentence = BanAction::Banned { for_ms, reason: reason.to_owned() };
+        let ban = Ban { room: self.room_id(room).await?, whom: by_nick(nick), sentence };
         self.ask_feature(ban).await.map(drop)
     }
 
@@ -44,8 +44,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn unban(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, whom(nick));
-        self.ask_feature(Ban { room, whom, sentence: Sentence::Lifted }).await.map(drop)
+        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
+        self.ask_feature(Ban { room, whom, sentence: BanAction::Lifted }).await.map(drop)
     }
 
     /// Makes a user read-only in a room, or lets them post again.
@@ -53,8 +53,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn quiet(&self, room: &str, nick: &str, to: Switch) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, whom(nick));
-        self.ask_feature(Quiet { room, whom, to }).await.map(drop)
+        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
+        self.ask_feature(SetReadOnly { room, whom, to }).await.map(drop)
     }
 
     /// Sets who can join a room, who sees it in the list, and who can post. `None` leaves a setting
@@ -78,8 +78,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn let_in(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, whom(nick));
-        self.ask_feature(LetIn { room, whom }).await.map(drop)
+        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
+        self.ask_feature(AdmitUser { room, whom }).await.map(drop)
     }
 
     /// Transfers a room to one of its members, who becomes its founder.
@@ -87,8 +87,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only the founder can do this.
     pub async fn make_founder(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, to) = (self.room_id(room).await?, whom(nick));
-        self.ask_feature(HandOver { room, to }).await.map(drop)
+        let (room, to) = (self.room_id(room).await?, by_nick(nick));
+        self.ask_feature(TransferRoom { room, to }).await.map(drop)
     }
 
     /// Creates a private room with these users. Returns its name, which is derived from theirs if
@@ -97,10 +97,10 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn group(&self, name: Option<&str>, people: &[String]) -> Result<String, Failure> {
-        let people = people.iter().map(|nick| whom(nick)).collect();
-        match self.ask_feature(Group { name: name.map(str::to_owned), people }).await? {
+        let people = people.iter().map(|nick| by_nick(nick)).collect();
+        match self.ask_feature(CreateGroup { name: name.map(str::to_owned), people }).await? {
             Answer::Opened(opened) => Ok(opened.room.name),
-            _ => Err(confused()),
+            _ => Err(unexpected_answer()),
         }
     }
 
@@ -109,11 +109,11 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn topic(&self, room: &str, text: Option<&str>) -> Result<String, Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         let (room, text) = (room.to_owned(), text.map(str::to_owned));
         match self.ask(Ask::Topic { room, text }).await? {
             Answer::Topic(topic) => Ok(topic.topic),
-            _ => Err(confused()),
+            _ => Err(unexpected_answer()),
         }
     }
 
@@ -130,7 +130,7 @@ impl Chat {
         let room = self.room_id(room).await?;
         match self.ask_feature(TopicLine { room }).await? {
             Answer::Page(page) => Ok(TopicLine::read(&page.lines, topic)),
-            _ => Err(confused()),
+            _ => Err(unexpected_answer()),
         }
     }
 
@@ -139,7 +139,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn kick(&self, room: &str, nick: &str, reason: &str) -> Result<(), Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         let (room, nick, reason) = (room.to_owned(), nick.to_owned(), reason.to_owned());
         self.ask(Ask::Kick { room, nick, reason }).await.map(drop)
     }
@@ -149,7 +149,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn role(&self, room: &str, nick: &str, rank: Rank) -> Result<(), Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         let (room, nick) = (room.to_owned(), nick.to_owned());
         self.ask(Ask::Role { room, nick, rank }).await.map(drop)
     }
@@ -159,7 +159,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn keep(&self, room: &str, keep: Retention) -> Result<(), Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         self.ask(Ask::Keep { room: room.to_owned(), keep }).await.map(drop)
     }
 }

@@ -3,15 +3,15 @@
 //! Calls about an existing room also accept its ID, as formatted by
 //! [`by_id`](chatty_core::session::by_id).
 
-use chatty_core::chat::features::names::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
+use chatty_core::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Code, Named, check_nick, check_room, id_and_name};
 
-use super::{Chat, confused, invalid};
+use super::{Chat, invalid, unexpected_answer};
 
 /// Checks that the text is a valid room name, alone or with an ID.
-pub(super) fn check(room: &str) -> Result<(), Failure> {
+pub(super) fn check_room_ref(room: &str) -> Result<(), Failure> {
     check_room(id_and_name(room).1).map_err(invalid)
 }
 
@@ -22,13 +22,15 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn room_id(&self, room: &str) -> Result<RoomId, Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         if let (Some(room), _) = id_and_name(room) {
             return Ok(room);
         }
         match self.ask_feature(FindRoom { name: room.to_owned() }).await {
-            Ok(Answer::Rooms(list)) => list.rooms.first().map(|room| room.id).ok_or_else(confused),
-            Ok(_) => Err(confused()),
+            Ok(Answer::Rooms(list)) => {
+                list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer)
+            }
+            Ok(_) => Err(unexpected_answer()),
             // Either the room doesn't exist, or the server is of the first release, which uses
             // these IDs for all rooms.
             Err(Failure::Refused(Code::Unknown, _)) => Ok(RoomId::public(room)),
@@ -81,10 +83,10 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn find_room(&self, room: &str) -> Result<Option<String>, Failure> {
-        check(room)?;
+        check_room_ref(room)?;
         match self.ask(Ask::Topic { room: room.to_owned(), text: None }).await {
             Ok(Answer::Topic(topic)) => Ok(Some(topic.room)),
-            Ok(_) => Err(confused()),
+            Ok(_) => Err(unexpected_answer()),
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
             Err(failure) => Err(failure),
         }
@@ -98,7 +100,7 @@ impl Chat {
         check_nick(nick).map_err(invalid)?;
         match self.ask(Ask::Nick { nick: nick.to_owned() }).await? {
             Answer::Named(named) => Ok(named),
-            _ => Err(confused()),
+            _ => Err(unexpected_answer()),
         }
     }
 }
@@ -112,7 +114,7 @@ mod tests {
     fn room_is_given_by_name_or_by_id_and_name() {
         for (name, is_one) in [("tea", true), ("#tea", false)] {
             let said = [name.to_owned(), by_id(RoomId::new(7), name)];
-            assert_eq!(said.map(|room| check(&room).is_ok()), [is_one; 2], "{name}");
+            assert_eq!(said.map(|room| check_room_ref(&room).is_ok()), [is_one; 2], "{name}");
         }
     }
 }

@@ -1,17 +1,17 @@
 //! A room's pinned messages.
 
-use chatty_core::chat::features::pins::{Pin, Pins, Place};
+use chatty_core::chat::features::timeline::pins::{ListPins, Pin, Place};
 use chatty_core::client::{Answer, Failure};
 use chatty_core::id::{AccountId, Mid, Origin};
 use chatty_core::session::{Code, Line, PAGE_LINES_MAX, Target, id_and_name};
 use chatty_core::time::{Hlc, Key};
 
-use super::{Chat, confused};
-use crate::view::Message;
+use super::{Chat, unexpected_answer};
+use crate::events::Message;
 
 /// Most messages reach a server within this time of getting their ID. Messages written offline
 /// arrive later.
-const SAID_WITHIN_MS: u64 = 60_000;
+const SENT_WITHIN_MS: u64 = 60_000;
 /// The maximum number of pages to search for a message that arrived later.
 const PAGES_MAX: usize = 20;
 /// The maximum clock skew between servers.
@@ -25,8 +25,8 @@ impl Chat {
     pub async fn pins(&self, room: &str) -> Result<Vec<Message>, Failure> {
         let name = self.room_name(room).await?;
         let id = self.room_id(room).await?;
-        let Answer::Page(page) = self.ask_feature(Pins { room: id }).await? else {
-            return Err(confused());
+        let Answer::Page(page) = self.ask_feature(ListPins { room: id }).await? else {
+            return Err(unexpected_answer());
         };
         let me = self.state().account.unwrap_or_default();
         let read = |line| Message::of(line, false, Some(&name), me);
@@ -38,8 +38,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn pin(&self, room: &str, line: Mid) -> Result<(), Failure> {
-        let author = self.line(room, line).await?.event.actor;
-        self.place(room, (author, line), Place::Up).await
+        let author = self.find_message(room, line).await?.event.actor;
+        self.set_pin(room, (author, line), Place::Up).await
     }
 
     /// Unpins a message.
@@ -54,10 +54,10 @@ impl Chat {
                 format!("{line} is not pinned in {room}; `pins {room} --json` lists the pins");
             return Err(Failure::Refused(Code::Unknown, why));
         };
-        self.place(room, (pinned.account, line), Place::Down).await
+        self.set_pin(room, (pinned.account, line), Place::Down).await
     }
 
-    async fn place(
+    async fn set_pin(
         &self,
         room: &str,
         (author, line): (AccountId, Mid),
@@ -69,9 +69,9 @@ impl Chat {
 
     /// Finds a message by its ID. The search starts shortly after the time in the ID, where most
     /// messages are.
-    async fn line(&self, room: &str, mid: Mid) -> Result<Line, Failure> {
+    async fn find_message(&self, room: &str, mid: Mid) -> Result<Line, Failure> {
         let key = |ms| Key { hlc: Hlc::at_ms(ms), origin: Origin::new(0), seq: 0 };
-        let soon = key(mid.unix_ms().saturating_add(SAID_WITHIN_MS));
+        let soon = key(mid.unix_ms().saturating_add(SENT_WITHIN_MS));
         let oldest = key(mid.unix_ms().saturating_sub(SKEW_MAX_MS));
         for (mut before, until) in [(Some(soon), oldest), (None, soon)] {
             for _ in 0..PAGES_MAX {

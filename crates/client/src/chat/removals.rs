@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::chat::features::removed::Rejoin;
+use chatty_core::chat::features::moderation::removed::Rejoin;
 use chatty_core::client::{Client, ClientEvent};
 use chatty_core::id::RoomId;
 use chatty_core::session::RoomClosed;
 use chatty_core::time::Key;
 
 use super::Chat;
-use crate::view::Happening;
+use crate::events::Happening;
 
 /// The most removals of each kind that are remembered: as many as events may wait for a program.
 const REMEMBERED_MAX: usize = 8192;

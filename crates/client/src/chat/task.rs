@@ -11,19 +11,19 @@ use chatty_core::session::{Level, Target};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::State;
-use super::account::Account;
 use super::removals::Removals;
+use super::stored_account::Account;
 use crate::driver::Driver;
-use crate::view::Event;
+use crate::events::Event;
 
 /// The maximum number of events queued for the program. At this limit the client stops reading,
 /// unless a call awaits its answer, and the server later reports the gap.
 const EVENTS_MAX: usize = 8192;
 
 /// Submits a request to the driver.
-type Asking = Box<dyn FnOnce(&mut Driver) + Send>;
+type RequestFn = Box<dyn FnOnce(&mut Driver) + Send>;
 /// Handles the request's success or failure.
-type Answered = Box<dyn FnOnce(&mut Driver, Option<Failure>) + Send>;
+type CompletionFn = Box<dyn FnOnce(&mut Driver, Option<Failure>) + Send>;
 
 /// A call from the program to its session.
 pub(super) enum Call {
@@ -42,14 +42,14 @@ pub(super) enum Call {
     /// A feature request with this ticket.
     Feature {
         ticket: Ticket,
-        ask: Asking,
+        ask: RequestFn,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
     /// A feature request whose result is the updates that the server sends for it.
-    Told {
+    Query {
         ticket: Ticket,
-        ask: Asking,
-        done: Answered,
+        ask: RequestFn,
+        done: CompletionFn,
     },
     /// The password has changed, so older tokens are invalid.
     Renewed,
@@ -70,18 +70,18 @@ pub(super) struct Task {
     /// Events that the program has not taken yet.
     waiting: VecDeque<Event>,
     asks: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
-    telling: BTreeMap<Ticket, Answered>,
+    queries: BTreeMap<Ticket, CompletionFn>,
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
     /// Messages that hold a permit of the send window.
     unanswered: BTreeSet<Ticket>,
-    goodbyes: Vec<oneshot::Sender<()>>,
+    detach_waiters: Vec<oneshot::Sender<()>>,
 }
 
 /// Whether the task continues.
 #[derive(PartialEq, Eq)]
 enum Flow {
-    On,
-    Over,
+    Continue,
+    Stop,
 }
 
 impl Task {
@@ -101,10 +101,10 @@ impl Task {
             window,
             waiting: VecDeque::new(),
             asks: BTreeMap::new(),
-            telling: BTreeMap::new(),
+            queries: BTreeMap::new(),
             sends: BTreeMap::new(),
             unanswered: left,
-            goodbyes: Vec::new(),
+            detach_waiters: Vec::new(),
         }
     }
 
@@ -121,7 +121,7 @@ impl Task {
         let mut calling = true;
         loop {
             let awaits =
-                !(self.asks.is_empty() && self.telling.is_empty() && self.sends.is_empty());
+                !(self.asks.is_empty() && self.queries.is_empty() && self.sends.is_empty());
             let reads = self.waiting.len() < EVENTS_MAX || awaits;
             let waits = listening && !self.waiting.is_empty();
             tokio::select! {
@@ -144,7 +144,7 @@ impl Task {
                     }
                 },
                 event = self.driver.next(), if reads => {
-                    if self.on_event(event, listening) == Flow::Over {
+                    if self.on_event(event, listening) == Flow::Stop {
                         break;
                     }
                 }
@@ -156,7 +156,7 @@ impl Task {
         self.save();
         self.window.close();
         self.driver.settle(Duration::from_millis(200)).await;
-        for done in self.goodbyes {
+        for done in self.detach_waiters {
             // An error means that the caller has stopped waiting.
             let _ = done.send(());
         }
@@ -171,7 +171,7 @@ impl Task {
         if let Err(error) = self.account.save(self.driver.client()) {
             self.waiting.push_back(Event::Notice(error.to_string()));
             // Report the error only once.
-            self.account.give_up();
+            self.account.stop_saving();
         }
     }
 
@@ -192,8 +192,8 @@ impl Task {
                 self.asks.insert(ticket, reply);
                 ask(&mut self.driver);
             }
-            Call::Told { ticket, ask, done } => {
-                self.telling.insert(ticket, done);
+            Call::Query { ticket, ask, done } => {
+                self.queries.insert(ticket, done);
                 ask(&mut self.driver);
             }
             Call::Renewed => {
@@ -205,7 +205,7 @@ impl Task {
                 let _ = reply.send(client.clock_ms(now));
             }),
             Call::Detach(done) => {
-                self.goodbyes.push(done);
+                self.detach_waiters.push(done);
                 self.driver.command(Command::Detach);
             }
         }
@@ -213,19 +213,19 @@ impl Task {
 
     fn on_event(&mut self, event: ClientEvent, listening: bool) -> Flow {
         let flow = match &event {
-            ClientEvent::Ended(_) => Flow::Over,
-            _ => Flow::On,
+            ClientEvent::Ended(_) => Flow::Stop,
+            _ => Flow::Continue,
         };
-        self.note(&event);
+        self.update_state(&event);
         if Removals::concerns(&event) {
             self.removals.send_modify(|removals| removals.note(&event, self.driver.client()));
         }
         let event = match event {
             ClientEvent::Answered { ticket, answer } => {
                 if let Answer::Named(named) = &answer {
-                    self.named(&named.nick, named.taken.is_none());
+                    self.set_nick(&named.nick, named.taken.is_none());
                 }
-                if let Some(done) = self.telling.remove(&ticket) {
+                if let Some(done) = self.queries.remove(&ticket) {
                     done(&mut self.driver, None);
                 }
                 if let Some(reply) = self.asks.remove(&ticket) {
@@ -235,14 +235,14 @@ impl Task {
                 return flow;
             }
             ClientEvent::Message(state) => {
-                self.answered(state.ticket);
+                self.release_permit(state.ticket);
                 if let Some(reply) = self.sends.remove(&state.ticket) {
                     let _ = reply.send(Ok(state.clone()));
                 }
                 ClientEvent::Message(state)
             }
             ClientEvent::Failed { ticket, failure } => {
-                self.answered(ticket);
+                self.release_permit(ticket);
                 if let Some(reply) = self.sends.remove(&ticket) {
                     let _ = reply.send(Err(failure));
                     return flow;
@@ -251,7 +251,7 @@ impl Task {
                     let _ = reply.send(Err(failure));
                     return flow;
                 }
-                if let Some(done) = self.telling.remove(&ticket) {
+                if let Some(done) = self.queries.remove(&ticket) {
                     done(&mut self.driver, Some(failure));
                     return flow;
                 }
@@ -269,20 +269,20 @@ impl Task {
     }
 
     /// Frees an answered message's slot in the send window.
-    fn answered(&mut self, ticket: Ticket) {
+    fn release_permit(&mut self, ticket: Ticket) {
         if self.unanswered.remove(&ticket) {
             self.window.add_permits(1);
         }
     }
 
-    fn named(&mut self, nick: &str, is_wish: bool) {
+    fn set_nick(&mut self, nick: &str, is_wish: bool) {
         self.state.send_modify(|state| nick.clone_into(&mut state.nick));
         if is_wish {
             self.account.renamed(nick);
         }
     }
 
-    fn note(&mut self, event: &ClientEvent) {
+    fn update_state(&mut self, event: &ClientEvent) {
         match event {
             ClientEvent::Attached(Attached { server, account, nick, .. }) => {
                 let servers = self.driver.client().servers();
@@ -297,22 +297,22 @@ impl Task {
                 self.save();
             }
             ClientEvent::Held { server, why } => self.state.send_modify(|state| {
-                state.trouble(server.as_str(), why);
+                state.record_error(server.as_str(), why);
             }),
             ClientEvent::Lost { server, why } => self.state.send_modify(|state| {
                 state.server = None;
                 if *why != LostWhy::Looking {
-                    state.trouble(server.as_str(), why);
+                    state.record_error(server.as_str(), why);
                 }
             }),
             ClientEvent::Unreachable { addr, why } => self.state.send_modify(|state| {
-                state.trouble(addr, why);
+                state.record_error(addr, why);
             }),
             ClientEvent::Message(_) => {
                 self.state
                     .send_if_modified(|state| !std::mem::take(&mut state.troubles).is_empty());
             }
-            ClientEvent::Named { nick, taken } => self.named(nick, taken.is_none()),
+            ClientEvent::Named { nick, taken } => self.set_nick(nick, taken.is_none()),
             ClientEvent::Ended(why) => self.state.send_modify(|state| {
                 state.server = None;
                 state.ended = Some(why.clone());

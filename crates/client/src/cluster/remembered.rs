@@ -3,13 +3,13 @@
 
 use std::path::PathBuf;
 
-use crate::own_files;
+use crate::private_files;
 
 /// Relative to the user's state folder.
 const FILE: &str = "chatty/cluster.url";
 
 fn file() -> Option<PathBuf> {
-    Some(own_files::state_folder()?.join(FILE))
+    Some(private_files::state_folder()?.join(FILE))
 }
 
 /// Reads the saved URL, if any.
@@ -22,6 +22,6 @@ pub(super) fn read() -> Option<String> {
 pub(super) fn write(url: &str) {
     if let Some(file) = file() {
         let folder = file.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let _ = folder.and_then(|()| own_files::write(&file, format!("{url}\n").as_bytes()));
+        let _ = folder.and_then(|()| private_files::write(&file, format!("{url}\n").as_bytes()));
     }
 }

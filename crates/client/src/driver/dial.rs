@@ -13,11 +13,11 @@ use tokio::sync::Notify;
 use tokio::time::timeout;
 
 use super::Sockets;
-use super::door::Opening;
-use super::link::{Link, Quic};
+use super::connection::{Quic, ServerConnection};
+use super::custom_transport::Opening;
 
 /// The state machine times out dials itself. This only cleans up forgotten ones.
-const DIAL_MAX: Duration = Duration::from_secs(15);
+const DIAL_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for QUIC before also trying TCP.
 pub(super) const HEAD_START: Duration = Duration::from_secs(1);
 /// The head start if the last server was reached over TCP, which suggests that UDP is blocked.
@@ -27,7 +27,7 @@ const HTTPS_AFTER: Duration = Duration::from_secs(2);
 
 /// A server, and everything needed to dial it.
 #[derive(Clone)]
-pub(super) struct Whom {
+pub(super) struct DialTarget {
     pub(super) sockets: Sockets,
     pub(super) trust: Trust,
     /// host:port.
@@ -38,99 +38,108 @@ pub(super) struct Whom {
 
 /// Why a dial failed.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum NoLink {
+pub(super) enum DialFailure {
     /// The peer does not belong to this cluster.
-    Stranger(String),
+    WrongCluster(String),
     /// The server answered but is currently unavailable.
     Refused(String),
     /// There was no answer. Another transport may work.
-    Silent(String),
+    NoAnswer(String),
 }
 
-impl From<DialError> for NoLink {
+impl From<DialError> for DialFailure {
     fn from(error: DialError) -> Self {
         let why = error.to_string();
         match error {
-            DialError::WrongCluster { .. } => Self::Stranger(why),
+            DialError::WrongCluster { .. } => Self::WrongCluster(why),
             DialError::Unresolved { .. }
-            | DialError::OutOfTime { .. }
+            | DialError::CertificateExpired { .. }
             | DialError::CertificateRefused { .. }
             | DialError::Busy { .. }
             | DialError::Refused { .. }
-            | DialError::Unintelligible { .. }
+            | DialError::IncompatibleVersion { .. }
             | DialError::NotAServer
             | DialError::Stopped => Self::Refused(why),
             DialError::Unreachable { .. }
-            | DialError::NoWay { .. }
+            | DialError::NoRoute { .. }
             | DialError::TimedOut { .. }
             | DialError::Tcp { .. }
-            | DialError::Transport { .. } => Self::Silent(why),
+            | DialError::Transport { .. } => Self::NoAnswer(why),
         }
     }
 }
 
 /// Dials a server over all transports. Benchmarks with shared sockets use only QUIC.
 pub(super) async fn dial(
-    whom: Whom,
+    whom: DialTarget,
     conn: Conn,
     head_start: Duration,
-) -> Result<Box<Link>, NoLink> {
-    let quic = async { open(conn, reach(&whom).await?).await };
+) -> Result<Box<ServerConnection>, DialFailure> {
+    let quic = async { open(conn, connect_quic(&whom).await?).await };
     if matches!(whom.sockets, Sockets::Shared(_)) {
         return quic.await;
     }
     let (named, https) = (over_tcp(&whom, conn, Port::Named), over_tcp(&whom, conn, Port::Https));
-    first(quic, first(named, https, HTTPS_AFTER), head_start).await
+    race(quic, race(named, https, HTTPS_AFTER), head_start).await
 }
 
 /// Waits for a custom transport to connect.
-pub(super) async fn by_door(conn: Conn, opening: Opening) -> Result<Box<Link>, NoLink> {
-    let streams = opening.await.map_err(NoLink::Silent)?;
-    Ok(Box::new(Link::by_door(conn, streams)))
+pub(super) async fn dial_custom(
+    conn: Conn,
+    opening: Opening,
+) -> Result<Box<ServerConnection>, DialFailure> {
+    let streams = opening.await.map_err(DialFailure::NoAnswer)?;
+    Ok(Box::new(ServerConnection::over_custom(conn, streams)))
 }
 
 /// Performs the QUIC handshake.
-pub(super) async fn reach(whom: &Whom) -> Result<Quic, NoLink> {
+pub(super) async fn connect_quic(whom: &DialTarget) -> Result<Quic, DialFailure> {
     let endpoint = match &whom.sockets {
         // A machine without UDP may have TCP.
-        Sockets::Own => Endpoint::client().map_err(|error| NoLink::Silent(error.to_string()))?,
+        Sockets::Own => {
+            Endpoint::client().map_err(|error| DialFailure::NoAnswer(error.to_string()))?
+        }
         Sockets::Shared(endpoint) => endpoint.clone(),
     };
-    let (addr, connection) = endpoint.dial_name(&whom.addr, &whom.trust, DIAL_MAX).await?;
+    let (addr, connection) = endpoint.dial_name(&whom.addr, &whom.trust, DIAL_TIMEOUT).await?;
     Ok(Quic::new(endpoint, addr, connection))
 }
 
 /// Opens the session's stream.
-pub(super) async fn open(conn: Conn, quic: Quic) -> Result<Box<Link>, NoLink> {
+pub(super) async fn open(conn: Conn, quic: Quic) -> Result<Box<ServerConnection>, DialFailure> {
     let opened = quic.connection.open_bi().await;
-    let streams = opened.map_err(|error| NoLink::Refused(error.to_string()))?;
-    Ok(Box::new(Link::over_quic(conn, quic, streams)))
+    let streams = opened.map_err(|error| DialFailure::Refused(error.to_string()))?;
+    Ok(Box::new(ServerConnection::over_quic(conn, quic, streams)))
 }
 
 /// Anything may answer on TCP, such as a proxy, so a failure says nothing about the server.
-async fn over_tcp(whom: &Whom, conn: Conn, port: Port) -> Result<Box<Link>, NoLink> {
+async fn over_tcp(
+    whom: &DialTarget,
+    conn: Conn,
+    port: Port,
+) -> Result<Box<ServerConnection>, DialFailure> {
     let others: &[String] = match port {
         Port::Named => &whom.listeners,
         Port::Https => &[],
     };
-    let dialled = tcp::dial_name(&whom.addr, port, others, &whom.trust, DIAL_MAX).await;
-    let halves = dialled.map_err(|error| NoLink::Silent(error.to_string()))?;
-    Ok(Box::new(Link::over_tcp(conn, whom.addr.clone(), halves)))
+    let dialled = tcp::dial_name(&whom.addr, port, others, &whom.trust, DIAL_TIMEOUT).await;
+    let halves = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
+    Ok(Box::new(ServerConnection::over_tcp(conn, whom.addr.clone(), halves)))
 }
 
 /// Returns whichever of two attempts connects first. The second starts when the first has failed
 /// without an answer or has had its head start. If neither connects, the first one's error is
 /// returned.
-async fn first<T>(
-    one: impl Future<Output = Result<T, NoLink>>,
-    other: impl Future<Output = Result<T, NoLink>>,
+async fn race<T>(
+    one: impl Future<Output = Result<T, DialFailure>>,
+    other: impl Future<Output = Result<T, DialFailure>>,
     head_start: Duration,
-) -> Result<T, NoLink> {
+) -> Result<T, DialFailure> {
     let is_over = Notify::new();
     // `try_join!` stops at the first `Err`, so `Err` here carries any final result.
     let one = async {
         match one.await {
-            Err(NoLink::Silent(why)) => {
+            Err(DialFailure::NoAnswer(why)) => {
                 is_over.notify_one();
                 Ok(why)
             }
@@ -141,12 +150,12 @@ async fn first<T>(
         // Start on either the notification or the timeout.
         let _ = timeout(head_start, is_over.notified()).await;
         match other.await {
-            Ok(reached) => Err(Ok::<T, NoLink>(reached)),
+            Ok(reached) => Err(Ok::<T, DialFailure>(reached)),
             Err(_) => Ok(()),
         }
     };
     match tokio::try_join!(one, other) {
-        Ok((why, ())) => Err(NoLink::Silent(why)),
+        Ok((why, ())) => Err(DialFailure::NoAnswer(why)),
         Err(settled) => settled,
     }
 }
@@ -159,24 +168,25 @@ mod tests {
 
     const HOUR: Duration = Duration::from_hours(1);
 
-    fn silent(why: &str) -> Result<u8, NoLink> {
-        Err(NoLink::Silent(why.into()))
+    fn silent(why: &str) -> Result<u8, DialFailure> {
+        Err(DialFailure::NoAnswer(why.into()))
     }
 
     #[tokio::test]
     async fn fallback_starts_when_first_attempt_is_silent_or_slow() {
-        assert_eq!(first(ready(Ok(1)), ready(Ok(2)), Duration::ZERO).await, Ok(1));
-        assert_eq!(first(ready(silent("one")), ready(Ok(2)), HOUR).await, Ok(2));
-        assert_eq!(first(pending(), ready(Ok(2)), Duration::ZERO).await, Ok(2));
+        assert_eq!(race(ready(Ok(1)), ready(Ok(2)), Duration::ZERO).await, Ok(1));
+        assert_eq!(race(ready(silent("one")), ready(Ok(2)), HOUR).await, Ok(2));
+        assert_eq!(race(pending(), ready(Ok(2)), Duration::ZERO).await, Ok(2));
     }
 
     #[tokio::test]
     async fn first_error_is_reported_and_any_answer_is_final() {
-        let why = first(ready(silent("one")), ready(silent("other")), HOUR).await;
+        let why = race(ready(silent("one")), ready(silent("other")), HOUR).await;
         assert_eq!(why, silent("one"));
-        let answers: [fn(String) -> NoLink; 2] = [NoLink::Refused, NoLink::Stranger];
+        let answers: [fn(String) -> DialFailure; 2] =
+            [DialFailure::Refused, DialFailure::WrongCluster];
         for answer in answers.map(|answer| move || Err::<u8, _>(answer("no".into()))) {
-            assert_eq!(first(ready(answer()), pending(), HOUR).await, answer());
+            assert_eq!(race(ready(answer()), pending(), HOUR).await, answer());
         }
     }
 }

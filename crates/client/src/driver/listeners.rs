@@ -6,10 +6,10 @@
 use std::path::PathBuf;
 
 use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::over_tcp::OverTcp;
+use chatty_core::chat::features::admin::tcp_addresses::TcpAddresses;
 use chatty_core::session::Item;
 
-use crate::own_files;
+use crate::private_files;
 
 /// The maximum number of cached servers. Beyond it, only the latest announcement is kept.
 const SERVERS_MAX: usize = 256;
@@ -17,13 +17,13 @@ const SERVERS_MAX: usize = 256;
 /// The cache of announced TCP listeners.
 #[derive(Default)]
 pub(super) struct Listeners {
-    known: OverTcp,
+    known: TcpAddresses,
     file: Option<PathBuf>,
 }
 
 impl Listeners {
     /// Loads the listeners that an earlier process saved in this file.
-    pub(super) fn kept_in(file: PathBuf) -> Self {
+    pub(super) fn load(file: PathBuf) -> Self {
         let kept = std::fs::read(&file).ok().and_then(|kept| serde_json::from_slice(&kept).ok());
         Self { known: kept.unwrap_or_default(), file: Some(file) }
     }
@@ -34,23 +34,23 @@ impl Listeners {
     }
 
     /// Handles an item if it announces listeners, and returns whether it did.
-    pub(super) fn hear(&mut self, item: &Item) -> bool {
+    pub(super) fn handle_item(&mut self, item: &Item) -> bool {
         let Item::Fact(fact) = item else { return false };
-        let Some(told) = OverTcp::read(fact) else { return false };
+        let Some(told) = TcpAddresses::read(fact) else { return false };
         if told.servers.iter().any(|(addr, at)| self.known.servers.get(addr) != Some(at)) {
             self.known.servers.extend(told.servers.clone());
             if self.known.servers.len() > SERVERS_MAX {
                 self.known = told;
             }
-            self.keep();
+            self.save();
         }
         true
     }
 
     /// Failure is ignored: the next process just tries only the default ports.
-    fn keep(&self) {
+    fn save(&self) {
         if let (Some(file), Ok(known)) = (&self.file, serde_json::to_vec(&self.known)) {
-            let _ = own_files::write(file, &known);
+            let _ = private_files::write(file, &known);
         }
     }
 }

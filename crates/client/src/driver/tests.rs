@@ -4,13 +4,13 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 
 use chatty_core::chat::features::ListRooms;
-use chatty_core::chat::features::over_tcp::OverTcp;
+use chatty_core::chat::features::admin::tcp_addresses::TcpAddresses;
 use chatty_core::client::{Ask, Attached};
 use chatty_core::id::{AccountId, ClusterId, Origin, ServerId, Slot};
 use chatty_core::kit;
 use chatty_core::session::{Plain, Pong, RoomList, Welcome};
-use chatty_net::outlet::{Flushed, Outlet};
 use chatty_net::pki::SERVER_VALIDITY;
+use chatty_net::sink::{FlushingSink, FrameSink};
 use chatty_net::{
     Accepted, Authority, Credentials, FrameReader, FrameWriter, Identity, ServerEndpointConfig,
 };
@@ -26,10 +26,10 @@ use super::*;
 use chatty_core::client::ClientEvent;
 
 /// The timeout for things that should happen promptly. Only a failing test waits this long.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 async fn soon<T>(fact: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, fact).await.expect("it did not happen")
+    tokio::time::timeout(TIMEOUT, fact).await.expect("it did not happen")
 }
 
 struct Server {
@@ -96,15 +96,15 @@ impl Server {
     }
 
     /// Accepts the next TCP client.
-    async fn takes_over_tcp(&self) -> JoinHandle<()> {
+    async fn accept_tcp(&self) -> JoinHandle<()> {
         let (stream, _) = self.listener.accept().await.unwrap();
         let (from, to) = tokio::io::split(self.tls().accept(stream).await.unwrap());
-        tokio::spawn(serve(FrameReader::new(from), FrameWriter::new(Flushed::new(to))))
+        tokio::spawn(serve(FrameReader::new(from), FrameWriter::new(FlushingSink::new(to))))
     }
 }
 
 /// Accepts the next QUIC client.
-async fn takes_over_quic(endpoint: &Endpoint) -> JoinHandle<()> {
+async fn accept_quic(endpoint: &Endpoint) -> JoinHandle<()> {
     let Some(Accepted::Client { connection }) = endpoint.accept().await else {
         panic!("no client")
     };
@@ -113,7 +113,7 @@ async fn takes_over_quic(endpoint: &Endpoint) -> JoinHandle<()> {
 }
 
 /// Answers like a server without rooms.
-async fn serve(mut from: FrameReader<impl AsyncRead + Unpin>, mut to: FrameWriter<impl Outlet>) {
+async fn serve(mut from: FrameReader<impl AsyncRead + Unpin>, mut to: FrameWriter<impl FrameSink>) {
     while let Ok(Some(frame)) = from.next().await {
         let item = match Request::decode(frame.kind, &frame.body).unwrap() {
             Request::Attach(_) => Item::Welcome(welcome()),
@@ -160,7 +160,7 @@ async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
 }
 
 /// Requests the room list and waits for the answer.
-async fn talks(driver: &mut Driver) {
+async fn round_trip(driver: &mut Driver) {
     driver.command(Command::Ask { ticket: Ticket(1), ask: Ask::Rooms });
     while !matches!(driver.next().await, ClientEvent::Answered { .. }) {}
 }
@@ -170,9 +170,9 @@ async fn falls_back_to_tcp_and_reconnects_after_cut() {
     let server = Server::over_tcp_alone().await;
     let mut driver = server.client();
     for _ in 0..2 {
-        let attached = async { tokio::join!(server.takes_over_tcp(), attached(&mut driver)) };
+        let attached = async { tokio::join!(server.accept_tcp(), attached(&mut driver)) };
         let (serving, _) = soon(attached).await;
-        soon(talks(&mut driver)).await;
+        soon(round_trip(&mut driver)).await;
         serving.abort();
     }
 }
@@ -182,30 +182,30 @@ async fn prefers_quic_when_both_transports_answer() {
     let mut server = Server::over_tcp_alone().await;
     let endpoint = server.let_udp_through();
     let mut driver = server.client();
-    let attached = async { tokio::join!(takes_over_quic(&endpoint), attached(&mut driver)) };
+    let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
     tokio::select! {
         _ = soon(attached) => {}
-        _ = server.takes_over_tcp() => panic!("it came over TCP"),
+        _ = server.accept_tcp() => panic!("it came over TCP"),
     }
-    soon(talks(&mut driver)).await;
+    soon(round_trip(&mut driver)).await;
 }
 
 #[tokio::test]
 async fn returns_to_quic_without_reporting_a_loss() {
     let mut server = Server::over_tcp_alone().await;
     let mut driver = server.client();
-    driver.back.pause = Duration::ZERO;
-    soon(async { tokio::join!(server.takes_over_tcp(), attached(&mut driver)) }).await;
+    driver.quic_upgrade.pause = Duration::ZERO;
+    soon(async { tokio::join!(server.accept_tcp(), attached(&mut driver)) }).await;
 
     let endpoint = server.let_udp_through();
-    let attached = async { tokio::join!(takes_over_quic(&endpoint), attached(&mut driver)) };
+    let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
     let (_, told) = soon(attached).await;
 
     assert!(
         matches!(&told[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
         "{told:?}"
     );
-    soon(talks(&mut driver)).await;
+    soon(round_trip(&mut driver)).await;
 }
 
 #[tokio::test]
@@ -215,12 +215,12 @@ async fn new_client_uses_cached_tcp_listener() {
     let known = silence.local_addr().unwrap();
     let file = std::env::temp_dir().join(format!("chatty-listeners-{}", std::process::id()));
     let servers = [(known.to_string(), vec![server.addr.to_string()])].into();
-    let told = Item::Fact(OverTcp { servers }.fact());
-    assert!(Listeners::kept_in(file.clone()).hear(&told));
+    let told = Item::Fact(TcpAddresses { servers }.to_fact());
+    assert!(Listeners::load(file.clone()).handle_item(&told));
 
     let mut driver = server.client_of(known).with_listeners(Some(file.clone()));
     std::fs::remove_file(file).unwrap();
-    soon(async { tokio::join!(server.takes_over_tcp(), attached(&mut driver)) }).await;
+    soon(async { tokio::join!(server.accept_tcp(), attached(&mut driver)) }).await;
 }
 
 /// A custom transport to an in-process server.
@@ -228,7 +228,7 @@ fn in_this_process(_addr: String) -> Opening {
     Box::pin(async {
         let (near, far) = tokio::io::duplex(1000);
         let (from, to) = tokio::io::split(far);
-        tokio::spawn(serve(FrameReader::new(from), FrameWriter::new(Flushed::new(to))));
+        tokio::spawn(serve(FrameReader::new(from), FrameWriter::new(FlushingSink::new(to))));
         let (from, to) = tokio::io::split(near);
         Ok(Streams { from: Box::new(from), to: Box::new(to) })
     })
@@ -240,7 +240,7 @@ async fn custom_transport_replaces_built_in_ones() {
     let mut driver = server.client().through(Arc::new(in_this_process));
     tokio::select! {
         told = soon(attached(&mut driver)) => assert_eq!(told.len(), 1, "{told:?}"),
-        _ = server.takes_over_tcp() => panic!("it came over TCP"),
+        _ = server.accept_tcp() => panic!("it came over TCP"),
     }
-    soon(talks(&mut driver)).await;
+    soon(round_trip(&mut driver)).await;
 }

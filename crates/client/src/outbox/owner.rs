@@ -10,7 +10,7 @@ use chatty_core::id::AccountId;
 use chatty_core::session::{Level, Target};
 
 /// Messages are numbered from 1, so no real message has this number.
-const NOBODYS: u64 = 0;
+const OWNER_RECORD: u64 = 0;
 
 /// The user who opens an outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub(super) struct Contents {
 
 impl Contents {
     pub(super) fn apply(&mut self, note: Note) {
-        if let Note::Said { nth: NOBODYS, to: Target::Nick(nick), text, .. } = &note
+        if let Note::Said { nth: OWNER_RECORD, to: Target::Nick(nick), text, .. } = &note
             && nick.is_empty()
         {
             self.found_by = Some(text.clone());
@@ -45,8 +45,8 @@ impl Contents {
         let mut notes = Vec::new();
         if let (None, Some(found_by)) = (self.journal.account(), &self.found_by) {
             let (to, text) = (Target::Nick(String::new()), found_by.clone());
-            notes.push(Note::Said { nth: NOBODYS, to, text, level: Level::Stored });
-            notes.push(Note::Done { nth: NOBODYS });
+            notes.push(Note::Said { nth: OWNER_RECORD, to, text, level: Level::Stored });
+            notes.push(Note::Done { nth: OWNER_RECORD });
         }
         notes.extend(self.journal.notes());
         notes
@@ -56,7 +56,7 @@ impl Contents {
     ///
     /// # Errors
     /// The number of pending messages that belong to someone else.
-    pub(super) fn taken_by(self, owner: &Owner) -> Result<Self, usize> {
+    pub(super) fn claim(self, owner: &Owner) -> Result<Self, usize> {
         // An empty outbox has no owner, whoever used it before.
         let mut taken = if self.journal.is_empty() { Self::default() } else { self };
         let is_his = match (taken.journal.account(), &taken.found_by) {

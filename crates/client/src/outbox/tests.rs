@@ -183,7 +183,7 @@ fn owner(account: Option<u128>, found_by: &str) -> Owner {
 
 /// Opens the file for an owner and appends a message, without a server.
 #[track_caller]
-fn says(file: &Path, owner: &Owner) {
+fn append_message(file: &Path, owner: &Owner) {
     let mut outbox = OutboxFile::open_for(file, &cluster('a'), owner).unwrap();
     let nth = outbox.journal().messages().len() as u64 + 1;
     outbox.append(vec![said(nth)]).unwrap();
@@ -193,18 +193,18 @@ fn says(file: &Path, owner: &Owner) {
 fn messages_without_account_are_not_claimed_by_another_nick() {
     let folder = Folder::new("names");
     let (ann, bob) = (owner(None, "nick ann"), owner(None, "nick bob"));
-    says(&folder.file(), &ann);
+    append_message(&folder.file(), &ann);
     let before = std::fs::read(folder.file()).unwrap();
     for other in [&bob, &owner(Some(5), "nick bob")] {
         let error = OutboxFile::open_for(&folder.file(), &cluster('a'), other).unwrap_err();
         assert!(matches!(error, OutboxError::OtherAccount { count: 1, .. }), "{error}");
         assert_eq!(std::fs::read(folder.file()).unwrap(), before, "nothing is changed");
     }
-    says(&folder.file(), &ann);
+    append_message(&folder.file(), &ann);
     // The user has since got an account. From then on it identifies the file's owner, whatever
     // their name.
-    says(&folder.file(), &owner(Some(7), "nick ann"));
-    says(&folder.file(), &owner(Some(7), "nick anna"));
+    append_message(&folder.file(), &owner(Some(7), "nick ann"));
+    append_message(&folder.file(), &owner(Some(7), "nick anna"));
     let error = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap_err();
     assert!(matches!(error, OutboxError::OtherAccount { count: 4, .. }), "{error}");
 }
@@ -217,7 +217,7 @@ fn empty_outbox_can_be_claimed_by_anyone() {
     outbox.append(vec![said(1), named(1)]).unwrap();
     outbox.append(vec![Note::Done { nth: 1 }]).unwrap();
     drop(outbox);
-    says(&folder.file(), &bob);
+    append_message(&folder.file(), &bob);
     let error = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap_err();
     assert!(matches!(error, OutboxError::OtherAccount { count: 1, .. }), "bob's: {error}");
 }
@@ -228,7 +228,7 @@ fn format_is_compatible_with_older_versions() {
     let mut older = header(&id(&cluster('a')));
     older.extend(frame(older.len() as u64, &vec![said(1)]).unwrap());
     std::fs::write(folder.file(), older).unwrap();
-    says(&folder.file(), &owner(None, "nick ann"));
+    append_message(&folder.file(), &owner(None, "nick ann"));
 
     // Older versions know the records but not the owner.
     let bytes = std::fs::read(folder.file()).unwrap();

@@ -1,4 +1,4 @@
-//! Room access control: one permission table, shown in `docs/client.md`, and one function that
+//! Room access control: one permission table, shown in `docs/permissions.md`, and one function that
 //! checks it.
 //!
 //! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
@@ -17,28 +17,30 @@ mod denied;
 
 use crate::bugs::bug;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::bans::Banned;
+use crate::chat::rooms::bans::StoredBan;
 use crate::chat::rooms::members;
 use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::rules::{Door, Listing, Rules, Writers};
+use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
 use crate::chat::rooms::Refusal;
-pub(crate) use denied::{Denied, Left, Out, not_here, nowhere, unknown};
+pub(crate) use denied::{
+    BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
+};
 
 /// A user's relationship to a room, from least to most privileged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Footing {
+pub enum AccessLevel {
     /// Banned, and cannot rejoin yet.
     Banned,
     /// Kicked, and has not rejoined.
-    PutOut,
+    Kicked,
     /// Has no relationship to the room.
     Outside,
     /// Admitted, but has not joined yet.
-    LetIn,
+    Admitted,
     /// Has joined the room.
     Member,
     /// Moderates the room.
@@ -47,14 +49,14 @@ pub enum Footing {
     Founder,
 }
 
-impl Footing {
+impl AccessLevel {
     /// Describes the users at this level or above.
-    const fn words(self) -> &'static str {
+    const fn description(self) -> &'static str {
         match self {
             Self::Banned => "anyone",
-            Self::PutOut => "anyone who is not banned",
+            Self::Kicked => "anyone who is not banned",
             Self::Outside => "anyone who was not removed",
-            Self::LetIn => "invited users",
+            Self::Admitted => "invited users",
             Self::Member => "members",
             Self::Op => "moderators",
             Self::Founder => "the founder",
@@ -66,35 +68,35 @@ macro_rules! deeds {
     ($($(#[$doc:meta])+ $deed:ident = $what:literal: $open:ident, $invited:ident;)+) => {
         /// An action on a room that is subject to access control.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-        pub enum Deed {
+        pub enum Permission {
             $($(#[$doc])+ $deed,)+
         }
 
-        impl Deed {
+        impl Permission {
             /// The lowest access level that grants this permission.
-            const fn least(self, door: Door) -> Footing {
+            const fn least(self, door: Door) -> AccessLevel {
                 match (self, door) {
                     $(
-                        (Self::$deed, Door::Open) => Footing::$open,
-                        (Self::$deed, Door::Invited) => Footing::$invited,
+                        (Self::$deed, Door::Open) => AccessLevel::$open,
+                        (Self::$deed, Door::Invited) => AccessLevel::$invited,
                     )+
                 }
             }
         }
 
         /// Each permission's description and required level, for a public and for a private room.
-        const TABLE: &[(&str, Footing, Footing)] =
-            &[$(($what, Footing::$open, Footing::$invited),)+];
+        const TABLE: &[(&str, AccessLevel, AccessLevel)] =
+            &[$(($what, AccessLevel::$open, AccessLevel::$invited),)+];
     };
 }
 
 deeds! {
     /// Learn that the room exists.
-    Find = "see that it exists": Banned, LetIn;
+    Find = "see that it exists": Banned, Admitted;
     /// Read its history, topic, pins and member list.
     Read = "read the history, topic, pins and member list": Banned, Member;
     /// Become a member.
-    Join = "join": PutOut, LetIn;
+    Join = "join": Kicked, Admitted;
     /// Open it and receive its events.
     Watch = "receive live updates": Outside, Member;
     /// Post in it.
@@ -128,7 +130,7 @@ deeds! {
 /// The tables of `docs/permissions.md`.
 pub fn tables() -> String {
     let deeds = TABLE.iter().map(|(what, open, invited)| {
-        format!("| {what} | {} | {} |", open.words(), invited.words())
+        format!("| {what} | {} | {} |", open.description(), invited.description())
     });
     let writers = [
         ("all", "everyone who can post according to the table above"),
@@ -147,52 +149,52 @@ pub fn tables() -> String {
 ///
 /// # Errors
 /// The reason for the denial.
-pub fn may(
+pub fn authorize(
     rooms: &Rooms,
     now_ms: u64,
     by: AccountId,
     room: RoomId,
-    deed: Deed,
+    deed: Permission,
 ) -> Result<(), Refusal> {
-    rooms.name(room).ok_or_else(nowhere)?;
-    judge(rooms, now_ms, (by, room), None, deed)
-        .map_err(|denied| denied.words_by_id(rooms, room, deed))
+    rooms.name(room).ok_or_else(no_such_room_id)?;
+    check_permission(rooms, now_ms, (by, room), None, deed)
+        .map_err(|denied| denied.to_refusal_by_id(rooms, room, deed))
 }
 
 /// Checks that a user has a permission in a room. `coming` is a removal of that user that is not on
 /// disk yet.
-pub(crate) fn judge(
+pub(crate) fn check_permission(
     rooms: &Rooms,
     now_ms: u64,
     (by, room): (AccountId, RoomId),
-    coming: Option<Out>,
-    deed: Deed,
+    coming: Option<Removal>,
+    deed: Permission,
 ) -> Result<(), Denied> {
-    let rules = Rules::of(rooms, room);
+    let rules = RoomRules::of(rooms, room);
     let out = match coming {
         Some(out) if out.ban.is_some() => Some(out),
-        coming => out_of(rooms, now_ms, (by, room)).or(coming),
+        coming => removal_of(rooms, now_ms, (by, room)).or(coming),
     };
     // Computed lazily: it takes several lookups, and most requests do not need it.
-    let footing = || footing(rooms, (by, room), rules.door, out.as_ref());
+    let footing = || access_level(rooms, (by, room), rules.door, out.as_ref());
     let least = deed.least(rules.door);
-    let is_anybodys = out.is_none() && least <= Footing::Outside;
+    let is_anybodys = out.is_none() && least <= AccessLevel::Outside;
     if !is_anybodys && footing() < least && !bug!(AccessUnasked) {
         let may = match deed {
             // A banned user may later become the room's founder, and must then be able to lift the
             // ban.
-            Deed::Ban => is_founder(rooms, room, by),
+            Permission::Ban => is_founder(rooms, room, by),
             // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
             // in their room list.
-            Deed::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
+            Permission::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
             _ => false,
         };
         if may {
             return Ok(());
         }
-        return Err(why(rooms, (by, room), rules, footing(), least, out));
+        return Err(denial_reason(rooms, (by, room), rules, footing(), least, out));
     }
-    if !matches!(deed, Deed::Say | Deed::SetTopic) {
+    if !matches!(deed, Permission::Say | Permission::SetTopic) {
         return Ok(());
     }
     // The user may have become the founder since.
@@ -202,30 +204,30 @@ pub(crate) fn judge(
     }
     let writes = match rules.writers {
         Writers::All => true,
-        Writers::Members => footing() >= Footing::Member,
-        Writers::Registered => footing() >= Footing::Op || rooms.has_registered(by),
-        Writers::Ops => footing() >= Footing::Op,
+        Writers::Members => footing() >= AccessLevel::Member,
+        Writers::Registered => footing() >= AccessLevel::Op || rooms.has_registered(by),
+        Writers::Ops => footing() >= AccessLevel::Op,
     };
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
 }
 
 /// The ban or kick in force against a user, according to this server's disk.
-pub(crate) fn out_of(
+pub(crate) fn removal_of(
     rooms: &Rooms,
     now_ms: u64,
     (account, room): (AccountId, RoomId),
-) -> Option<Out> {
-    if let Some(ban) = Banned::of(rooms, (room, account)).filter(|ban| !ban.is_over(now_ms)) {
+) -> Option<Removal> {
+    if let Some(ban) = StoredBan::of(rooms, (room, account)).filter(|ban| !ban.is_expired(now_ms)) {
         let left = match ban.until_ms {
-            0 => Left::ForGood,
-            until_ms => Left::Ms(until_ms.saturating_sub(now_ms)),
+            0 => BanRemaining::Permanent,
+            until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
         };
         let by = rooms.nick(ban.by).unwrap_or_else(|| "a moderator".into());
-        return Some(Out { by, reason: ban.reason, ban: Some(left) });
+        return Some(Removal { by, reason: ban.reason, ban: Some(left) });
     }
     match rooms.membership(room, account) {
         Some((_, Membership::Kicked { by, reason })) => {
-            Some(Out { by: by.clone(), reason: reason.clone(), ban: None })
+            Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
         }
         _ => None,
     }
@@ -234,63 +236,71 @@ pub(crate) fn out_of(
 /// Whether a user owns a room: its founder, or the cluster's owner if allowed to know of it. They
 /// cannot be kicked or made read-only.
 pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let door = Rules::of(rooms, room).door;
-    footing(rooms, (account, room), door, None) == Footing::Founder
+    let door = RoomRules::of(rooms, room).door;
+    access_level(rooms, (account, room), door, None) == AccessLevel::Founder
 }
 
 /// The rank that corresponds to a member's effective permissions in a room.
 pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, door: Door) -> Rank {
-    match footing(rooms, (member, room), door, None) {
-        Footing::Founder => Rank::Founder,
-        Footing::Op => Rank::Op,
+    match access_level(rooms, (member, room), door, None) {
+        AccessLevel::Founder => Rank::Founder,
+        AccessLevel::Op => Rank::Op,
         _ => Rank::Member,
     }
 }
 
-fn footing(
+fn access_level(
     rooms: &Rooms,
     (by, room): (AccountId, RoomId),
     door: Door,
-    out: Option<&Out>,
-) -> Footing {
-    let is_let_in = || door == Door::Invited && members::is_let_in(rooms, room, by);
+    out: Option<&Removal>,
+) -> AccessLevel {
+    let is_let_in = || door == Door::Invited && members::is_admitted(rooms, room, by);
     match out {
-        Some(Out { ban: Some(_), .. }) => return Footing::Banned,
-        Some(_) if is_let_in() => return Footing::LetIn,
-        Some(_) => return Footing::PutOut,
+        Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
+        Some(_) if is_let_in() => return AccessLevel::Admitted,
+        Some(_) => return AccessLevel::Kicked,
         None => {}
     }
     let is_in = rooms.is_member(room, by);
     let own = match (rooms.rank(room, by), door) {
-        (Rank::Founder, _) => Footing::Founder,
-        (Rank::Op, Door::Open) => Footing::Op,
-        (Rank::Op, Door::Invited) if is_in => Footing::Op,
+        (Rank::Founder, _) => AccessLevel::Founder,
+        (Rank::Op, Door::Open) => AccessLevel::Op,
+        (Rank::Op, Door::Invited) if is_in => AccessLevel::Op,
         // A moderator who left can rejoin, but cannot read until then.
-        (Rank::Op, Door::Invited) => Footing::LetIn,
-        (Rank::Member, _) if is_in => Footing::Member,
-        (Rank::Member, _) if is_let_in() => Footing::LetIn,
-        (Rank::Member, _) => Footing::Outside,
+        (Rank::Op, Door::Invited) => AccessLevel::Admitted,
+        (Rank::Member, _) if is_in => AccessLevel::Member,
+        (Rank::Member, _) if is_let_in() => AccessLevel::Admitted,
+        (Rank::Member, _) => AccessLevel::Outside,
     };
     // The cluster's owner moderates every room that they are allowed to know of.
-    if own >= Deed::Find.least(door) && owner(rooms) == Some(by) { Footing::Founder } else { own }
+    if own >= Permission::Find.least(door) && owner(rooms) == Some(by) {
+        AccessLevel::Founder
+    } else {
+        own
+    }
 }
 
-fn why(
+fn denial_reason(
     rooms: &Rooms,
     (by, room): (AccountId, RoomId),
-    rules: Rules,
-    footing: Footing,
-    least: Footing,
-    out: Option<Out>,
+    rules: RoomRules,
+    footing: AccessLevel,
+    least: AccessLevel,
+    out: Option<Removal>,
 ) -> Denied {
     // A user who was never in a private room learns no more than a stranger does, even if banned
     // from it.
     let knows = rules.door == Door::Open || rooms.membership(room, by).is_some();
     match (footing, out) {
-        (Footing::Banned | Footing::PutOut, Some(out)) if knows => Denied::Out(out, rules.door),
-        (Footing::LetIn, _) => Denied::Unjoined,
-        (Footing::Member | Footing::Op | Footing::Founder, _) => Denied::Footing(least),
-        _ if rules.door == Door::Open => Denied::Footing(least),
+        (AccessLevel::Banned | AccessLevel::Kicked, Some(out)) if knows => {
+            Denied::Removal(out, rules.door)
+        }
+        (AccessLevel::Admitted, _) => Denied::Unjoined,
+        (AccessLevel::Member | AccessLevel::Op | AccessLevel::Founder, _) => {
+            Denied::BelowLevel(least)
+        }
+        _ if rules.door == Door::Open => Denied::BelowLevel(least),
         _ if rules.listing == Listing::Listed => Denied::Uninvited,
         _ => Denied::Unknown,
     }
@@ -298,27 +308,35 @@ fn why(
 
 /// How much of a room a user sees in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Glimpse {
+pub(crate) enum DirectoryVisibility {
     Nothing,
     Name,
     All,
 }
 
 /// How much of a room a user sees in the room directory.
-pub(crate) fn glimpse(rooms: &Rooms, by: AccountId, room: RoomId) -> Glimpse {
-    let Rules { door, listing, .. } = Rules::of(rooms, room);
+pub(crate) fn directory_visibility(
+    rooms: &Rooms,
+    by: AccountId,
+    room: RoomId,
+) -> DirectoryVisibility {
+    let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
     match (door, listing) {
-        (Door::Open, Listing::Listed) => Glimpse::All,
-        _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => Glimpse::All,
-        (Door::Invited, Listing::Listed) => Glimpse::Name,
-        (Door::Invited, Listing::Hidden) if members::is_let_in(rooms, room, by) => Glimpse::Name,
-        (_, Listing::Hidden) => Glimpse::Nothing,
+        (Door::Open, Listing::Listed) => DirectoryVisibility::All,
+        _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => {
+            DirectoryVisibility::All
+        }
+        (Door::Invited, Listing::Listed) => DirectoryVisibility::Name,
+        (Door::Invited, Listing::Hidden) if members::is_admitted(rooms, room, by) => {
+            DirectoryVisibility::Name
+        }
+        (_, Listing::Hidden) => DirectoryVisibility::Nothing,
     }
 }
 
 /// Whether everyone can see a room's name and activity in lists.
 pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
-    let Rules { door, listing, .. } = Rules::of(rooms, room);
+    let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
     (door, listing) == (Door::Open, Listing::Listed)
 }
 
@@ -329,7 +347,7 @@ pub(crate) fn check_unambiguous(
     name: &str,
     found: RoomId,
 ) -> Result<(), Refusal> {
-    let may_see = |room| glimpse(rooms, account, room) != Glimpse::Nothing;
+    let may_see = |room| directory_visibility(rooms, account, room) != DirectoryVisibility::Nothing;
     rooms.check_unambiguous(account, name, found, may_see)
 }
 

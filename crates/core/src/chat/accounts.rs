@@ -17,24 +17,24 @@ use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::time::Hlc;
-use crate::types::token::Given;
+use crate::types::token::LoginClaims;
 
 /// The subkey of the registered name under [`ACCOUNT`].
 pub(super) const NAME: u128 = 1;
 /// The subkey of the password: the event's ID and the hash (a PHC string).
 pub(super) const PASSWORD: u128 = 2;
 /// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
-pub(super) const USED: u128 = 3;
+pub(super) const LAST_USED: u128 = 3;
 
 /// The maximum number of devices per account, including revoked ones, which stay stored.
 pub(super) const DEVICES_MAX: usize = 1000;
 /// The error when all device IDs for a name have been revoked.
-pub(super) const DEVICES_GONE: &str =
+pub(super) const DEVICE_NAME_EXHAUSTED: &str =
     "too many devices with that name were logged out; choose another device name";
 
 /// The state of a guest's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Used {
+pub(super) enum GuestUsage {
     /// The guest was connected at the time of the write.
     Now,
     /// The guest was absent for too long, and the name was released.
@@ -54,18 +54,18 @@ pub(crate) struct Password<'a> {
 
 /// A device as stored in its register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Device {
+pub(crate) struct StoredDevice {
     /// The name that its user gave it.
     pub(crate) name: String,
     /// The password with which it last logged in.
     pub(crate) password: Mid,
     /// Whether its tokens are accepted.
-    pub(crate) access: Access,
+    pub(crate) access: DeviceAccess,
 }
 
 /// Whether a device's tokens are accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Access {
+pub(crate) enum DeviceAccess {
     /// They are accepted.
     Open,
     /// Permanently revoked. Its holder must log in with the password, and then counts as a new
@@ -73,7 +73,7 @@ pub(crate) enum Access {
     TakenBack,
 }
 
-impl Access {
+impl DeviceAccess {
     /// A server that has not received a revocation may log in a device of the same name. That must
     /// not restore the lost device's access.
     pub(super) const fn merge(self) -> Merge {
@@ -94,7 +94,11 @@ impl Rooms {
     }
 
     /// A device's state and the time of its last change.
-    pub(crate) fn device(&self, account: AccountId, device: DeviceId) -> Option<(Hlc, Device)> {
+    pub(crate) fn device(
+        &self,
+        account: AccountId,
+        device: DeviceId,
+    ) -> Option<(Hlc, StoredDevice)> {
         let name = RegisterKey::Feature(DEVICE, RoomId::own(account), device.bits());
         let Some(Register::Feature { key, value, .. }) = self.register(&name) else { return None };
         Some((key.hlc, postcard::from_bytes(value).ok()?))
@@ -102,12 +106,12 @@ impl Rooms {
 
     /// A guest's last visit, if their name can expire.
     pub(super) fn last_used(&self, account: AccountId) -> Option<Hlc> {
-        let name = RegisterKey::Feature(ACCOUNT, RoomId::own(account), USED);
+        let name = RegisterKey::Feature(ACCOUNT, RoomId::own(account), LAST_USED);
         self.winner(&name).map(|key| key.hlc)
     }
 
     /// The devices that can connect without the password.
-    pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, Device)> {
+    pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
         let Some(password) = self.password(account) else { return Vec::new() };
         let kept = self.features(DEVICE, RoomId::own(account));
         let ids: Vec<DeviceId> = kept.map(|(about, ..)| DeviceId::new(about)).collect();
@@ -116,7 +120,7 @@ impl Rooms {
             Some((id, since, device))
         });
         all.filter(|(_, _, device)| {
-            device.access == Access::Open && device.password == password.event
+            device.access == DeviceAccess::Open && device.password == password.event
         })
         .collect()
     }
@@ -125,7 +129,7 @@ impl Rooms {
     /// `None`, see [`DEVICE_NAME_EXHAUSTED`].
     pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
         let is_open = |id: &DeviceId| {
-            self.device(account, *id).is_none_or(|(_, device)| device.access == Access::Open)
+            self.device(account, *id).is_none_or(|(_, device)| device.access == DeviceAccess::Open)
         };
         (0..DEVICES_MAX).map(|nth| device_id(name, nth)).find(is_open)
     }
@@ -134,10 +138,10 @@ impl Rooms {
     ///
     /// # Errors
     /// The reason, and what to do about it.
-    pub(crate) fn takes(
+    pub(crate) fn accepts_token(
         &self,
         account: AccountId,
-        given: Option<&Given>,
+        given: Option<&LoginClaims>,
     ) -> Result<(), &'static str> {
         if bug!(TokenForEver) {
             return Ok(());
@@ -154,7 +158,7 @@ impl Rooms {
             return if is_newer { Ok(()) } else { Err(why) };
         }
         let device = self.device(account, given.device).map(|(_, device)| device);
-        let is_out = device.is_some_and(|device| device.access == Access::TakenBack);
+        let is_out = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
         if is_out && !bug!(DeviceStays) {
             return Err("this device was taken back (logged out); log in with the password");
         }
@@ -190,34 +194,44 @@ mod tests {
         keep(rooms, (ACCOUNT, PASSWORD), Merge::Last, &(Mid::new(event), "hash"), at);
     }
 
-    fn set_device(rooms: &mut Rooms, device: DeviceId, password: u128, access: Access, at: u64) {
-        let kept = Device { name: "laptop".into(), password: Mid::new(password), access };
+    fn set_device(
+        rooms: &mut Rooms,
+        device: DeviceId,
+        password: u128,
+        access: DeviceAccess,
+        at: u64,
+    ) {
+        let kept = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
         keep(rooms, (DEVICE, device.bits()), access.merge(), &kept, at);
     }
 
-    fn given(password: u128, at: u64) -> Given {
+    fn given(password: u128, at: u64) -> LoginClaims {
         let device = device_id("laptop", 0);
-        Given { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
+        LoginClaims { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
     }
 
     #[test]
     fn account_accepts_only_tokens_of_current_password() {
         let mut rooms = Rooms::default();
         assert_eq!(
-            (rooms.takes(ANN, None), rooms.takes(ANN, Some(&given(1, 10)))),
+            (rooms.accepts_token(ANN, None), rooms.accepts_token(ANN, Some(&given(1, 10)))),
             (Ok(()), Ok(()))
         );
         set_password(&mut rooms, 1, 10);
         let why = "this account has a password now; log in with it";
         assert_eq!(
-            (rooms.takes(ANN, None), rooms.takes(ANN, Some(&given(1, 10)))),
+            (rooms.accepts_token(ANN, None), rooms.accepts_token(ANN, Some(&given(1, 10)))),
             (Err(why), Ok(()))
         );
         set_password(&mut rooms, 2, 20);
-        assert_eq!(rooms.takes(ANN, Some(&given(1, 10))), Err(OLD));
-        assert_eq!(rooms.takes(ANN, Some(&given(1, 20))), Err(OLD), "of two at once one counts");
+        assert_eq!(rooms.accepts_token(ANN, Some(&given(1, 10))), Err(OLD));
         assert_eq!(
-            rooms.takes(ANN, Some(&given(3, 30))),
+            rooms.accepts_token(ANN, Some(&given(1, 20))),
+            Err(OLD),
+            "of two at once one counts"
+        );
+        assert_eq!(
+            rooms.accepts_token(ANN, Some(&given(3, 30))),
             Ok(()),
             "of a change that is not here yet"
         );
@@ -229,12 +243,12 @@ mod tests {
         set_password(&mut rooms, 1, 10);
         let laptop = device_id("laptop", 0);
         assert_eq!(rooms.device_named(ANN, "laptop"), Some(laptop));
-        set_device(&mut rooms, laptop, 1, Access::Open, 11);
+        set_device(&mut rooms, laptop, 1, DeviceAccess::Open, 11);
         assert_eq!(rooms.devices(ANN).len(), 1);
-        set_device(&mut rooms, laptop, 1, Access::TakenBack, 12);
+        set_device(&mut rooms, laptop, 1, DeviceAccess::TakenBack, 12);
         let why = "this device was taken back (logged out); log in with the password";
         assert_eq!(
-            (rooms.takes(ANN, Some(&given(1, 10))), rooms.devices(ANN).len()),
+            (rooms.accepts_token(ANN, Some(&given(1, 10))), rooms.devices(ANN).len()),
             (Err(why), 0)
         );
         assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
@@ -243,12 +257,13 @@ mod tests {
     #[test]
     fn revocation_survives_concurrent_login() {
         let laptop = device_id("laptop", 0);
-        let mut writes = [(Access::Open, 11), (Access::TakenBack, 12), (Access::Open, 13)];
+        let mut writes =
+            [(DeviceAccess::Open, 11), (DeviceAccess::TakenBack, 12), (DeviceAccess::Open, 13)];
         for _ in 0..2 {
             let mut rooms = Rooms::default();
             set_password(&mut rooms, 1, 10);
             writes.iter().for_each(|(access, at)| set_device(&mut rooms, laptop, 1, *access, *at));
-            let is_out = rooms.takes(ANN, Some(&given(1, 10))).is_err();
+            let is_out = rooms.accepts_token(ANN, Some(&given(1, 10))).is_err();
             assert!(is_out && rooms.devices(ANN).is_empty(), "{writes:?}");
             writes.reverse();
         }

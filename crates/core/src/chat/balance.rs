@@ -24,15 +24,15 @@ use crate::wire::frame::{Frame, Load};
 use crate::wire::session::{Item, LinkState, Moving, ServerAddr, ServerState};
 
 /// An excess of up to this many clients over the mean is not worth a move.
-const BEYOND: u64 = 8;
+const EXCESS_TOLERATED: u64 = 8;
 /// How long the imbalance must last, with all servers connected.
-const UNEVEN: Duration = Duration::from_secs(10);
+const IMBALANCE_DELAY: Duration = Duration::from_secs(10);
 /// The interval between batches of move requests.
 const STEP: Duration = Duration::from_secs(1);
 /// The batch size, small enough that no server notices.
 const STEP_CLIENTS: u64 = 5;
 /// How long an account is exempt after being asked to move.
-const AGAIN: Duration = Duration::from_secs(3600);
+const MOVE_COOLDOWN: Duration = Duration::from_secs(3600);
 /// The maximum number of accounts remembered. At the limit, no others are asked.
 const ASKED_MAX: usize = 65_536;
 
@@ -40,7 +40,7 @@ const ASKED_MAX: usize = 65_536;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Balance {
     /// The load last sent on each link, and the load last received.
-    told: BTreeMap<LinkId, Load>,
+    sent: BTreeMap<LinkId, Load>,
     heard: BTreeMap<LinkId, Load>,
     /// Since when this server has been clearly overloaded.
     uneven_since: Option<Time>,
@@ -52,9 +52,9 @@ pub(crate) struct Balance {
 
 /// The next rebalancing action.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Step {
+enum BalanceStep {
     /// Nothing.
-    Rest,
+    Idle,
     /// Ask one client to move to each of these servers.
     Ask(Vec<LinkId>),
     /// Balance is restored, after this many move requests.
@@ -68,54 +68,54 @@ impl Balance {
 
     pub(crate) fn link_down(&mut self, link: LinkId) {
         self.heard.remove(&link);
-        self.told.remove(&link);
-        self.rest();
+        self.sent.remove(&link);
+        self.reset();
     }
 
     /// Records the load as sent on a link, and returns whether it changed.
-    fn tells(&mut self, link: LinkId, load: Load) -> bool {
-        self.told.insert(link, load) != Some(load)
+    fn should_send(&mut self, link: LinkId, load: Load) -> bool {
+        self.sent.insert(link, load) != Some(load)
     }
 
-    fn rest(&mut self) -> Step {
+    fn reset(&mut self) -> BalanceStep {
         self.uneven_since = None;
         self.moving = None;
-        Step::Rest
+        BalanceStep::Idle
     }
 
     /// Compares the servers' loads. `mine` is the local load, and `links` lists all links with
     /// their states.
-    fn look(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> Step {
+    fn next_step(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> BalanceStep {
         let is_ready = |load: &Load| load.state == ServerState::Ready;
         let told = |(link, state): &(LinkId, LinkState)| {
             let load = self.heard.get(link).filter(|load| is_ready(load))?;
             (*state == LinkState::Up).then_some((*link, u64::from(load.clients)))
         };
         let others: Option<Vec<(LinkId, u64)>> = links.iter().map(told).collect();
-        let Some(mut others) = others.filter(|_| is_ready(&mine)) else { return self.rest() };
+        let Some(mut others) = others.filter(|_| is_ready(&mine)) else { return self.reset() };
         let own = u64::from(mine.clients);
         let servers = others.len() as u64 + 1;
         let all = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
         // Scaled by the number of servers to avoid rounding the mean.
-        let (own_scaled, beyond) = (own * servers, BEYOND * servers);
+        let (own_scaled, beyond) = (own * servers, EXCESS_TOLERATED * servers);
         let clearly = own_scaled * 4 > all * 5 && own_scaled > all + beyond;
         if self.moving.is_none() {
             if !clearly {
-                return self.rest();
+                return self.reset();
             }
-            if now.since(*self.uneven_since.get_or_insert(now)) < UNEVEN {
-                return Step::Rest;
+            if now.since(*self.uneven_since.get_or_insert(now)) < IMBALANCE_DELAY {
+                return BalanceStep::Idle;
             }
         }
         let asked = *self.moving.get_or_insert(0);
         let mean = all.div_ceil(servers);
         let excess = own.saturating_sub(mean);
         if excess == 0 {
-            self.rest();
-            return Step::Done(asked);
+            self.reset();
+            return BalanceStep::Done(asked);
         }
         if self.step_at > now {
-            return Step::Rest;
+            return BalanceStep::Idle;
         }
         self.step_at = now + STEP;
         // Each server above the mean fills a share of each deficit below it. All servers compute
@@ -132,18 +132,18 @@ impl Balance {
             *lacks -= 1;
             targets.push(*link);
         }
-        Step::Ask(targets)
+        BalanceStep::Ask(targets)
     }
 
     /// Whether an account is in its cooldown.
     fn was_asked(&self, now: Time, account: AccountId) -> bool {
-        self.asked.get(&account).is_some_and(|at| now.since(*at) < AGAIN)
+        self.asked.get(&account).is_some_and(|at| now.since(*at) < MOVE_COOLDOWN)
     }
 
     /// Records a move request. Returns false if the table is full.
-    fn ask(&mut self, now: Time, account: AccountId) -> bool {
+    fn record_request(&mut self, now: Time, account: AccountId) -> bool {
         if self.asked.len() >= ASKED_MAX {
-            self.asked.retain(|_, at| now.since(*at) < AGAIN);
+            self.asked.retain(|_, at| now.since(*at) < MOVE_COOLDOWN);
         }
         let fits = self.asked.len() < ASKED_MAX;
         if fits {
@@ -169,19 +169,19 @@ impl Chat {
     }
 
     /// Sends the load on a link if it has changed.
-    pub(crate) fn tell_load(&mut self, node: &mut Node, link: LinkId) {
+    pub(crate) fn send_load(&mut self, node: &mut Node, link: LinkId) {
         let load = self.load(node);
-        if self.balance.tells(link, load) {
+        if self.balance.should_send(link, load) {
             node.send_control(link, Frame::Load(load));
         }
     }
 
     /// Sends the load on all links immediately, when this server stops or resumes accepting
     /// clients.
-    pub(crate) fn tell_loads(&mut self, node: &mut Node) {
+    pub(crate) fn broadcast_load(&mut self, node: &mut Node) {
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for link in links {
-            self.tell_load(node, link);
+            self.send_load(node, link);
         }
     }
 
@@ -194,13 +194,13 @@ impl Chat {
         let links: Vec<(LinkId, LinkState)> =
             node.links.keys().map(|link| (*link, node.health.link(*link).0)).collect();
         let mine = self.load(node);
-        let targets = match self.balance.look(now.time, mine, &links) {
-            Step::Rest | Step::Done(0) => return,
-            Step::Done(asked) => {
+        let targets = match self.balance.next_step(now.time, mine, &links) {
+            BalanceStep::Idle | BalanceStep::Done(0) => return,
+            BalanceStep::Done(asked) => {
                 let what = format!("client load is balanced again: {asked} were asked to move");
                 return node.log(Severity::Info, what);
             }
-            Step::Ask(targets) => targets,
+            BalanceStep::Ask(targets) => targets,
         };
         let left_alone = |account| self.balance.was_asked(now.time, account);
         let idle = self.sessions.movable(now.time, settled, left_alone, targets.len());
@@ -228,7 +228,7 @@ impl Chat {
         let slot = node.links.get(&link).map(|peer| &peer.slot);
         let named = |server: &&ServerAddr| Some(&server.name) == slot;
         let Some(server) = node.members().all.iter().find(named).cloned() else { return };
-        if self.balance.ask(now.time, account) {
+        if self.balance.record_request(now.time, account) {
             self.deliver_answer(node, vec![id], Item::Leaving(Moving { servers: vec![server] }));
         }
     }

@@ -4,16 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use super::features::over_tcp::OverTcp;
+use super::features::admin::tcp_addresses::TcpAddresses;
 use crate::config::Members;
 use crate::types::id::{AccountId, RoomId, Slot};
-use crate::types::link::main_web_address;
-use crate::wire::frame::Word;
+use crate::types::secret_link::main_web_address;
+use crate::wire::frame::RawEphemeral;
 use crate::wire::session::ServerAddr;
 
-/// The number of this [`Word`], which has no account or room. Its payload is the sender's addresses
+/// The number of this [`RawEphemeral`], which has no account or room. Its payload is the sender's addresses
 /// and, from version 4 on, the address of its web app.
-pub(crate) const WORD: u16 = 5;
+pub(crate) const LISTENERS_EVENT: u16 = 5;
 /// The maximum number of addresses per server.
 const ADDRESSES_MAX: usize = 4;
 /// The maximum length of an address in bytes: the longest hostname and a port.
@@ -57,17 +57,22 @@ impl Listeners {
     }
 
     /// The event that describes this server to a new link, if there is anything to send.
-    pub(crate) fn word(&self, me: &Slot) -> Option<Word> {
+    pub(crate) fn event_for_new_link(&self, me: &Slot) -> Option<RawEphemeral> {
         if self.web.is_empty() && !self.tcp.contains_key(me) {
             return None;
         }
         let tcp = self.tcp.get(me).map_or(&[][..], Vec::as_slice);
-        let what = crate::types::written(&(tcp, self.web_address(me)));
-        Some(Word { account: AccountId::new(0), room: RoomId::new(0), number: WORD, what })
+        let what = crate::types::to_bytes(&(tcp, self.web_address(me)));
+        Some(RawEphemeral {
+            account: AccountId::new(0),
+            room: RoomId::new(0),
+            number: LISTENERS_EVENT,
+            what,
+        })
     }
 
     /// Handles another server's [`Self::event_for_new_link`].
-    pub(crate) fn receive(&mut self, server: &Slot, word: &Word) {
+    pub(crate) fn receive(&mut self, server: &Slot, word: &RawEphemeral) {
         let Ok((tcp, rest)) = postcard::take_from_bytes(&word.what) else { return };
         self.set(server, tcp);
         let entry = self.web.iter_mut().find(|(slot, _)| slot == server);
@@ -77,11 +82,11 @@ impl Listeners {
     }
 
     /// The update for clients, if there is anything to send.
-    pub(crate) fn told(&self, members: &Members) -> Option<OverTcp> {
+    pub(crate) fn client_update(&self, members: &Members) -> Option<TcpAddresses> {
         let known = |server: &ServerAddr| {
             self.tcp.get(&server.name).map(|addresses| (server.addr.clone(), addresses.clone()))
         };
         let servers: BTreeMap<_, _> = members.all.iter().filter_map(known).collect();
-        (!servers.is_empty()).then_some(OverTcp { servers })
+        (!servers.is_empty()).then_some(TcpAddresses { servers })
     }
 }

@@ -3,47 +3,47 @@
 
 pub mod access;
 pub(crate) mod accounts;
-pub(crate) mod addresses;
-mod aways;
+pub(crate) mod address_bans;
+mod away_status;
 pub(crate) mod balance;
 pub mod features;
-pub(crate) mod invitations;
-mod lately;
-mod latest_accounts;
+pub(crate) mod invitation_uses;
+mod login_cache;
+mod account_cache;
 mod listeners;
-pub(crate) mod marks;
-mod names;
+pub(crate) mod read_markers;
+mod nicknames;
 pub mod presence;
 mod register_kinds;
 pub(crate) mod retention;
 pub mod rooms;
 pub(crate) mod sessions;
-pub(crate) mod tails;
+pub(crate) mod history_cache;
 mod withheld;
-pub(crate) mod words;
+pub(crate) mod ephemeral;
 
 use std::time::Duration;
 
 use crate::config::{Config, Limits};
 use crate::node::Node;
-use crate::store::{Batch, Committed, Loaded, Outcome, Rows};
+use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
 use crate::types::id::{ReadToken, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::frame::Word;
+use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Moving};
 
-use addresses::Addresses;
-use aways::Aways;
+use address_bans::Addresses;
+use away_status::AwayStatuses;
 use balance::Balance;
-use invitations::Invitations;
-use lately::Lately;
+use history_cache::HistoryCache;
+use invitation_uses::InvitationUses;
 use listeners::Listeners;
-use marks::Marks;
+use login_cache::LoginCache;
 use presence::Presence;
-use retention::Retaining;
+use read_markers::ReadMarkers;
+use retention::RetentionState;
 use rooms::Rooms;
 use sessions::Sessions;
-use tails::Tails;
 use withheld::Withheld;
 
 /// A server's state of rooms and users, and its client sessions.
@@ -51,43 +51,43 @@ use withheld::Withheld;
 pub(crate) struct Chat {
     pub(crate) rooms: Rooms,
     pub(crate) presence: Presence,
-    pub(crate) aways: Aways,
-    pub(crate) lately: Lately,
+    pub(crate) away_statuses: AwayStatuses,
+    pub(crate) login_cache: LoginCache,
     pub(crate) sessions: Sessions,
-    pub(crate) retaining: Retaining,
+    pub(crate) retention: RetentionState,
     pub(crate) balance: Balance,
-    pub(crate) tails: Tails,
-    pub(crate) marks: Marks,
+    pub(crate) tails: HistoryCache,
+    pub(crate) marks: ReadMarkers,
     pub(crate) withheld: Withheld,
     pub(crate) addresses: Addresses,
-    pub(crate) invitations: Invitations,
+    pub(crate) invitations: InvitationUses,
     pub(crate) listeners: Listeners,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
-    pub(crate) places: Vec<String>,
+    pub(crate) public_urls: Vec<String>,
     /// Ephemeral events to broadcast at the end of the tick.
-    pub(crate) words: Vec<Word>,
+    pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
 
 impl Chat {
     /// Builds the state from what was loaded from disk.
-    pub(crate) fn new(config: &Config, loaded: &Loaded, now: Now) -> Self {
+    pub(crate) fn new(config: &Config, loaded: &LoadedState, now: Now) -> Self {
         let rooms = Rooms::load(loaded);
         Self {
-            invitations: Invitations::of(&rooms),
+            invitations: InvitationUses::of(&rooms),
             rooms,
             presence: Presence::default(),
-            aways: Aways::default(),
-            lately: Lately::default(),
+            away_statuses: AwayStatuses::default(),
+            login_cache: LoginCache::default(),
             sessions: Sessions::new(config, loaded, now),
-            retaining: Retaining::new(config.timing.floor_period, now),
+            retention: RetentionState::new(config.timing.floor_period, now),
             balance: Balance::default(),
-            tails: Tails::load(loaded),
-            marks: Marks::default(),
+            tails: HistoryCache::load(loaded),
+            marks: ReadMarkers::default(),
             withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
             listeners: Listeners::default(),
-            places: Vec::new(),
-            words: Vec::new(),
+            public_urls: Vec::new(),
+            ephemeral_outbox: Vec::new(),
         }
     }
 
@@ -96,7 +96,7 @@ impl Chat {
         self.sessions_timeout(node, now);
         self.follow_timeout(node, now);
         self.balance(node, now);
-        self.crowds_timeout(node, now);
+        self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
     }
 
@@ -104,8 +104,8 @@ impl Chat {
         let parts = [
             self.presence.next_deadline(grace),
             self.sessions.next_deadline(),
-            self.sessions.crowds.next_deadline(),
-            self.retaining.next_deadline(),
+            self.sessions.subscriptions.next_deadline(),
+            self.retention.next_deadline(),
             self.marks.next_deadline(),
         ];
         parts.into_iter().flatten().min()
@@ -120,54 +120,54 @@ impl Chat {
         committed: &Committed,
     ) {
         self.sessions.verify_written(batch, committed);
-        self.withheld.take_in(batch);
+        self.withheld.begin_batch(batch);
         for (room, sum) in &committed.sums {
             self.rooms.set_sum(*room, *sum);
         }
         if let Some(swept) = committed.swept {
             self.on_swept(node, swept);
         }
-        if let Some(tidied) = committed.tidied {
-            self.on_tidied(node, tidied);
+        if let Some(tidied) = committed.compacted {
+            self.on_compacted(node, tidied);
         }
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
-            let read = self.read_with(&entry.event);
+            let read = self.merged_read_state(&entry.event);
             let applied = self.rooms.apply(entry.log, &entry.event);
             self.on_durable(node, now, entry, *outcome);
             self.follow_event(node, now, entry, *outcome);
             if let Some(read) = read {
-                self.keep_read(node, now, read);
+                self.recover_lost_read_state(node, now, read);
             }
             for account in &applied.renamed {
-                self.sessions.crowds.account_changed(*account);
+                self.sessions.subscriptions.account_changed(*account);
             }
             self.feature_changed(node, now, entry);
-            for room in applied.called {
+            for room in applied.renamed_rooms {
                 self.changed(now, room);
             }
-            self.retaining.moved |= matches!(outcome, Outcome::Moved { .. });
+            self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
             for account in applied.renamed {
-                self.tell_name(node, account);
+                self.send_nick(node, account);
                 self.follow_name(now, account);
             }
         }
-        self.withheld.was_taken_in();
+        self.withheld.end_batch();
         self.show_withheld(node, now);
     }
 
     /// Handles the result of a disk query.
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
-        if self.retaining.expects(token) {
+        if self.retention.expects(token) {
             self.retention_read(node, now, rows);
         } else if self.tails.expects(token) {
-            self.tail_read(node, now, token, rows);
+            self.on_history_read(node, now, token, rows);
         } else {
             self.on_session_read(node, now, token, rows);
         }
     }
 
     /// Sends the clients to other servers, flushing their read markers first.
-    pub(crate) fn hand_over(&mut self, node: &mut Node) {
+    pub(crate) fn drain_clients(&mut self, node: &mut Node) {
         self.marks.write_soon();
         let servers = node.other_servers();
         let sessions: Vec<SessionId> = self.sessions.ids().collect();
@@ -185,9 +185,9 @@ impl Chat {
         self.tails.assert_invariants();
         self.marks.assert_invariants();
         self.withheld.assert_invariants();
-        self.presence.assert_invariants(self.sessions.places());
-        self.aways.assert_invariants();
+        self.presence.assert_invariants(self.sessions.presence_entries());
+        self.away_statuses.assert_invariants();
         self.addresses.assert_invariants();
-        self.lately.assert_invariants();
+        self.login_cache.assert_invariants();
     }
 }

@@ -13,44 +13,44 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::latest_accounts::LatestAccounts;
+use super::account_cache::AccountCache;
 use crate::types::id::{AccountId, Origin, RoomId, Slot};
 use crate::types::time::{Now, Time};
 use crate::wire::frame::PresenceUpdate;
 
-use index::Index;
+use index::PresenceIndex;
 
 /// An account that is attached (`None`), or has a room open.
-type Place = (AccountId, Option<RoomId>);
+type PresenceKey = (AccountId, Option<RoomId>);
 
 /// The maximum number of entries per frame. Longer updates are split.
-const PLACES_MAX: usize = 16_384;
+const ENTRIES_PER_FRAME_MAX: usize = 16_384;
 /// The maximum number of entries stored per remote server. Further ones are not shown.
-const PLACES_KEPT_MAX: usize = 1 << 20;
+const ENTRIES_PER_SERVER_MAX: usize = 1 << 20;
 
 /// The presence of users on all servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Presence {
     /// The number of local sessions per entry.
-    local: BTreeMap<Place, u32>,
+    local: BTreeMap<PresenceKey, u32>,
     /// Entries whose last session was lost. They stay visible until this time.
-    lingering: BTreeMap<Place, Time>,
+    lingering: BTreeMap<PresenceKey, Time>,
     /// The lingering entries by deadline.
-    linger_ends: BTreeSet<(Time, Place)>,
+    linger_ends: BTreeSet<(Time, PresenceKey)>,
     /// Local entries that changed since the last broadcast.
-    changed: BTreeSet<Place>,
-    remote: BTreeMap<Slot, Remote>,
+    changed: BTreeSet<PresenceKey>,
+    remote: BTreeMap<Slot, RemotePresence>,
     /// All entries by room.
-    index: Index,
+    index: PresenceIndex,
     /// Offline accounts, with the time they were last seen.
-    gone: LatestAccounts<()>,
+    gone: AccountCache<()>,
 }
 
 /// The entries that another server reported.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Remote {
+struct RemotePresence {
     origin: Origin,
-    places: BTreeSet<Place>,
+    entries: BTreeSet<PresenceKey>,
     /// When the link to it went down.
     away_since: Option<Time>,
 }
@@ -67,13 +67,13 @@ impl Presence {
     }
 
     /// Stops an entry from lingering, and returns whether it was.
-    fn end_lingering(&mut self, place: Place) -> bool {
+    fn end_lingering(&mut self, place: PresenceKey) -> bool {
         let until = self.lingering.remove(&place);
         until.is_some_and(|until| self.linger_ends.remove(&(until, place)))
     }
 
     /// Removes an entry that has no local session and is not lingering.
-    fn vacate(&mut self, place: Place) {
+    fn vacate(&mut self, place: PresenceKey) {
         self.changed.insert(place);
         self.index.remove(place);
     }
@@ -89,7 +89,7 @@ impl Presence {
         }
         self.local.remove(&place);
         // A user who is already attached elsewhere does not linger here.
-        match linger.filter(|_| !self.is_told(&place)) {
+        match linger.filter(|_| !self.is_on_linked_server(&place)) {
             Some(until) => {
                 if let Some(before) = self.lingering.insert(place, until) {
                     self.linger_ends.remove(&(before, place));
@@ -105,9 +105,9 @@ impl Presence {
         match self.remote.get_mut(slot) {
             Some(remote) if remote.origin == origin => remote.away_since = None,
             _ => {
-                let remote = Remote { origin, places: BTreeSet::new(), away_since: None };
+                let remote = RemotePresence { origin, entries: BTreeSet::new(), away_since: None };
                 let before = self.remote.insert(slot.clone(), remote);
-                let places = before.into_iter().flat_map(|remote| remote.places);
+                let places = before.into_iter().flat_map(|remote| remote.entries);
                 places.for_each(|place| self.index.remove(place));
             }
         }
@@ -121,22 +121,22 @@ impl Presence {
     }
 
     /// Applies another server's update.
-    pub fn told(&mut self, slot: &Slot, update: PresenceUpdate) {
+    pub fn apply_remote(&mut self, slot: &Slot, update: PresenceUpdate) {
         let Some(remote) = self.remote.get_mut(slot) else { return };
         if update.full {
             // Entries that remain must not count as changed.
-            let here: BTreeSet<&Place> = update.here.iter().collect();
-            let over = remote.places.iter().filter(|place| !here.contains(place));
+            let here: BTreeSet<&PresenceKey> = update.here.iter().collect();
+            let over = remote.entries.iter().filter(|place| !here.contains(place));
             over.for_each(|place| self.index.remove(*place));
-            remote.places.retain(|place| here.contains(place));
+            remote.entries.retain(|place| here.contains(place));
         }
         for place in &update.gone {
-            if remote.places.remove(place) {
+            if remote.entries.remove(place) {
                 self.index.remove(*place);
             }
         }
         for place in &update.here {
-            if remote.places.len() < PLACES_KEPT_MAX && remote.places.insert(*place) {
+            if remote.entries.len() < ENTRIES_PER_SERVER_MAX && remote.entries.insert(*place) {
                 self.index.add(*place);
             }
         }
@@ -160,7 +160,7 @@ impl Presence {
         self.remote.retain(|_, remote| {
             let stays = remote.away_since.is_none_or(|since| now.time.since(since) < grace);
             if !stays {
-                remote.places.iter().for_each(|place| index.remove(*place));
+                remote.entries.iter().for_each(|place| index.remove(*place));
             }
             stays
         });
@@ -176,14 +176,15 @@ impl Presence {
     /// The updates to broadcast since the last call.
     pub fn changes(&mut self) -> Vec<PresenceUpdate> {
         let changed = std::mem::take(&mut self.changed);
-        let (here, gone): (Vec<Place>, Vec<Place>) =
-            changed.into_iter().partition(|place| self.is_here(place));
+        let (here, gone): (Vec<PresenceKey>, Vec<PresenceKey>) =
+            changed.into_iter().partition(|place| self.is_local(place));
         updates(&here, &gone, false)
     }
 
     /// The full state, for a new link.
-    pub fn everybody(&self) -> Vec<PresenceUpdate> {
-        let here: Vec<Place> = self.local.keys().chain(self.lingering.keys()).copied().collect();
+    pub fn full_state(&self) -> Vec<PresenceUpdate> {
+        let here: Vec<PresenceKey> =
+            self.local.keys().chain(self.lingering.keys()).copied().collect();
         updates(&here, &[], true)
     }
 
@@ -212,14 +213,14 @@ impl Presence {
     }
 
     /// The number of entries, which is the cost of a full scan.
-    pub fn places(&self) -> usize {
-        let remote = self.remote.values().map(|remote| remote.places.len()).sum::<usize>();
+    pub fn entry_count(&self) -> usize {
+        let remote = self.remote.values().map(|remote| remote.entries.len()).sum::<usize>();
         self.local.len() + self.lingering.len() + remote
     }
 
     /// Panics unless the local entries match this server's sessions exactly.
     pub fn assert_invariants(&self, sessions: impl Iterator<Item = (AccountId, Option<RoomId>)>) {
-        let mut counted: BTreeMap<Place, u32> = BTreeMap::new();
+        let mut counted: BTreeMap<PresenceKey, u32> = BTreeMap::new();
         for place in sessions {
             *counted.entry(place).or_insert(0) += 1;
         }
@@ -227,33 +228,33 @@ impl Presence {
         let ends = self.linger_ends.iter().map(|(until, place)| (*place, *until));
         assert_eq!(ends.collect::<BTreeMap<_, _>>(), self.lingering, "who lingers has an end");
         let here = self.local.keys().chain(self.lingering.keys());
-        let remote = self.remote.values().flat_map(|remote| remote.places.iter());
+        let remote = self.remote.values().flat_map(|remote| remote.entries.iter());
         self.index.assert_is(here.chain(remote).copied());
         self.gone.assert_invariants();
     }
 
-    fn is_here(&self, place: &Place) -> bool {
+    fn is_local(&self, place: &PresenceKey) -> bool {
         self.local.contains_key(place) || self.lingering.contains_key(place)
     }
 
     /// Whether a linked server reports this entry.
-    fn is_told(&self, place: &Place) -> bool {
-        self.remote.values().any(|r| r.away_since.is_none() && r.places.contains(place))
+    fn is_on_linked_server(&self, place: &PresenceKey) -> bool {
+        self.remote.values().any(|r| r.away_since.is_none() && r.entries.contains(place))
     }
 
     /// The servers on which an account has a room open, or is attached; `me` is this one. An
     /// unreachable server counts only for users who have not reconnected elsewhere.
     pub fn servers(&self, account: AccountId, room: Option<RoomId>, me: &Slot) -> Vec<Slot> {
         let place = (account, room);
-        let is_back = self.is_here(&place) || self.is_told(&place);
+        let is_back = self.is_local(&place) || self.is_on_linked_server(&place);
         let mut servers: Vec<Slot> = self
             .remote
             .iter()
             .filter(|(_, remote)| remote.away_since.is_none() || !is_back)
-            .filter(|(_, remote)| remote.places.contains(&place))
+            .filter(|(_, remote)| remote.entries.contains(&place))
             .map(|(slot, _)| slot.clone())
             .collect();
-        if self.is_here(&place) {
+        if self.is_local(&place) {
             servers.push(me.clone());
         }
         servers.sort();
@@ -288,10 +289,10 @@ impl Presence {
     }
 }
 
-fn updates(here: &[Place], gone: &[Place], full: bool) -> Vec<PresenceUpdate> {
+fn updates(here: &[PresenceKey], gone: &[PresenceKey], full: bool) -> Vec<PresenceUpdate> {
     let mut updates: Vec<PresenceUpdate> = Vec::new();
     if full || !here.is_empty() {
-        let mut pieces = here.chunks(PLACES_MAX);
+        let mut pieces = here.chunks(ENTRIES_PER_FRAME_MAX);
         let first = pieces.next().unwrap_or_default().to_vec();
         updates.push(PresenceUpdate { full, here: first, gone: Vec::new() });
         updates.extend(pieces.map(|p| PresenceUpdate {
@@ -300,7 +301,7 @@ fn updates(here: &[Place], gone: &[Place], full: bool) -> Vec<PresenceUpdate> {
             gone: Vec::new(),
         }));
     }
-    updates.extend(gone.chunks(PLACES_MAX).map(|p| PresenceUpdate {
+    updates.extend(gone.chunks(ENTRIES_PER_FRAME_MAX).map(|p| PresenceUpdate {
         full: false,
         here: Vec::new(),
         gone: p.to_vec(),

@@ -1,6 +1,6 @@
 //! The numbers under which features store registers, and the server version that each one needs.
 
-use crate::store::Since;
+use crate::store::FeatureVersions;
 
 macro_rules! kept {
     ($($name:ident = $number:literal since $since:literal,)*) => {
@@ -8,10 +8,10 @@ macro_rules! kept {
 
         /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind of register. Nobody can
         /// use a feature until all servers have its version, and after its first use older servers are kept out.
-        pub const SINCE: Since = Since(&[
+        pub const SINCE: FeatureVersions = FeatureVersions(&[
             $(($name, $since),)*
             #[cfg(any(test, feature = "kit"))]
-            (LATER, crate::wire::frame::SERVER_MINOR + 1),
+            (FUTURE_FEATURE, crate::wire::frame::SERVER_MINOR + 1),
         ]);
     };
 }
@@ -41,4 +41,4 @@ kept! {
 
 /// The number of a hypothetical feature of the next release, for tests.
 #[cfg(any(test, feature = "kit"))]
-pub const LATER: u16 = u16::MAX;
+pub const FUTURE_FEATURE: u16 = u16::MAX;

@@ -6,7 +6,7 @@
 //! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it is linked to
 //! a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
-//! elsewhere. Superseded register writes are compacted at the same interval (`store/tidy.rs`).
+//! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,45 +15,45 @@ use std::time::Duration;
 use crate::chat::Chat;
 use crate::io::{Output, Severity};
 use crate::node::Node;
-use crate::store::{Count, Floors, Query, Rows, Swept, Tidied};
+use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, first_eight};
 use crate::types::id::{AccountId, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
 
 /// How often to check whether pending cutoffs have reached a majority.
-const LOOK: Duration = Duration::from_secs(1);
+const REPLICATION_CHECK: Duration = Duration::from_secs(1);
 
 /// The progress of retention work.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Retaining {
+pub(crate) struct RetentionState {
     /// When the rooms are checked again.
     check_at: Time,
     /// When to check again whether cutoffs are replicated.
-    look_at: Option<Time>,
+    replication_check_at: Option<Time>,
     /// Rooms still to be checked.
     rooms: VecDeque<RoomId>,
     reading: Option<(ReadToken, RoomId)>,
     /// Whether a message changed position since a count began, so that it may be counted twice.
     pub(crate) moved: bool,
     /// Cutoffs that are on a majority of disks.
-    floors: Floors,
+    floors: RetentionCutoffs,
     /// Whether messages before them are being erased.
     sweeping: bool,
     /// Whether superseded register writes are being erased.
-    tidying: bool,
+    compacting: bool,
 }
 
-impl Retaining {
+impl RetentionState {
     pub(crate) fn new(period: Duration, now: Now) -> Self {
         Self {
             check_at: now.time + period,
-            look_at: Some(now.time + LOOK),
+            replication_check_at: Some(now.time + REPLICATION_CHECK),
             rooms: VecDeque::new(),
             reading: None,
             moved: false,
             floors: Arc::new(BTreeMap::new()),
             sweeping: false,
-            tidying: false,
+            compacting: false,
         }
     }
 
@@ -63,36 +63,36 @@ impl Retaining {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        self.look_at.into_iter().chain([self.check_at]).min()
+        self.replication_check_at.into_iter().chain([self.check_at]).min()
     }
 }
 
 impl Chat {
     pub(crate) fn retention_timeout(&mut self, node: &mut Node, now: Now) {
-        if self.retaining.look_at.is_some_and(|at| at <= now.time) {
-            self.look_at_floors(node, now);
+        if self.retention.replication_check_at.is_some_and(|at| at <= now.time) {
+            self.adopt_replicated_cutoffs(node, now);
         }
-        if self.retaining.check_at <= now.time {
-            self.retaining.check_at = now.time + node.config.timing.floor_period;
-            self.retaining.rooms = self.rooms.sums().map(|(room, _)| room).collect();
+        if self.retention.check_at <= now.time {
+            self.retention.check_at = now.time + node.config.timing.floor_period;
+            self.retention.rooms = self.rooms.sums().map(|(room, _)| room).collect();
             self.check_rooms(node, now);
             self.free_names(node, now);
-            if !std::mem::replace(&mut self.retaining.tidying, true) {
-                node.broadcast.tidy(None);
+            if !std::mem::replace(&mut self.retention.compacting, true) {
+                node.broadcast.compact(None);
             }
         }
     }
 
     /// Handles a cutoff that has reached this disk.
-    pub(crate) fn on_floor(&mut self, now: Now) {
-        self.retaining.look_at.get_or_insert(now.time + LOOK);
+    pub(crate) fn on_cutoff(&mut self, now: Now) {
+        self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
     }
 
     /// Adopts the cutoffs that have reached a majority, and erases what precedes them.
-    fn look_at_floors(&mut self, node: &mut Node, now: Now) {
-        let mut floors = (*self.retaining.floors).clone();
+    fn adopt_replicated_cutoffs(&mut self, node: &mut Node, now: Now) {
+        let mut floors = (*self.retention.floors).clone();
         let mut waiting = false;
-        for (room, ms, key) in self.rooms.floors() {
+        for (room, ms, key) in self.rooms.cutoffs() {
             let event = key.event();
             if floors.get(&room).is_some_and(|held| *held >= ms) {
                 continue;
@@ -103,62 +103,62 @@ impl Chat {
                 waiting = true;
             }
         }
-        if floors != *self.retaining.floors {
-            if self.retaining.sweeping {
+        if floors != *self.retention.floors {
+            if self.retention.sweeping {
                 waiting = true; // another sweep follows the one that is under way
             } else {
-                self.retaining.floors = Arc::new(floors);
-                self.retaining.sweeping = true;
-                node.broadcast.sweep(self.retaining.floors.clone(), None);
+                self.retention.floors = Arc::new(floors);
+                self.retention.sweeping = true;
+                node.broadcast.sweep(self.retention.floors.clone(), None);
             }
         }
-        self.retaining.look_at = waiting.then(|| now.time + LOOK);
+        self.retention.replication_check_at = waiting.then(|| now.time + REPLICATION_CHECK);
     }
 
     /// Handles a completed sweep step.
     pub(crate) fn on_swept(&mut self, node: &mut Node, swept: Swept) {
         match swept {
-            Swept::Upto(last) => node.broadcast.sweep(self.retaining.floors.clone(), Some(last)),
-            Swept::All => self.retaining.sweeping = false,
+            Swept::Upto(last) => node.broadcast.sweep(self.retention.floors.clone(), Some(last)),
+            Swept::All => self.retention.sweeping = false,
         }
     }
 
     /// Handles a completed compaction step.
-    pub(crate) fn on_tidied(&mut self, node: &mut Node, tidied: Tidied) {
+    pub(crate) fn on_compacted(&mut self, node: &mut Node, tidied: Compacted) {
         match tidied {
-            Tidied::Upto(last) => node.broadcast.tidy(Some(last)),
-            Tidied::All => self.retaining.tidying = false,
+            Compacted::Upto(last) => node.broadcast.compact(Some(last)),
+            Compacted::All => self.retention.compacting = false,
         }
     }
 
     /// Checks the remaining rooms until one needs a disk query.
     fn check_rooms(&mut self, node: &mut Node, now: Now) {
-        if self.retaining.reading.is_some() {
+        if self.retention.reading.is_some() {
             return;
         }
-        while let Some(room) = self.retaining.rooms.pop_front() {
+        while let Some(room) = self.retention.rooms.pop_front() {
             let keep = self.retention_of(node, room);
-            if keep.is_for_ever() || !self.sets_floor(node, room) {
+            if keep.is_for_ever() || !self.is_cutoff_setter(node, room) {
                 continue;
             }
             let Retention { age_ms, messages } = keep;
             if age_ms > 0 {
-                let now_ms = node.clock.told_ms(now);
+                let now_ms = node.clock.client_time_ms(now);
                 let floor = if self.rooms.is_deleted(room) {
                     now_ms
                 } else {
                     node.time.expired_upto_ms(now.time, now_ms, age_ms)
                 };
                 // Advance the cutoff in steps of a fraction of the age, not for every message.
-                self.set_floor(node, now, room, floor, age_ms / 64);
+                self.set_cutoff(node, now, room, floor, age_ms / 64);
             }
             // Allow some slack above the message limit.
             if messages > 0
                 && self.rooms.sum(room).messages > messages.saturating_add(messages / 16)
             {
-                self.retaining.moved = false;
+                self.retention.moved = false;
                 let ahead_ms = node.config.timing.max_skew_ms;
-                return self.count(node, room, Count::begin(messages, ahead_ms));
+                return self.count(node, room, RetentionCount::new(messages, ahead_ms));
             }
         }
     }
@@ -173,27 +173,27 @@ impl Chat {
     }
 
     /// Queries the disk to count the next part of a room.
-    fn count(&mut self, node: &mut Node, room: RoomId, count: Count) {
+    fn count(&mut self, node: &mut Node, room: RoomId, count: RetentionCount) {
         let token = self.sessions.read_token();
-        self.retaining.reading = Some((token, room));
-        node.say(Output::Read(token, Query::Count { room, count }));
+        self.retention.reading = Some((token, room));
+        node.emit(Output::Read(token, Query::Count { room, count }));
     }
 
     /// Handles the result of a counting step.
     pub(crate) fn retention_read(&mut self, node: &mut Node, now: Now, rows: Rows) {
-        let Some((_, room)) = self.retaining.reading.take() else { return };
+        let Some((_, room)) = self.retention.reading.take() else { return };
         match rows {
             // Discard the count if the clock or links failed meanwhile, this run turned out to be
             // cloned, the room's limit changed, or messages moved. The room is counted again in an
             // hour.
             Rows::Counted(count)
-                if self.retaining.moved
-                    || !self.sets_floor(node, room)
+                if self.retention.moved
+                    || !self.is_cutoff_setter(node, room)
                     || self.retention_of(node, room).messages != count.keep => {}
-            Rows::Counted(count) if !count.is_over => return self.count(node, room, count),
+            Rows::Counted(count) if !count.is_finished => return self.count(node, room, count),
             Rows::Counted(count) => {
-                if let Some(ms) = count.stays_from() {
-                    self.set_floor(node, now, room, ms.saturating_sub(1), 0);
+                if let Some(ms) = count.retained_from() {
+                    self.set_cutoff(node, now, room, ms.saturating_sub(1), 0);
                 }
             }
             Rows::Failed(why) => {
@@ -205,7 +205,7 @@ impl Chat {
     }
 
     /// Whether this server is currently responsible for a room's cutoff.
-    pub(super) fn sets_floor(&self, node: &Node, room: RoomId) -> bool {
+    pub(super) fn is_cutoff_setter(&self, node: &Node, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
         let is_here = |slot: &&Slot| *slot == me || node.is_linked(slot);
@@ -219,26 +219,31 @@ impl Chat {
         here.len() >= members.majority()
             && !node.clock.is_fenced()
             && node.refuses_writes().is_none()
-            && !node.broadcast.runs_twice()
+            && !node.broadcast.is_own_log_forked()
             && here.into_iter().max_by_key(|slot| score(slot)) == Some(me)
     }
 
     /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.
-    fn set_floor(&mut self, node: &mut Node, now: Now, room: RoomId, ms: u64, step_ms: u64) {
+    fn set_cutoff(&mut self, node: &mut Node, now: Now, room: RoomId, ms: u64, step_ms: u64) {
         // Allow for clock skew, so that no message being sent now falls before the cutoff.
-        let highest = node.clock.told_ms(now).saturating_sub(node.config.timing.max_skew_ms);
+        let highest = node.clock.client_time_ms(now).saturating_sub(node.config.timing.max_skew_ms);
         let ms = ms.min(highest);
-        if ms <= self.rooms.floor_ms(room).saturating_add(step_ms) {
+        if ms <= self.rooms.cutoff_ms(room).saturating_add(step_ms) {
             return;
         }
-        if let Err(why) = write_floor(node, now, room, ms) {
+        if let Err(why) = write_cutoff(node, now, room, ms) {
             node.log(Severity::Error, why);
         }
     }
 }
 
 /// Writes a room's cutoff, as an event with no author.
-pub(super) fn write_floor(node: &mut Node, now: Now, room: RoomId, ms: u64) -> Result<Key, String> {
+pub(super) fn write_cutoff(
+    node: &mut Node,
+    now: Now,
+    room: RoomId,
+    ms: u64,
+) -> Result<Key, String> {
     let nobody = (room, AccountId::new(0), Mid::new(0));
     node.append(now, Hlc::default(), nobody, &Body::Floor(Floor { ms }))
 }

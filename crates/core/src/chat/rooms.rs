@@ -9,8 +9,8 @@
 //! - `simulated.rs`: accessors for simulations only
 
 pub(crate) mod bans;
-mod called;
-mod inside;
+mod naming;
+mod membership;
 pub(crate) mod members;
 pub(crate) mod ownership;
 pub(crate) mod rules;
@@ -20,21 +20,21 @@ mod simulated;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::ACCOUNT;
-use super::names::Names;
+use super::nicknames::NickIndex;
 use super::register_kinds::{BANS, OWNER, ROOM};
 use crate::bugs::bug;
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
-use crate::store::{Loaded, Sum};
+use crate::store::{LoadedState, RoomChecksum};
 use crate::types::event::{Event, Merge, Rank, Retention};
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
 use crate::wire::session::Why;
-use bans::Bars;
-use called::Called;
-pub use called::Meant;
-pub(crate) use called::Naming;
+use bans::AddressBanIndex;
+pub use naming::NameResolution;
+pub(crate) use naming::Naming;
+use naming::RoomNames;
 
 /// Why a request is refused: a code for programs, and a text that says what to do.
 pub(crate) type Refusal = (Why, String);
@@ -43,14 +43,14 @@ pub(crate) type Refusal = (Why, String);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Rooms {
     registers: BTreeMap<RegisterKey, Register>,
-    sums: BTreeMap<RoomId, Sum>,
+    sums: BTreeMap<RoomId, RoomChecksum>,
     /// The members of each room.
     members: BTreeMap<RoomId, BTreeSet<AccountId>>,
     /// The rooms of each account.
     memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
-    pub(super) names: Names,
+    pub(super) names: NickIndex,
     /// The addresses of banned users.
-    pub(super) bars: Bars,
+    pub(super) address_bans: AddressBanIndex,
     /// The cluster's owner, cached because it is needed for every room sent to a user.
     pub(super) owner: Option<AccountId>,
     /// Each account's direct-message rooms.
@@ -62,7 +62,7 @@ pub struct Rooms {
     /// The total number of rooms.
     rooms: usize,
     /// The index of room names.
-    called: Called,
+    room_names: RoomNames,
     /// How many accounts have a name.
     accounts: usize,
 }
@@ -73,12 +73,12 @@ pub struct Applied {
     /// Accounts whose nickname changed.
     pub renamed: BTreeSet<AccountId>,
     /// Rooms that were renamed or deleted.
-    pub called: BTreeSet<RoomId>,
+    pub renamed_rooms: BTreeSet<RoomId>,
 }
 
 impl Rooms {
     /// Builds the state from what was loaded from disk.
-    pub fn load(loaded: &Loaded) -> Self {
+    pub fn load(loaded: &LoadedState) -> Self {
         let mut rooms = Self::default();
         for (room, sum) in &loaded.sums {
             rooms.set_sum(*room, *sum);
@@ -103,7 +103,7 @@ impl Rooms {
     }
 
     /// Updates a room's summary to match the disk.
-    pub fn set_sum(&mut self, room: RoomId, sum: Sum) {
+    pub fn set_sum(&mut self, room: RoomId, sum: RoomChecksum) {
         if sum.messages == 0 {
             self.sums.remove(&room); // all of it was erased
         } else {
@@ -145,11 +145,11 @@ impl Rooms {
     fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
         let mut applied = Applied::default();
         match (key, value) {
-            (RegisterKey::Member(room, account), _) => self.place(room, account),
+            (RegisterKey::Member(room, account), _) => self.reindex_member(room, account),
             (RegisterKey::Feature(BANS, room, account), _) => {
                 let account = AccountId::new(account);
-                self.place(room, account);
-                self.bars.replace((room, account), before, value);
+                self.reindex_member(room, account);
+                self.address_bans.replace((room, account), before, value);
             }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
             (RegisterKey::Room(room), Register::Room { founder, .. }) => {
@@ -163,10 +163,10 @@ impl Rooms {
                     _ => self.rooms += 1,
                 }
                 *self.founded.entry(*founder).or_insert(0) += 1;
-                applied.called = self.call_room(room);
+                applied.renamed_rooms = self.reindex_names(room);
             }
             (RegisterKey::Feature(ROOM, room, about), _) => {
-                applied.called = self.call_anew(room, about);
+                applied.renamed_rooms = self.on_room_change(room, about);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {
                 self.conversations += usize::from(before.is_none());
@@ -181,9 +181,10 @@ impl Rooms {
                 self.accounts += usize::from(before.is_none());
                 let is_new = before.is_none() && account.is_of_guest();
                 if is_new && self.last_used(account).is_none() {
-                    self.names.begins(account);
+                    self.names.add_guest(account);
                 }
-                applied.renamed = self.names.asked(account, before, Some((*key, nick.as_str())));
+                applied.renamed =
+                    self.names.on_nick_change(account, before, Some((*key, nick.as_str())));
             }
             (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { key, value, by, .. }) => {
                 let asked = match self.registers.get(&RegisterKey::Nick(*by)) {
@@ -191,7 +192,8 @@ impl Rooms {
                     _ => None,
                 };
                 let before = before.and_then(Register::winner);
-                applied.renamed = self.names.kept(*by, asked, about, (before, *key, value));
+                applied.renamed =
+                    self.names.on_account_change(*by, asked, about, (before, *key, value));
             }
             _ => {}
         }
@@ -201,7 +203,7 @@ impl Rooms {
     /// A room's name, or `None` if it does not exist or was deleted.
     pub fn name(&self, room: RoomId) -> Option<&str> {
         match self.registers.get(&RegisterKey::Room(room)) {
-            Some(Register::Room { name, .. }) => self.called.name(room, name),
+            Some(Register::Room { name, .. }) => self.room_names.name(room, name),
             _ => None,
         }
     }
@@ -221,7 +223,7 @@ impl Rooms {
         }
         match self.registers.get(&RegisterKey::Role(room, account)) {
             Some(Register::Role { rank, .. }) => (*rank).min(Rank::Op),
-            _ if self.maker(room) == Some(account) => Rank::Op,
+            _ if self.creator(room) == Some(account) => Rank::Op,
             _ => Rank::Member,
         }
     }
@@ -261,7 +263,7 @@ impl Rooms {
     }
 
     /// The named accounts after this one, in order.
-    pub fn people(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
+    pub fn accounts_after(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
         let accounts =
             self.registers.range(RegisterKey::Nick(after)..).map_while(|(key, _)| match key {
                 RegisterKey::Nick(account) => Some(*account),
@@ -294,25 +296,25 @@ impl Rooms {
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
         self.registers.iter().filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Room(room), Register::Room { name, .. }) => {
-                Some((*room, self.called.name(*room, name)?))
+                Some((*room, self.room_names.name(*room, name)?))
             }
             _ => None,
         })
     }
 
     /// The ID and summary of every room that holds messages.
-    pub fn sums(&self) -> impl Iterator<Item = (RoomId, Sum)> + '_ {
+    pub fn sums(&self) -> impl Iterator<Item = (RoomId, RoomChecksum)> + '_ {
         self.sums.iter().map(|(room, sum)| (*room, *sum))
     }
 
     /// A room's summary: its message count and digest.
-    pub fn sum(&self, room: RoomId) -> Sum {
+    pub fn sum(&self, room: RoomId) -> RoomChecksum {
         self.sums.get(&room).copied().unwrap_or_default()
     }
 
     /// A room's retention cutoff: messages with IDs up to this Unix millisecond are gone. 0 means
     /// none.
-    pub fn floor_ms(&self, room: RoomId) -> u64 {
+    pub fn cutoff_ms(&self, room: RoomId) -> u64 {
         match self.registers.get(&RegisterKey::Floor(room)) {
             Some(Register::Floor { ms, .. }) => *ms,
             _ => 0,
@@ -320,7 +322,7 @@ impl Rooms {
     }
 
     /// Every room that has a cutoff, with its Unix millisecond and the event that set it.
-    pub fn floors(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
+    pub fn cutoffs(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
         let least = RegisterKey::Floor(RoomId::new(0));
         self.registers.range(least..).map_while(|(key, value)| match (key, value) {
             (RegisterKey::Floor(room), Register::Floor { ms, key }) => Some((*room, *ms, *key)),
@@ -367,7 +369,7 @@ impl Rooms {
     }
 
     /// What an account has read in a room, according to first-release marks.
-    pub fn seen(&self, room: RoomId, account: AccountId) -> Vector {
+    pub fn legacy_read_marks(&self, room: RoomId, account: AccountId) -> Vector {
         match self.registers.get(&RegisterKey::Mark(room, account)) {
             Some(Register::Mark { seen }) => seen.clone(),
             _ => Vector::new(),
@@ -383,7 +385,7 @@ impl Rooms {
     }
 
     /// The event that wrote a register's value, if a single one did.
-    pub fn made_by(&self, key: &RegisterKey) -> Option<Key> {
+    pub fn written_by(&self, key: &RegisterKey) -> Option<Key> {
         self.registers.get(key)?.winner()
     }
 
@@ -501,29 +503,29 @@ mod tests {
         assert!(rooms.has_direct(first) && !rooms.has_direct(ROOM));
         assert_eq!(rooms.directs(ann).collect::<Vec<_>>(), [first, second]);
 
-        rooms.set_sum(second, Sum { messages: 2, digest: 5 });
-        assert_eq!((rooms.sum(second).digest, rooms.sum(first)), (5, Sum::default()));
+        rooms.set_sum(second, RoomChecksum { messages: 2, digest: 5 });
+        assert_eq!((rooms.sum(second).digest, rooms.sum(first)), (5, RoomChecksum::default()));
         assert_eq!(rooms.sums_len(), 1);
         let kept = rooms.without_empty_conversations();
         assert!(!kept.has_direct(first) && kept.has_direct(second));
         assert_eq!(kept.directs(ann).collect::<Vec<_>>(), [second]);
         assert_eq!(kept.directs.len(), 2, "bob has none left");
         assert_eq!((kept.count(), kept.name(ROOM)), (1, Some("Tea")));
-        rooms.set_sum(second, Sum::default());
+        rooms.set_sum(second, RoomChecksum::default());
         assert_eq!((rooms.sums_len(), rooms.sums().count()), (0, 0), "all of it was erased");
     }
 
     #[test]
     fn room_has_retention_policy_and_cutoff() {
         let mut rooms = Rooms::default();
-        assert_eq!((rooms.retention(ROOM), rooms.floor_ms(ROOM)), (None, 0));
+        assert_eq!((rooms.retention(ROOM), rooms.cutoff_ms(ROOM)), (None, 0));
         let keep = Retention { age_ms: 5, messages: 6 };
         rooms.write(RegisterKey::Keep(ROOM), Register::Keep { key: key(1), keep });
         rooms.write(RegisterKey::Floor(ROOM), Register::Floor { ms: 77, key: key(2) });
         let other = Register::Floor { ms: 5, key: key(3) };
         rooms.write(RegisterKey::Floor(RoomId::new(1)), other);
-        assert_eq!((rooms.retention(ROOM), rooms.floor_ms(ROOM)), (Some(keep), 77));
-        let floors: Vec<_> = rooms.floors().collect();
+        assert_eq!((rooms.retention(ROOM), rooms.cutoff_ms(ROOM)), (Some(keep), 77));
+        let floors: Vec<_> = rooms.cutoffs().collect();
         assert_eq!(floors, [(RoomId::new(1), 5, key(3)), (ROOM, 77, key(2))]);
     }
 
@@ -539,16 +541,16 @@ mod tests {
         assert_eq!(rooms.winner(&name), Some(key(1)));
         rooms.write(name, value(2, Merge::First));
         assert_eq!(rooms.winner(&name), None, "none beats the first by being later");
-        assert_eq!(rooms.floors().count(), 0);
+        assert_eq!(rooms.cutoffs().count(), 0);
     }
 
     #[test]
     fn load_restores_registers_and_summaries() {
         let topic = Register::Topic { key: key(1), text: "tea".into() };
-        let loaded = Loaded {
+        let loaded = LoadedState {
             registers: vec![(RegisterKey::Topic(ROOM), topic)],
-            sums: vec![(ROOM, Sum { messages: 3, digest: 9 })],
-            ..Loaded::default()
+            sums: vec![(ROOM, RoomChecksum { messages: 3, digest: 9 })],
+            ..LoadedState::default()
         };
         let rooms = Rooms::load(&loaded);
         assert_eq!((rooms.topic(ROOM), rooms.sum(ROOM).messages), ("tea", 3));

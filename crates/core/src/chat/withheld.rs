@@ -34,14 +34,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Chat;
-use super::accounts::{ACCOUNT, Access, PASSWORD};
-use super::features::devices;
-use super::features::doors::{Door, Rules};
+use super::accounts::{ACCOUNT, DeviceAccess, PASSWORD};
+use super::features::account::devices;
+use super::features::room::policy::{Door, RoomRules};
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
-use crate::store::{Batch, Loaded};
+use crate::store::{Batch, LoadedState};
 use crate::types::event::{ACCESS_MAX, Change, Direct, Event, Kick, Leave, Msg};
 use crate::types::id::{EventId, Log, RoomId};
 use crate::types::time::{Key, Now, Time};
@@ -65,21 +65,21 @@ const OWN_MAX: usize = 4096;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Withheld {
     /// The withheld entries, by log and sequence number.
-    logs: BTreeMap<Log, BTreeMap<u64, Waiting>>,
+    logs: BTreeMap<Log, BTreeMap<u64, WithheldEntry>>,
     /// The total number of withheld entries.
     lines: usize,
     /// Rooms with withheld entries that did not fit, and the lowest key of those.
-    left_out: BTreeMap<RoomId, Key>,
+    overflow: BTreeMap<RoomId, Key>,
     /// Access changes that are on disk but still being applied.
-    coming: BTreeSet<EventId>,
+    applying: BTreeSet<EventId>,
     /// The last durable vector, and the vector derived from it for clients. All clients share this
     /// copy.
-    told: Option<(Arc<Vector>, Arc<Vector>)>,
+    shown_cache: Option<(Arc<Vector>, Arc<Vector>)>,
     /// Events that no server has any more.
     lost: Vector,
     /// Since when all servers have been linked with nothing that this one lacks, and no entry was
     /// newly withheld.
-    all_here: Option<Time>,
+    converged_since: Option<Time>,
     /// Each log's last access change per room. [`RoomId::cluster`] stands for all rooms.
     changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
     /// The last revocation in each log.
@@ -90,7 +90,7 @@ pub(crate) struct Withheld {
 
 /// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Waiting {
+struct WithheldEntry {
     line: Line,
     /// Its previous position, if it moved.
     from: Option<Key>,
@@ -103,7 +103,7 @@ const fn changes_access(event: &Event) -> bool {
 
 impl Withheld {
     /// The state after a start, with the revocations that are on the disk.
-    pub(crate) fn load(loaded: &Loaded) -> Self {
+    pub(crate) fn load(loaded: &LoadedState) -> Self {
         let mut withheld = Self::default();
         for (register, value) in &loaded.registers {
             withheld.note_revocation(register, value);
@@ -116,7 +116,9 @@ impl Withheld {
         let Register::Feature { key, merge, .. } = value else { return };
         let revokes = match register {
             RegisterKey::Feature(ACCOUNT, _, PASSWORD) => true,
-            RegisterKey::Feature(devices::KEPT, ..) => *merge == Access::TakenBack.merge(),
+            RegisterKey::Feature(devices::FEATURE_ID, ..) => {
+                *merge == DeviceAccess::TakenBack.merge()
+            }
             _ => false,
         };
         if revokes && !bug!(RevocationUnnamed) {
@@ -126,20 +128,20 @@ impl Withheld {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.logs.is_empty() && self.left_out.is_empty()
+        self.logs.is_empty() && self.overflow.is_empty()
     }
 
     /// Whether an entry is withheld, including one that did not fit.
     pub(crate) fn has(&self, node: &Node, line: &Line) -> bool {
         let event = line.key().event();
         self.logs.get(&event.log).is_some_and(|lines| lines.contains_key(&event.seq))
-            || (!self.left_out.is_empty() && self.lacks(node, line))
+            || (!self.overflow.is_empty() && self.lacks(node, line))
     }
 
     /// Starts applying a persisted batch. Its access changes count once the whole batch is applied.
-    pub(crate) fn take_in(&mut self, batch: &Batch) {
+    pub(crate) fn begin_batch(&mut self, batch: &Batch) {
         for entry in batch.entries.iter().filter(|entry| changes_access(&entry.event)) {
-            self.coming.insert(entry.event.id(entry.log));
+            self.applying.insert(entry.event.id(entry.log));
             self.changes.remove(&entry.event.room);
             if let Some((register, value)) = write_of(entry.log, &entry.event) {
                 self.note_revocation(&register, &value);
@@ -148,8 +150,8 @@ impl Withheld {
     }
 
     /// Completes the batch given to [`Self::begin_batch`].
-    pub(crate) fn was_taken_in(&mut self) {
-        self.coming.clear();
+    pub(crate) fn end_batch(&mut self) {
+        self.applying.clear();
     }
 
     /// Whether an entry names a change that is not in effect here yet.
@@ -159,7 +161,7 @@ impl Withheld {
         }
         let is_here = |event: &EventId| {
             let is_durable = node.broadcast.durable().covers(*event);
-            (is_durable && (!self.coming.contains(event) || bug!(BanTakenInLate)))
+            (is_durable && (!self.applying.contains(event) || bug!(BanTakenInLate)))
                 || self.lost.covers(*event)
         };
         !line.event.besides().access.iter().all(is_here)
@@ -171,7 +173,7 @@ impl Withheld {
     }
 
     /// Withholds an entry if it cannot be shown yet, and returns whether it did.
-    pub(crate) fn keep_back(&mut self, node: &Node, line: &Line, from: Option<Key>) -> bool {
+    pub(crate) fn withhold(&mut self, node: &Node, line: &Line, from: Option<Key>) -> bool {
         let event = line.key().event();
         let is_behind = self.first(event.log).is_some_and(|first| first < event.seq);
         let waits = self.lacks(node, line) || (is_behind && self.lines < LINES_MAX);
@@ -185,20 +187,20 @@ impl Withheld {
     fn put(&mut self, line: &Line, from: Option<Key>) {
         let key = line.key();
         if self.lines >= LINES_MAX {
-            let since = self.left_out.entry(line.event.room).or_insert(key);
+            let since = self.overflow.entry(line.event.room).or_insert(key);
             *since = key.min(*since);
             return;
         }
         let log = self.logs.entry(key.event().log).or_default();
         if let Entry::Vacant(vacant) = log.entry(key.seq) {
-            vacant.insert(Waiting { line: line.clone(), from });
+            vacant.insert(WithheldEntry { line: line.clone(), from });
             self.lines += 1;
-            (self.all_here, self.told) = (None, None);
+            (self.converged_since, self.shown_cache) = (None, None);
         }
     }
 
     /// Filters entries read from disk down to those that can be shown, and withholds the rest.
-    pub(crate) fn sift(&mut self, node: &Node, mut lines: Vec<Line>) -> Vec<Line> {
+    pub(crate) fn filter_visible(&mut self, node: &Node, mut lines: Vec<Line>) -> Vec<Line> {
         lines.retain(|line| {
             let lacks = self.lacks(node, line) && !bug!(WithheldRead);
             if lacks {
@@ -215,7 +217,7 @@ impl Withheld {
         if self.logs.is_empty() {
             return Arc::clone(durable);
         }
-        if let Some((of, shown)) = &self.told
+        if let Some((of, shown)) = &self.shown_cache
             && Arc::ptr_eq(of, durable)
         {
             return Arc::clone(shown);
@@ -225,14 +227,14 @@ impl Withheld {
             (log, upto.min(first.saturating_sub(1)))
         };
         let shown: Arc<Vector> = Arc::new(durable.iter().map(upto_first).collect());
-        self.told = Some((Arc::clone(durable), Arc::clone(&shown)));
+        self.shown_cache = Some((Arc::clone(durable), Arc::clone(&shown)));
         shown
     }
 
     /// Removes the entries that can be shown now, in order within each log.
     fn take_ready(&mut self, node: &Node, now: Now) -> Vec<(Line, Option<Key>)> {
-        let all_here = node.has_all_there_is().then(|| self.all_here.unwrap_or(now.time));
-        self.all_here = all_here;
+        let all_here = node.is_fully_synced().then(|| self.converged_since.unwrap_or(now.time));
+        self.converged_since = all_here;
         let has_all = all_here.is_some_and(|since| now.time.since(since) >= LOST_AFTER);
         let (durable, lost) = (node.broadcast.durable(), &mut self.lost);
         let mut ready = Vec::new();
@@ -246,14 +248,14 @@ impl Withheld {
                 for event in missing {
                     lost.raise(event.log, event.seq);
                 }
-                let Waiting { line, from } = first.remove();
+                let WithheldEntry { line, from } = first.remove();
                 self.lines -= 1;
                 ready.push((line, from));
             }
         }
         self.logs.retain(|_, lines| !lines.is_empty());
         if !ready.is_empty() {
-            self.told = None;
+            self.shown_cache = None;
         }
         ready
     }
@@ -265,7 +267,8 @@ impl Withheld {
         node: &Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
-        if room.is_some_and(|room| Rules::of(rooms, room).door == Door::Open) || bug!(AccessUnnamed)
+        if room.is_some_and(|room| RoomRules::of(rooms, room).door == Door::Open)
+            || bug!(AccessUnnamed)
         {
             return Vec::new();
         }
@@ -305,7 +308,7 @@ impl Withheld {
     }
 
     /// Records the dependencies of a message in this server's log.
-    pub(crate) fn is_said(&mut self, node: &Node, seq: u64, access: Vec<EventId>) {
+    pub(crate) fn record_own(&mut self, node: &Node, seq: u64, access: Vec<EventId>) {
         if !is_replicated(node, &access) && self.own.len() < OWN_MAX {
             self.own.push_back((seq, access));
         }
@@ -313,7 +316,7 @@ impl Withheld {
 
     /// Given that this server's log is replicated up to `upto`, how far it is replicated together
     /// with all dependencies.
-    pub(crate) fn vouched(&mut self, node: &Node, upto: u64) -> u64 {
+    pub(crate) fn replicated_with_dependencies(&mut self, node: &Node, upto: u64) -> u64 {
         while let Some((seq, access)) = self.own.front() {
             if !is_replicated(node, access) {
                 return upto.min(seq.saturating_sub(1));
@@ -330,7 +333,7 @@ impl Withheld {
         assert!(self.logs.values().all(|lines| !lines.is_empty()), "a log that waits has a line");
         assert!(self.changes.len() <= ROOMS_MAX, "changes of rooms over their bound");
         assert!(self.own.len() <= OWN_MAX, "own lines that wait over their bound");
-        assert!(self.coming.is_empty(), "what came is taken in");
+        assert!(self.applying.is_empty(), "what came is taken in");
     }
 }
 
@@ -352,16 +355,16 @@ impl Chat {
         }
         for (line, from) in self.withheld.take_ready(node, now) {
             let room = line.event.room;
-            self.show_kept_back(node, now, (line, from));
-            self.tails.read_again(room);
+            self.show_released(node, now, (line, from));
+            self.tails.invalidate(room);
             self.changed(now, room);
         }
         if self.withheld.logs.is_empty() {
-            for (room, since) in std::mem::take(&mut self.withheld.left_out) {
+            for (room, since) in std::mem::take(&mut self.withheld.overflow) {
                 for id in self.sessions_in(room) {
-                    self.tell_gap(node, id, room, since);
+                    self.send_gap(node, id, room, since);
                 }
-                self.tails.read_again(room);
+                self.tails.invalidate(room);
                 self.changed(now, room);
             }
         }
@@ -371,7 +374,7 @@ impl Chat {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::features::{SINCE, doors};
+    use crate::chat::features::{SINCE, room::policy};
     use crate::kit::{self, WALL_MS};
     use crate::types::event::{Besides, Body, Merge};
     use crate::types::id::{AccountId, Mid, Origin};
@@ -404,7 +407,7 @@ mod tests {
 
     fn node() -> (Node, Now) {
         let now = Now { time: Time::default(), wall_ms: WALL_MS };
-        (Node::new(kit::config(1, 1), &Loaded::default(), SINCE, Rng::new(1), now), now)
+        (Node::new(kit::config(1, 1), &LoadedState::default(), SINCE, Rng::new(1), now), now)
     }
 
     /// A message with these dependencies.
@@ -420,8 +423,8 @@ mod tests {
         let (ban, mut full) =
             (EventId { log: LOG, seq: 4 }, Withheld { lines: LINES_MAX, ..Withheld::default() });
         // An earlier entry of its log is withheld.
-        full.logs.insert(LOG, [(3, Waiting { line: names(vec![ban]), from: None })].into());
-        let mut waits = |line: Line| [full.keep_back(&node, &line, None), full.has(&node, &line)];
+        full.logs.insert(LOG, [(3, WithheldEntry { line: names(vec![ban]), from: None })].into());
+        let mut waits = |line: Line| [full.withhold(&node, &line, None), full.has(&node, &line)];
         assert_eq!(waits(names(vec![ban])), [true; 2]);
         assert_eq!(waits(names(Vec::new())), [false; 2]);
     }
@@ -446,7 +449,7 @@ mod tests {
         let value = postcard::to_allocvec(&Door::Invited).unwrap();
         let (key, merge, by) = (Key::MIN, Merge::Last, AccountId::new(1));
         let closed = Register::Feature { key, merge, value, by };
-        rooms.write_for_tests(RegisterKey::Feature(doors::KEPT, room, 1), closed);
+        rooms.write_for_tests(RegisterKey::Feature(policy::FEATURE_ID, room, 1), closed);
         withheld.changes =
             (0..).take(ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
         withheld.newest_changes(&rooms, &node, Some(room));
@@ -458,7 +461,7 @@ mod tests {
     fn own_pending_messages_are_bounded() {
         let ((node, _), mut withheld) = (node(), Withheld::default());
         let ban = EventId { log: LOG, seq: 4 };
-        (0..).take(OWN_MAX + 1).for_each(|seq| withheld.is_said(&node, seq, vec![ban]));
+        (0..).take(OWN_MAX + 1).for_each(|seq| withheld.record_own(&node, seq, vec![ban]));
         withheld.assert_invariants();
         assert_eq!(withheld.own.len(), OWN_MAX);
     }

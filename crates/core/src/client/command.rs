@@ -1,8 +1,8 @@
 //! Handles the application's commands and decides when they are sent to the server.
 
-use super::ask::Wish;
 use super::io::{ClientEvent, Command, Failure, Ticket};
-use super::outbox::Step;
+use super::outbox::SendStep;
+use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::chat::features::Feature;
 use crate::types::time::Time;
@@ -15,9 +15,9 @@ impl Client {
                 if matches!(self.phase, Phase::Ended) {
                     return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
                 }
-                self.holds &= self.outbox.len() > 0;
+                self.hold_reported &= self.outbox.len() > 0;
                 let room = match &mut to {
-                    Target::Room(name) => self.rooms.meant(name),
+                    Target::Room(name) => self.rooms.resolve(name),
                     Target::Nick(_) | Target::Account(_) => None,
                 };
                 if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level) {
@@ -29,17 +29,17 @@ impl Client {
                     return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
                 }
                 let request = self.request_id();
-                let room = ask.room_mut().and_then(|name| self.rooms.meant(name));
-                let wish = if ask.has_name() {
-                    Wish::Change(ask, self.new_mid(now))
+                let room = ask.room_mut().and_then(|name| self.rooms.resolve(name));
+                let wish = if ask.has_change_id() {
+                    OutgoingRequest::Change(ask, self.new_mid(now))
                 } else {
-                    Wish::Ask(ask)
+                    OutgoingRequest::Ask(ask)
                 };
                 let deadline = now + self.config.timing.patience;
                 if let Err(failure) = self.asks.submit(request, ticket, (wish, room), deadline) {
                     return self.emit(ClientEvent::Failed { ticket, failure });
                 }
-                self.asks.put_behind(request, self.outbox.last_said());
+                self.asks.order_after_messages(request, self.outbox.last_submitted());
             }
             Command::Detach => return self.on_detach(now),
         }
@@ -52,7 +52,7 @@ impl Client {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
         let mid = self.new_mid(now);
-        let (request, wish) = (self.request_id(), Wish::feature(feature, mid));
+        let (request, wish) = (self.request_id(), OutgoingRequest::feature(feature, mid));
         let deadline = now + self.config.timing.patience;
         if let Err(failure) = self.asks.submit(request, ticket, (wish, None), deadline) {
             return self.emit(ClientEvent::Failed { ticket, failure });
@@ -68,7 +68,7 @@ impl Client {
             return;
         }
         let (conn, minor) = (session.conn, session.minor);
-        let unknown = self.asks.unknown_to(minor);
+        let unknown = self.asks.take_unsupported(minor);
         if !unknown.is_empty() {
             let server = &session.server;
             let why =
@@ -78,7 +78,7 @@ impl Client {
                 self.fail(ticket, failure, Some(Why::UnknownRequest));
             }
         }
-        self.asks.let_go(|room, upto| self.outbox.has_said(room, upto));
+        self.asks.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
         for request in self.asks.due(now, minor) {
             self.send(conn, request);
         }
@@ -90,11 +90,11 @@ impl Client {
         }
         while let Some(step) = self.outbox.next_step(now) {
             match step {
-                Step::Name => {
+                SendStep::AssignId => {
                     let mid = self.new_mid(now);
-                    self.outbox.name(mid);
+                    self.outbox.assign_id(mid);
                 }
-                Step::Send => {
+                SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
                     self.send(conn, Request::Send(send));

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use super::ask::Ask;
 use super::io::{Attached, ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
+use super::request::Ask;
 use super::session::Session;
 use super::{Client, Phase};
 use crate::chat::features::invite::UseInvitation;
@@ -17,7 +17,7 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request
 
 impl Client {
     pub(super) fn dial(&mut self, now: Time) {
-        self.hang_up_aside(now);
+        self.cancel_background_dials(now);
         if let Some(conn) = self.dialer.connected() {
             return self.on_connected(now, conn);
         }
@@ -34,8 +34,8 @@ impl Client {
     }
 
     /// Cancels the background dials that have timed out by `at`.
-    fn hang_up_aside(&mut self, at: Time) {
-        let over = self.dialer.give_up(at).into_iter();
+    fn cancel_background_dials(&mut self, at: Time) {
+        let over = self.dialer.expire_background_dials(at).into_iter();
         self.outputs.extend(over.map(Output::Hangup));
     }
 
@@ -51,23 +51,23 @@ impl Client {
                 // saw that.
                 let Some(addr) = self.dialer.take(conn) else { return };
                 if let Phase::Dialing { conn, addr, since, .. } = phase {
-                    self.dialer.put_aside(addr, *conn, *since + self.config.timing.dial);
+                    self.dialer.move_to_background(addr, *conn, *since + self.config.timing.dial);
                 }
                 addr
             }
         };
-        let until = now + self.dialer.patience(&addr);
+        let until = now + self.dialer.attach_timeout(&addr);
         self.phase = Phase::Attaching { conn, addr, until, probe_until: None };
         self.attached_with.clone_from(&self.base);
         if self.unattended {
             let request = self.request_id();
             self.send(conn, Request::Unattended(Plain { request }));
         }
-        if self.say_login(conn) {
+        if self.send_login(conn) {
             return;
         }
         if let Some(secret) = self.invitation.clone().filter(|_| self.token.is_empty()) {
-            let shown = UseInvitation { secret }.at_the_door(self.request_id());
+            let shown = UseInvitation { secret }.before_attach(self.request_id());
             self.send(conn, shown);
         }
         if self.send_name_check(conn) {
@@ -92,7 +92,7 @@ impl Client {
         let current = match &self.phase {
             Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => Some(*conn),
             Phase::Attached(session) => Some(session.conn),
-            Phase::Resting | Phase::Ended => None,
+            Phase::Disconnected | Phase::Ended => None,
         };
         if current == Some(conn) {
             self.fail_over(now, LostWhy::Closed(why));
@@ -104,7 +104,7 @@ impl Client {
     /// Handles a server that cannot prove that it belongs to this cluster. A client that was
     /// attached before keeps trying, because impostors will not replace all servers forever. A
     /// client that was never attached has the wrong fingerprint or addresses.
-    pub(super) fn on_stranger(&mut self, now: Time, conn: Conn, why: String) {
+    pub(super) fn on_untrusted_server(&mut self, now: Time, conn: Conn, why: String) {
         let (addr, has_turn) = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => (addr.clone(), true),
             _ => match self.dialer.take(conn) {
@@ -112,11 +112,11 @@ impl Client {
                 None => return,
             },
         };
-        self.dialer.stranger(&addr);
-        if self.account.is_some() || !self.dialer.all_strangers() {
+        self.dialer.mark_untrusted(&addr);
+        if self.account.is_some() || !self.dialer.all_untrusted() {
             if has_turn {
                 self.fail_over(now, LostWhy::Closed(why));
-                self.dialer.stranger(&addr);
+                self.dialer.mark_untrusted(&addr);
             }
             return;
         }
@@ -130,10 +130,10 @@ impl Client {
 
     /// Abandons this server and dials the next one, immediately if one is available.
     pub(super) fn fail_over(&mut self, now: Time, why: LostWhy) {
-        match std::mem::replace(&mut self.phase, Phase::Resting) {
+        match std::mem::replace(&mut self.phase, Phase::Disconnected) {
             Phase::Dialing { conn, addr, since, .. } => {
                 if matches!(why, LostWhy::Silent) {
-                    self.dialer.put_aside(&addr, conn, since + self.config.timing.dial);
+                    self.dialer.move_to_background(&addr, conn, since + self.config.timing.dial);
                 } else {
                     self.outputs.push_back(Output::Hangup(conn));
                 }
@@ -143,7 +143,7 @@ impl Client {
             Phase::Attaching { conn, addr, .. } => {
                 self.outputs.push_back(Output::Hangup(conn));
                 if matches!(why, LostWhy::Silent) {
-                    self.dialer.was_slow(&addr);
+                    self.dialer.on_attach_timeout(&addr);
                 }
                 self.dialer.failed(now, &addr, &mut self.rng);
                 if !matches!(why, LostWhy::Leaving) {
@@ -159,8 +159,9 @@ impl Client {
                 self.dialer.left(now, &session.addr, short, &mut self.rng);
                 // The application already knows that no server accepts messages, so don't report
                 // each one.
-                let looks =
-                    self.holds && self.outbox.len() > 0 && matches!(why, LostWhy::Unable(..));
+                let looks = self.hold_reported
+                    && self.outbox.len() > 0
+                    && matches!(why, LostWhy::Unable(..));
                 let why = if looks { LostWhy::Looking } else { why };
                 self.lost_at = (!looks).then_some(now);
                 if !matches!(why, LostWhy::Leaving) {
@@ -170,7 +171,7 @@ impl Client {
                 self.asks.lost();
                 self.rereads.lost();
             }
-            Phase::Resting => {}
+            Phase::Disconnected => {}
             Phase::Ended => {
                 self.phase = Phase::Ended;
                 return;
@@ -185,7 +186,7 @@ impl Client {
             return;
         }
         let addr = addr.clone();
-        if self.ends_for_another(conn, welcome.account) {
+        if self.end_if_journal_is_foreign(conn, welcome.account) {
             return;
         }
         if let Some(journal) = self.config.journal.take()
@@ -196,9 +197,9 @@ impl Client {
         self.account = Some(welcome.account);
         self.token = welcome.token;
         self.tip.learn(now, welcome.clock_ms, Duration::ZERO);
-        self.asks.say_when(welcome.clock_ms);
+        self.asks.set_timestamps(welcome.clock_ms);
         self.dialer.welcome(&addr, &welcome.server, &welcome.servers, welcome.account);
-        self.hang_up_aside(Time::from_micros(u64::MAX));
+        self.cancel_background_dials(Time::from_micros(u64::MAX));
         let server = (welcome.server.clone(), welcome.minor);
         self.phase = Phase::Attached(Session::new(now, conn, addr.clone(), server));
         let outage = self.lost_at.take().map(|at| now.since(at));
@@ -210,7 +211,7 @@ impl Client {
             stale: welcome.stale,
             outage,
         }));
-        self.on_called(welcome.nick);
+        self.on_welcome_nick(welcome.nick);
         for closed in welcome.closed {
             self.on_room_closed(closed);
         }
@@ -222,7 +223,7 @@ impl Client {
                 continue;
             }
             let request = self.request_id();
-            self.asks.again(request, (ask, room));
+            self.asks.submit_internal(request, (ask, room));
         }
         // Measure the round trip before a hint needs it.
         self.ping(now);
@@ -231,7 +232,7 @@ impl Client {
 
     /// Ends the client if the journal holds messages of another account, which would otherwise be
     /// sent as this one. Returns whether it ended.
-    pub(super) fn ends_for_another(&mut self, conn: Conn, account: AccountId) -> bool {
+    pub(super) fn end_if_journal_is_foreign(&mut self, conn: Conn, account: AccountId) -> bool {
         let left = self.config.journal.as_ref().filter(|journal| !journal.is_empty());
         let is_anothers = left.and_then(Journal::account).is_some_and(|of| of != account);
         if is_anothers {
@@ -251,7 +252,7 @@ impl Client {
                 session.detach = Some((request, until));
                 let (conn, minor) = (session.conn, session.minor);
                 // Nothing is sent after this, so send pending requests to leave rooms now.
-                self.asks.let_go(|_, _| true);
+                self.asks.release_flushed(|_, _| true);
                 for request in self.asks.due(now, minor) {
                     self.send(conn, request);
                 }
@@ -262,7 +263,7 @@ impl Client {
                 self.outputs.push_back(Output::Hangup(conn));
                 self.end(None);
             }
-            Phase::Resting => self.end(None),
+            Phase::Disconnected => self.end(None),
             Phase::Ended => {}
         }
     }
@@ -270,7 +271,7 @@ impl Client {
     /// Ends the client permanently and fails everything that is pending.
     pub(super) fn end(&mut self, why: Option<Failure>) {
         self.phase = Phase::Ended;
-        self.hang_up_aside(Time::from_micros(u64::MAX));
+        self.cancel_background_dials(Time::from_micros(u64::MAX));
         for (ticket, doubtful) in self.asks.drain().into_iter().chain(self.outbox.drain()) {
             let failure = match why.clone().unwrap_or(Failure::Ended) {
                 Failure::Refused(code, reason) => Failure::refused(code, reason, doubtful),

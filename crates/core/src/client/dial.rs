@@ -26,18 +26,18 @@ use super::io::Conn;
 
 /// How long a server that rejected a write is expected to reject others, and how long a server that
 /// could not be attached to is not worth leaving another server for.
-const UNABLE: Duration = Duration::from_secs(10);
+const AVOID_DURATION: Duration = Duration::from_secs(10);
 /// The maximum number of servers that a client remembers. A longer list is truncated.
 const KNOWN_MAX: usize = 256;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Known {
+struct KnownServer {
     name: Option<Slot>,
     addr: String,
     /// It is not dialled before this time.
     retry_at: Time,
     /// The background dial to this server, and its deadline.
-    aside: Option<(Conn, Time)>,
+    background_dial: Option<(Conn, Time)>,
     /// Whether that dial has connected and is waiting for another server to answer an attach.
     connected: bool,
     /// The back-off of the next failure.
@@ -45,31 +45,31 @@ struct Known {
     /// The attach timeout.
     attach: Duration,
     /// Whether the last dial reached a server outside this cluster.
-    stranger: bool,
+    untrusted: bool,
     /// The sequence number of its last failure since the client last attached, or 0 if it has not
     /// failed.
     failure: u64,
     /// Until when it is expected to reject writes.
-    unable_until: Time,
+    read_only_until: Time,
     /// Until when the client will not leave another server for this one.
-    doubtful_until: Time,
+    unreliable_until: Time,
     /// The list's order: lower is dialled first.
     rank: u64,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Dialer {
-    known: Vec<Known>,
+    known: Vec<KnownServer>,
     /// The number of failures since the client last attached.
     failures: u64,
     roam: Roam,
     timing: Timing,
 }
 
-impl Known {
+impl KnownServer {
     /// When it may be dialled.
     fn free_at(&self) -> Time {
-        self.aside.map_or(self.retry_at, |(_, until)| until.max(self.retry_at))
+        self.background_dial.map_or(self.retry_at, |(_, until)| until.max(self.retry_at))
     }
 }
 
@@ -105,18 +105,18 @@ impl Dialer {
         if only || self.known.len() >= KNOWN_MAX {
             return;
         }
-        self.known.push(Known {
+        self.known.push(KnownServer {
             name: name.cloned(),
             addr: addr.to_owned(),
             retry_at: Time::default(),
-            aside: None,
+            background_dial: None,
             connected: false,
             step: self.timing.backoff_min,
             attach: self.timing.attach,
-            stranger: false,
+            untrusted: false,
             failure: 0,
-            unable_until: Time::default(),
-            doubtful_until: Time::default(),
+            read_only_until: Time::default(),
+            unreliable_until: Time::default(),
             rank,
         });
     }
@@ -126,8 +126,8 @@ impl Dialer {
     }
 
     /// Servers whose names are known.
-    pub(super) fn named(&self) -> Vec<ServerAddr> {
-        let named = |known: &Known| {
+    pub(super) fn named_servers(&self) -> Vec<ServerAddr> {
+        let named = |known: &KnownServer| {
             known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
         };
         let mut servers: Vec<_> = self.known.iter().filter_map(named).collect();
@@ -139,24 +139,26 @@ impl Dialer {
     /// have failed, returns the one that failed longest ago.
     pub(super) fn next(&self, now: Time) -> Option<String> {
         let ready = self.known.iter().filter(|known| known.free_at() <= now);
-        let worth = |known: &&Known| (known.unable_until > now, known.failure);
+        let worth = |known: &&KnownServer| (known.read_only_until > now, known.failure);
         ready.min_by_key(worth).map(|known| known.addr.clone())
     }
 
     pub(super) fn next_at(&self) -> Option<Time> {
-        self.known.iter().map(Known::free_at).min()
+        self.known.iter().map(KnownServer::free_at).min()
     }
 
     /// Continues a dial in the background while other servers are tried.
-    pub(super) fn put_aside(&mut self, addr: &str, conn: Conn, until: Time) {
+    pub(super) fn move_to_background(&mut self, addr: &str, conn: Conn, until: Time) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            (known.aside, known.connected) = (Some((conn, until)), false);
+            (known.background_dial, known.connected) = (Some((conn, until)), false);
         }
     }
 
     /// Records that a background dial has connected and must wait.
     pub(super) fn has_connected(&mut self, conn: Conn) {
-        let is_it = |known: &&mut Known| known.aside.is_some_and(|(aside, _)| aside == conn);
+        let is_it = |known: &&mut KnownServer| {
+            known.background_dial.is_some_and(|(aside, _)| aside == conn)
+        };
         if let Some(known) = self.known.iter_mut().find(is_it) {
             known.connected = true;
         }
@@ -164,34 +166,39 @@ impl Dialer {
 
     /// Returns a background connection that is waiting to be used.
     pub(super) fn connected(&self) -> Option<Conn> {
-        let waits = |known: &Known| known.aside.filter(|_| known.connected).map(|(conn, _)| conn);
+        let waits = |known: &KnownServer| {
+            known.background_dial.filter(|_| known.connected).map(|(conn, _)| conn)
+        };
         self.known.iter().find_map(waits)
     }
 
     /// Removes a finished background dial and returns its address.
     pub(super) fn take(&mut self, conn: Conn) -> Option<String> {
-        let is_it = |known: &&mut Known| known.aside.is_some_and(|(aside, _)| aside == conn);
+        let is_it = |known: &&mut KnownServer| {
+            known.background_dial.is_some_and(|(aside, _)| aside == conn)
+        };
         let known = self.known.iter_mut().find(is_it)?;
-        known.aside = None;
+        known.background_dial = None;
         Some(known.addr.clone())
     }
 
     /// Removes and returns the background dials that have timed out by `at`.
-    pub(super) fn give_up(&mut self, at: Time) -> Vec<Conn> {
-        let over = |known: &mut Known| known.aside.take_if(|(_, until)| *until <= at);
+    pub(super) fn expire_background_dials(&mut self, at: Time) -> Vec<Conn> {
+        let over =
+            |known: &mut KnownServer| known.background_dial.take_if(|(_, until)| *until <= at);
         self.known.iter_mut().filter_map(over).map(|(conn, _)| conn).collect()
     }
 
     /// The attach timeout for a server. It doubles after each timeout, up to the dial timeout,
     /// because a server is slow when thousands attach at once and an abandoned attach is wasted
     /// work.
-    pub(super) fn patience(&self, addr: &str) -> Duration {
+    pub(super) fn attach_timeout(&self, addr: &str) -> Duration {
         let known = self.known.iter().find(|known| known.addr == addr);
         known.map_or(self.timing.attach, |known| known.attach)
     }
 
     /// Records that an attach timed out.
-    pub(super) fn was_slow(&mut self, addr: &str) {
+    pub(super) fn on_attach_timeout(&mut self, addr: &str) {
         let max = self.timing.dial.max(self.timing.attach);
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
             known.attach = (known.attach * 2).min(max);
@@ -202,13 +209,13 @@ impl Dialer {
     pub(super) fn failed(&mut self, now: Time, addr: &str, rng: &mut Rng) {
         self.back_off(now, addr, rng);
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            known.doubtful_until = now + UNABLE;
+            known.unreliable_until = now + AVOID_DURATION;
         }
     }
 
     fn back_off(&mut self, now: Time, addr: &str, rng: &mut Rng) {
         let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) else { return };
-        known.stranger = false;
+        known.untrusted = false;
         self.failures += 1;
         known.failure = self.failures;
         let step = known.step;
@@ -229,24 +236,26 @@ impl Dialer {
     /// is one.
     pub(super) fn refused(&mut self, now: Time, addr: &str) -> Option<Time> {
         let name = self.known.iter().find(|known| known.addr == addr).and_then(|k| k.name.clone());
-        let is_it = |known: &Known| known.addr == addr || (name.is_some() && known.name == name);
+        let is_it =
+            |known: &KnownServer| known.addr == addr || (name.is_some() && known.name == name);
         let (these, others): (Vec<_>, Vec<_>) = self.known.iter_mut().partition(|k| is_it(k));
-        these.into_iter().for_each(|known| known.unable_until = now + UNABLE);
-        let free_at =
-            |known: &Known| known.free_at().max(known.unable_until).max(known.doubtful_until);
+        these.into_iter().for_each(|known| known.read_only_until = now + AVOID_DURATION);
+        let free_at = |known: &KnownServer| {
+            known.free_at().max(known.read_only_until).max(known.unreliable_until)
+        };
         others.iter().map(|known| free_at(known)).min()
     }
 
     /// Records that a server outside this cluster answered at this address.
-    pub(super) fn stranger(&mut self, addr: &str) {
+    pub(super) fn mark_untrusted(&mut self, addr: &str) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            known.stranger = true;
+            known.untrusted = true;
         }
     }
 
     /// Whether servers outside this cluster answered at every known address.
-    pub(super) fn all_strangers(&self) -> bool {
-        self.known.iter().all(|known| known.stranger)
+    pub(super) fn all_untrusted(&self) -> bool {
+        self.known.iter().all(|known| known.untrusted)
     }
 
     /// Records that the attached server was lost or left. After a short session its backoff keeps
@@ -304,7 +313,7 @@ impl Dialer {
 }
 
 /// The weight of a server for an account: the same at every client, different for every account.
-fn rendezvous(account: AccountId, known: &Known) -> u64 {
+fn rendezvous(account: AccountId, known: &KnownServer) -> u64 {
     let name = known.name.as_ref().map_or(known.addr.as_str(), Slot::as_str);
     // Don't use the log hash function: the web app would need it only for this.
     Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes()).as_u64_pair().0
@@ -348,7 +357,7 @@ mod tests {
         let mut dialled = Vec::new();
         for _ in 0..8 {
             let addr = dialer.next(now).unwrap();
-            now = now + dialer.patience(&addr);
+            now = now + dialer.attach_timeout(&addr);
             dialer.failed(now, &addr, &mut rng);
             dialled.push(addr);
         }
@@ -380,14 +389,18 @@ mod tests {
         assert_eq!(dialer.refused(now, "s1:1"), Some(Time::default()), "both others may");
         let next = dialer.next(now).unwrap();
         assert_ne!(next, "s1:1");
-        assert_eq!(dialer.next(now + UNABLE).as_deref(), Some("s1:1"), "it may again");
+        assert_eq!(dialer.next(now + AVOID_DURATION).as_deref(), Some("s1:1"), "it may again");
         assert_eq!(dialer.refused(now, &next), Some(Time::default()), "the third one");
         let third = dialer.next(now).unwrap();
         assert!(third != next && third != "s1:1", "{third}");
         // The third server is unreachable, which is no reason to leave one that still delivers
         // messages.
         dialer.failed(now + second, &third, &mut rng);
-        assert_eq!(dialer.refused(now + second, &next), Some(now + UNABLE), "the first again");
+        assert_eq!(
+            dialer.refused(now + second, &next),
+            Some(now + AVOID_DURATION),
+            "the first again"
+        );
         // A server that the client merely left is a candidate as soon as its backoff ends.
         let (mut dialer, mut rng) = self::dialer(&["s1", "s2"], Roam::Anywhere);
         dialer.left(now, "s1:1", false, &mut rng);
@@ -400,10 +413,10 @@ mod tests {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::First("s1:1".into()));
         let second = Duration::from_secs(1);
         let now = Time::from_micros(1_000_000);
-        dialer.put_aside("s1:1", Conn(1), now + second * 3);
-        dialer.put_aside("s2:1", Conn(2), now + second * 2);
+        dialer.move_to_background("s1:1", Conn(1), now + second * 3);
+        dialer.move_to_background("s2:1", Conn(2), now + second * 2);
         assert_eq!((dialer.next(now), dialer.next_at()), (None, Some(now + second * 2)));
-        assert_eq!(dialer.give_up(now + second * 2), [Conn(2)]);
+        assert_eq!(dialer.expire_background_dials(now + second * 2), [Conn(2)]);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"));
         assert_eq!((dialer.take(Conn(2)), dialer.take(Conn(1))), (None, Some("s1:1".into())));
         assert_eq!(dialer.next(now).as_deref(), Some("s1:1"));
@@ -440,14 +453,14 @@ mod tests {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::Anywhere);
         let mut waits = Vec::new();
         for _ in 0..4 {
-            waits.push(dialer.patience("s1:1").as_millis());
-            dialer.was_slow("s1:1");
+            waits.push(dialer.attach_timeout("s1:1").as_millis());
+            dialer.on_attach_timeout("s1:1");
         }
         assert_eq!(waits, [2500, 5000, 10_000, 10_000]);
         let least = Duration::from_millis(2500);
-        assert_eq!(dialer.patience("s2:1"), least, "the others are as quick as before");
+        assert_eq!(dialer.attach_timeout("s2:1"), least, "the others are as quick as before");
         dialer.welcome("s1:1", &Slot::new("s1").unwrap(), &[], AccountId::new(1));
-        assert_eq!(dialer.patience("s1:1"), least);
+        assert_eq!(dialer.attach_timeout("s1:1"), least);
     }
 
     #[test]
@@ -507,10 +520,10 @@ mod tests {
     #[test]
     fn lists_servers_with_known_names() {
         let (mut dialer, _) = dialer(&["s2", "s1"], Roam::First("gate:1".into()));
-        assert_eq!(dialer.named(), [server("s1"), server("s2")]);
+        assert_eq!(dialer.named_servers(), [server("s1"), server("s2")]);
         dialer.welcome("gate:1", &Slot::new("s3").unwrap(), &[server("s4")], AccountId::new(1));
         let gate = ServerAddr { name: Slot::new("s3").unwrap(), addr: "gate:1".into() };
-        assert_eq!(dialer.named(), [server("s1"), server("s2"), gate, server("s4")]);
+        assert_eq!(dialer.named_servers(), [server("s1"), server("s2"), gate, server("s4")]);
     }
 
     #[test]

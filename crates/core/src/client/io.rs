@@ -6,8 +6,8 @@ use crate::types::id::{AccountId, Mid, Origin, RoomId, Slot};
 use crate::types::time::Key;
 use crate::wire::session::{Code, Fact, Item, Level, Line, Request, RoomClosed, Target};
 
-use super::ask::{Answer, Ask};
 use super::journal::Note;
+use super::request::{Answer, Ask};
 
 /// Identifies a dial and the resulting connection. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::wire::session::{Level, Target, id_and_name};
 
-use super::meant::named;
+use super::room_ref::named;
 
 /// The highest valid message number. The next client continues from the highest number that it
 /// finds.
@@ -106,7 +106,7 @@ pub struct Journal {
 }
 
 /// The target as it is stored in the journal, bound to `room` if that is known.
-pub(super) fn written(to: &Target, room: Option<RoomId>) -> Target {
+pub(super) fn journal_target(to: &Target, room: Option<RoomId>) -> Target {
     match (to, room) {
         (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
         _ => to.clone(),
@@ -149,7 +149,7 @@ impl Journal {
         let mut notes: Vec<Note> = self.account.map(Note::Account).into_iter().collect();
         for (nth, message) in &self.messages {
             let Waiting { to, text, level, mid } = message.clone();
-            let to = written(&to, self.room(*nth));
+            let to = journal_target(&to, self.room(*nth));
             notes.push(Note::Said { nth: *nth, to, text, level });
             notes.extend(mid.map(|mid| Note::Named { nth: *nth, mid }));
         }

@@ -5,12 +5,12 @@
 
 use super::io::{ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
-use super::reread::Rereads;
+use super::refetch::Refetches;
 use super::rooms::Rooms;
 use super::{Client, Phase};
-use crate::chat::features::check_name::CheckName;
-use crate::chat::features::login::{LoggedIn, Login};
-use crate::chat::features::reset::ResetPassword;
+use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::login::{LoggedIn, Login};
+use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::{Feature, Tell as _};
 use crate::types::id::{AccountId, RequestId};
 use crate::types::time::Time;
@@ -72,17 +72,17 @@ impl Client {
             }
             Phase::Attached(session) => Some(session.conn),
             Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => Some(*conn),
-            Phase::Resting => None,
+            Phase::Disconnected => None,
         };
         // The id stays the same at each server, so that a reset is recognised when it is retried.
-        let (mid, what) = (self.new_mid(now), crate::types::written(feature));
+        let (mid, what) = (self.new_mid(now), crate::types::to_bytes(feature));
         self.login = Some(Asked { request: RequestId(0), mid, number: F::NUMBER, what });
         self.checks_name = false;
         if let Some(conn) = conn {
             self.outputs.push_back(Output::Hangup(conn));
             self.asks.lost();
             self.rereads.lost();
-            self.phase = Phase::Resting;
+            self.phase = Phase::Disconnected;
             self.dial(now);
         }
         Ok(())
@@ -97,7 +97,7 @@ impl Client {
     }
 
     /// Sends the pending login, if any, and returns whether it did.
-    pub(super) fn say_login(&mut self, conn: Conn) -> bool {
+    pub(super) fn send_login(&mut self, conn: Conn) -> bool {
         let Some(login) = self.login.clone() else { return false };
         let request = self.request_id();
         self.send(conn, Request::Feature(Asked { request, ..login }));
@@ -105,13 +105,13 @@ impl Client {
     }
 
     /// Handles an update that arrives before the attach.
-    pub(super) fn on_fact_before(&mut self, now: Time, conn: Conn, fact: &Fact) {
+    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, fact: &Fact) {
         let Some(LoggedIn { account, token }) = LoggedIn::read(fact) else { return };
-        if self.login.take().is_none() || self.ends_for_another(conn, account) {
+        if self.login.take().is_none() || self.end_if_journal_is_foreign(conn, account) {
             return;
         }
         if self.account != Some(account) {
-            self.become_another(account);
+            self.switch_account(account);
         }
         self.token = token;
         // Use the account's own name.
@@ -120,7 +120,7 @@ impl Client {
     }
 
     /// Discards all state that belonged to the previous account.
-    fn become_another(&mut self, account: AccountId) {
+    fn switch_account(&mut self, account: AccountId) {
         if self.account.is_some() {
             self.outbox.note_account(account);
             // Requests of the previous account must not be applied to this one.
@@ -129,7 +129,7 @@ impl Client {
             }
         }
         self.rooms = Rooms::new(self.config.remembered);
-        self.rereads = Rereads::default();
+        self.rereads = Refetches::default();
         for cursor in [&mut self.cursor, &mut self.base, &mut self.attached_with] {
             *cursor = Vector::new();
         }
@@ -154,7 +154,7 @@ impl Client {
     /// Attaches over a connection that has already carried a request.
     pub(super) fn attach_now(&mut self, now: Time, conn: Conn) {
         let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
-        *until = now + self.dialer.patience(addr);
+        *until = now + self.dialer.attach_timeout(addr);
         let attach = self.attach();
         self.send(conn, Request::Attach(attach));
     }

@@ -11,31 +11,31 @@
 //! [`Client::next_deadline`] is reached (or at any time). After each call it drains
 //! [`Client::poll_output`] and executes the outputs in order. The first `handle_timeout` dials.
 
-mod ask;
-mod better;
+mod request;
+mod upgrade;
 mod command;
 mod config;
 mod connect;
 mod dial;
 mod io;
 mod journal;
-mod lines;
+mod delivery;
 mod login;
-mod meant;
+mod room_ref;
 mod nick;
-mod on_refusal;
+mod rejection;
 mod outbox;
 mod reasons;
-mod reread;
+mod refetch;
 mod rooms;
-mod seen;
+mod dedup;
 mod session;
-mod tip;
-mod unanswered;
+mod server_clock;
+mod pending;
 
 use std::collections::VecDeque;
 
-use crate::chat::features::refused::RefusedFor;
+use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::rng::Rng;
 use crate::types::secret::Secret;
@@ -43,29 +43,29 @@ use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::{Asked, Code, Item, Request, ServerAddr};
 
-pub use ask::{Answer, Ask};
 pub use config::{Config, Roam, Timing};
 pub use io::{
     Attached, ClientEvent, Command, Conn, Failure, Input, LostWhy, MessageState, Output, Ticket,
 };
 pub use journal::{Journal, Note, Waiting};
-pub use meant::named;
 pub use outbox::{DRAFTS_MAX, WINDOW_MAX};
 pub use reasons::Refusals;
+pub use request::{Answer, Ask};
+pub use room_ref::named;
 
 use dial::Dialer;
 use outbox::Outbox;
-use reread::Rereads;
+use pending::PendingRequests;
+use refetch::Refetches;
 use rooms::Rooms;
+use server_clock::ServerClock;
 use session::Session;
-use tip::Tip;
-use unanswered::Asks;
 
 /// The connection state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Phase {
     /// There is no connection. The dialer decides when to dial next.
-    Resting,
+    Disconnected,
     /// Waiting for a connection. Earlier dials may continue in the background.
     Dialing { conn: Conn, addr: String, since: Time, probe_until: Option<Time> },
     /// Waiting for the response to the attach.
@@ -111,14 +111,14 @@ pub struct Client {
     attached_with: Vector,
     rooms: Rooms,
     outbox: Outbox,
-    asks: Asks,
-    rereads: Rereads,
+    asks: PendingRequests,
+    rereads: Refetches,
     /// The detailed reason for the next rejection.
-    refused_for: Option<RefusedFor>,
+    refused_for: Option<RefusalDetail>,
     refusals: Refusals,
-    tip: Tip,
+    tip: ServerClock,
     /// Whether the application knows that no server accepts messages.
-    holds: bool,
+    hold_reported: bool,
     /// When the application was notified that the server was lost.
     lost_at: Option<Time>,
     /// When the state machine last ran. A long gap means that the whole client was stalled.
@@ -132,13 +132,13 @@ impl Client {
         let mut rng = Rng::new(seed);
         let dialer = Dialer::new(&config, &mut rng);
         let mut outbox = Outbox::new();
-        let mut tip = Tip::default();
+        let mut tip = ServerClock::default();
         if let Some(journal) = &config.journal {
             let newest = outbox.restore(Time::default(), journal);
             newest.into_iter().for_each(|mid| tip.used(mid));
         }
         Self {
-            phase: Phase::Resting,
+            phase: Phase::Disconnected,
             last_conn: 0,
             last_request: 0,
             dialer,
@@ -154,12 +154,12 @@ impl Client {
             attached_with: Vector::new(),
             rooms: Rooms::new(config.remembered),
             outbox,
-            asks: Asks::default(),
-            rereads: Rereads::default(),
+            asks: PendingRequests::default(),
+            rereads: Refetches::default(),
             refused_for: None,
             refusals: Refusals::default(),
             tip,
-            holds: false,
+            hold_reported: false,
             lost_at: None,
             ran_at: Time::default(),
             outputs: VecDeque::new(),
@@ -241,7 +241,7 @@ impl Client {
 
     /// The known servers with their names, including those of the last `Welcome`.
     pub fn servers(&self) -> Vec<ServerAddr> {
-        self.dialer.named()
+        self.dialer.named_servers()
     }
 
     /// A room's name by its id, while it is open.
@@ -282,12 +282,12 @@ impl Client {
 
     /// Handles an input.
     pub fn handle(&mut self, now: Time, input: Input) {
-        self.woke(now);
+        self.account_for_stall(now);
         match input {
             Input::Command(command) => self.on_command(now, command),
             Input::Connected(conn) => self.on_connected(now, conn),
             Input::Disconnected(conn, why) => self.on_disconnected(now, conn, why),
-            Input::Stranger(conn, why) => self.on_stranger(now, conn, why),
+            Input::Stranger(conn, why) => self.on_untrusted_server(now, conn, why),
             Input::Heard(conn) => {
                 if let Some(session) = self.session(conn) {
                     session.hear(now);
@@ -295,30 +295,30 @@ impl Client {
             }
             Input::Acknowledged(conn) => {
                 if let Some(session) = self.session(conn) {
-                    session.lives(now);
+                    session.on_packet_acked(now);
                 }
             }
             Input::Item(conn, item) => self.on_item(now, conn, item),
             Input::Hint(conn) => self.on_hint(now, conn),
-            Input::Better(conn) => self.on_better(now, conn),
+            Input::Better(conn) => self.on_upgrade_available(now, conn),
             Input::Kept(batch) => {
-                let safe = self.outbox.on_kept(batch);
+                let safe = self.outbox.on_persisted(batch);
                 if !safe.is_empty() {
                     self.emit(ClientEvent::Kept(safe));
                 }
                 self.pump(now);
             }
             Input::Unkept(why) => {
-                self.outbox.on_unkept();
+                self.outbox.on_journal_failed();
                 self.emit(ClientEvent::Unkept(why));
                 self.pump(now);
             }
         }
-        self.write_down();
+        self.flush_journal();
     }
 
     /// Emits the pending journal records.
-    fn write_down(&mut self) {
+    fn flush_journal(&mut self) {
         if let Some((batch, notes)) = self.outbox.take_notes() {
             self.outputs.push_back(Output::Keep(batch, notes));
         }
@@ -326,9 +326,9 @@ impl Client {
 
     /// Fires every timer due at `now`. Calling early does nothing.
     pub fn handle_timeout(&mut self, now: Time) {
-        self.woke(now);
+        self.account_for_stall(now);
         match &self.phase {
-            Phase::Resting => self.dial(now),
+            Phase::Disconnected => self.dial(now),
             Phase::Dialing { probe_until, .. } | Phase::Attaching { probe_until, .. }
                 if probe_until.is_some_and(|until| until <= now) =>
             {
@@ -348,13 +348,13 @@ impl Client {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
         self.pump(now);
-        self.write_down();
+        self.flush_journal();
     }
 
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
         let phase = match &self.phase {
-            Phase::Resting => self.dialer.next_at(),
+            Phase::Disconnected => self.dialer.next_at(),
             Phase::Dialing { since, probe_until, .. } => {
                 [Some(*since + self.config.timing.beside), *probe_until].into_iter().flatten().min()
             }
@@ -407,11 +407,11 @@ impl Client {
     /// Avoids blaming the server for silence while this process was stalled (suspended, or blocked
     /// by its application) or late. While attached, the state machine normally runs at least once
     /// per ping interval.
-    fn woke(&mut self, now: Time) {
+    fn account_for_stall(&mut self, now: Time) {
         let ran_at = std::mem::replace(&mut self.ran_at, now);
         let timing = &self.config.timing;
         let Phase::Attached(session) = &mut self.phase else { return };
-        session.excuse(now, timing, ran_at);
+        session.add_grace(now, timing, ran_at);
         if now.since(ran_at) > timing.silence / 2 {
             session.hear(now);
             self.ping(now);
@@ -446,8 +446,8 @@ impl Client {
                     }
                     Item::Token(token) => self.token = token.token,
                     Item::Fact(fact) => {
-                        self.rooms.heard(&fact);
-                        self.on_fact_before(now, conn, &fact);
+                        self.rooms.on_update(&fact);
+                        self.on_update_before_attach(now, conn, &fact);
                     }
                     Item::Leaving(moving) => self.on_leaving(now, &moving),
                     _ => {}

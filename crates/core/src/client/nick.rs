@@ -1,8 +1,8 @@
 //! Tracks the account's name and the name to request at the next server.
 
 use super::Client;
-use super::ask::Answer;
 use super::io::ClientEvent;
+use super::request::Answer;
 use crate::types::event::{Body, Event};
 use crate::types::id::RequestId;
 use crate::types::time::Key;
@@ -10,7 +10,7 @@ use crate::wire::session::{Named, check_nick};
 
 impl Client {
     /// Handles the name in a server's `Welcome`.
-    pub(super) fn on_called(&mut self, nick: String) {
+    pub(super) fn on_welcome_nick(&mut self, nick: String) {
         match &self.nick {
             // The client had the requested name and nobody else took it. So the account has changed
             // its name since, which the server reports next.

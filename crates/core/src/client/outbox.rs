@@ -7,8 +7,8 @@
 //! With a journal, a message is sent only after its text and id are persisted
 //! (`outbox/journaling.rs`). Rejected messages are retried or abandoned (`outbox/retry.rs`).
 
-mod not_taken;
-mod notes;
+mod retry;
+mod journaling;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -18,10 +18,10 @@ use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
 use super::io::{Failure, Ticket};
-use super::journal::{Note, written};
-use super::meant::{Meant, target};
-pub(super) use not_taken::Turned;
-use notes::{Notes, Wanted};
+use super::journal::{Note, journal_target};
+use super::room_ref::{RoomRef, encode_target};
+use journaling::{JournalQueue, Journaling};
+pub(super) use retry::RejectedMessage;
 
 /// The maximum number of sent but unacknowledged messages.
 pub const WINDOW_MAX: usize = 256;
@@ -29,15 +29,15 @@ pub const WINDOW_MAX: usize = 256;
 pub const DRAFTS_MAX: usize = 4096;
 /// The maximum number of messages retained until they are replicated. Beyond that, drafts wait. In
 /// a cluster without a majority, the outbox holds the only copy besides the one on a server's disk.
-const KEPT_MAX: usize = 65_536;
+const RETAINED_MAX: usize = 65_536;
 
 /// The send rate and burst size: a tenth below a server's default limit per session. Messages in
 /// flight overtake one that is rejected as busy, so staying below the limit preserves order.
-const PACE: u32 = 900;
+const MESSAGES_PER_SECOND: u32 = 900;
 const BURST: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Kept {
+struct OutboxMessage {
     /// The position in submission order.
     nth: u64,
     ticket: Ticket,
@@ -51,12 +51,12 @@ struct Kept {
     reached: Option<Level>,
     key: Option<Key>,
     /// Whether a server may have accepted it without acknowledging it.
-    doubtful: bool,
+    maybe_accepted: bool,
     /// Since when servers have reported that its id is in the future.
     early_since: Option<Time>,
 }
 
-impl Kept {
+impl OutboxMessage {
     fn new(nth: u64, ticket: Ticket, at: Time, wanted: Level) -> Self {
         Self {
             nth,
@@ -68,29 +68,29 @@ impl Kept {
             at,
             reached: None,
             key: None,
-            doubtful: false,
+            maybe_accepted: false,
             early_since: None,
         }
     }
 
     /// Whether it is for that room.
-    fn is_for(&self, room: Meant<'_>) -> bool {
-        matches!(&self.to, Target::Room(name) if room.is(Meant { name, room: self.room }))
+    fn is_for(&self, room: RoomRef<'_>) -> bool {
+        matches!(&self.to, Target::Room(name) if room.is_same_room(RoomRef { name, room: self.room }))
     }
 }
 
 /// The next action of the outbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum SendStep {
     /// Give the oldest draft an id.
-    Name,
+    AssignId,
     /// Send the next message.
     Send,
 }
 
 /// A message that reached a durability level.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Settled {
+pub(super) struct MessageProgress {
     pub(super) ticket: Ticket,
     pub(super) mid: Mid,
     pub(super) room: Option<RoomId>,
@@ -103,12 +103,12 @@ pub(super) struct Settled {
 #[derive(Clone, Debug)]
 pub(super) struct Outbox {
     last_nth: u64,
-    drafts: VecDeque<Kept>,
+    drafts: VecDeque<OutboxMessage>,
     /// Messages by id, which is submission order.
-    kept: BTreeMap<Mid, Kept>,
+    retained: BTreeMap<Mid, OutboxMessage>,
     /// The retained messages that must be sent or resent.
     unsent: BTreeSet<Mid>,
-    asked: BTreeMap<RequestId, Mid>,
+    in_flight: BTreeMap<RequestId, Mid>,
     /// Retry times of messages whose id is in the server's future.
     postponed: BTreeMap<Mid, Time>,
     /// The current limit on messages in flight. It is halved when a message is rejected as busy and
@@ -116,13 +116,13 @@ pub(super) struct Outbox {
     window: usize,
     paused_until: Option<Time>,
     /// When pacing allows a full burst again, and when it allows the next waiting message.
-    rested_at: Time,
+    burst_ready_at: Time,
     paced_until: Option<Time>,
     /// How many retained messages have not reached any level.
     unanswered: usize,
     /// Abandoned messages that a lost server may have accepted. They reappear if it comes back.
     given_up: BTreeMap<Ticket, Mid>,
-    notes: Notes,
+    notes: JournalQueue,
 }
 
 impl Outbox {
@@ -130,26 +130,26 @@ impl Outbox {
         Self {
             last_nth: 0,
             drafts: VecDeque::new(),
-            kept: BTreeMap::new(),
+            retained: BTreeMap::new(),
             unsent: BTreeSet::new(),
-            asked: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             postponed: BTreeMap::new(),
             window: WINDOW_MAX,
             paused_until: None,
-            rested_at: Time::from_micros(0),
+            burst_ready_at: Time::from_micros(0),
             paced_until: None,
             unanswered: 0,
             given_up: BTreeMap::new(),
-            notes: Notes::default(),
+            notes: JournalQueue::default(),
         }
     }
 
     pub(super) fn ticket_of(&self, mid: Mid) -> Option<Ticket> {
-        self.kept.get(&mid).map(|kept| kept.ticket)
+        self.retained.get(&mid).map(|kept| kept.ticket)
     }
 
     pub(super) fn len(&self) -> usize {
-        self.drafts.len() + self.kept.len()
+        self.drafts.len() + self.retained.len()
     }
 
     pub(super) fn unanswered(&self) -> usize {
@@ -162,18 +162,19 @@ impl Outbox {
     }
 
     /// The number of the last submitted message.
-    pub(super) const fn last_said(&self) -> u64 {
+    pub(super) const fn last_submitted(&self) -> u64 {
         self.last_nth
     }
 
     /// Whether this server has accepted all messages for `room` up to number `upto`, including
     /// resent ones.
-    pub(super) fn has_said(&self, room: Meant<'_>, upto: u64) -> bool {
-        let is_it = |kept: &Kept| kept.nth <= upto && kept.is_for(room);
-        let being_kept = self.notes.handed.values().chain([&self.notes.waits]);
+    pub(super) fn is_flushed(&self, room: RoomRef<'_>, upto: u64) -> bool {
+        let is_it = |kept: &OutboxMessage| kept.nth <= upto && kept.is_for(room);
+        let being_kept = self.notes.flushing.values().chain([&self.notes.waits]);
         let waits = being_kept.flat_map(|waits| &waits.named).chain(&self.unsent);
-        let mut waits = waits.chain(self.asked.values()).chain(self.postponed.keys());
-        !self.drafts.iter().any(is_it) && !waits.any(|mid| self.kept.get(mid).is_some_and(is_it))
+        let mut waits = waits.chain(self.in_flight.values()).chain(self.postponed.keys());
+        !self.drafts.iter().any(is_it)
+            && !waits.any(|mid| self.retained.get(mid).is_some_and(is_it))
     }
 
     /// When a waiting message can next be sent.
@@ -196,17 +197,22 @@ impl Outbox {
         }
         self.last_nth += 1;
         let nth = self.last_nth;
-        if self.notes.wanted == Wanted::Yes {
-            let (to, text) = (written(&to, room), text.clone());
+        if self.notes.wanted == Journaling::Yes {
+            let (to, text) = (journal_target(&to, room), text.clone());
             self.notes.open.push(Note::Said { nth, to, text, level: wanted });
-            self.notes.waits.said.push(ticket);
+            self.notes.waits.submitted.push(ticket);
         }
-        self.drafts.push_back(Kept { to, room, text, ..Kept::new(nth, ticket, at, wanted) });
+        self.drafts.push_back(OutboxMessage {
+            to,
+            room,
+            text,
+            ..OutboxMessage::new(nth, ticket, at, wanted)
+        });
         Ok(())
     }
 
     /// The action that is possible now.
-    pub(super) fn next_step(&mut self, now: Time) -> Option<Step> {
+    pub(super) fn next_step(&mut self, now: Time) -> Option<SendStep> {
         if self.paused_until.is_some_and(|until| until <= now) {
             self.paused_until = None;
         }
@@ -216,31 +222,31 @@ impl Outbox {
             self.unsent.insert(mid);
         }
         let waits = !(self.unsent.is_empty() && self.drafts.is_empty());
-        let rest = self.rested_at.since(now);
+        let rest = self.burst_ready_at.since(now);
         self.paced_until = (waits && rest > BURST).then(|| now + (rest - BURST));
-        let under_way = self.asked.len() + self.being_kept();
+        let under_way = self.in_flight.len() + self.awaiting_flush();
         let held = self.paused_until.is_some() || self.paced_until.is_some();
         if !waits || held || under_way >= self.window {
             None
         } else if !self.unsent.is_empty() {
-            Some(Step::Send)
+            Some(SendStep::Send)
         } else {
-            (self.kept.len() < KEPT_MAX).then_some(Step::Name)
+            (self.retained.len() < RETAINED_MAX).then_some(SendStep::AssignId)
         }
     }
 
     /// Assigns `mid` to the oldest draft.
-    pub(super) fn name(&mut self, mid: Mid) {
+    pub(super) fn assign_id(&mut self, mid: Mid) {
         let Some(draft) = self.drafts.pop_front() else { return };
         let nth = draft.nth;
-        self.kept.insert(mid, draft);
+        self.retained.insert(mid, draft);
         self.unanswered += 1;
         match self.notes.wanted {
-            Wanted::Yes => {
+            Journaling::Yes => {
                 self.notes.open.push(Note::Named { nth, mid });
                 self.notes.waits.named.push(mid);
             }
-            Wanted::No => {
+            Journaling::No => {
                 self.unsent.insert(mid);
             }
         }
@@ -249,12 +255,12 @@ impl Outbox {
     /// The next message in order, encoded for a server of version `minor`.
     pub(super) fn next(&mut self, now: Time, request: RequestId, minor: u16) -> Option<Send> {
         let mid = self.unsent.pop_first()?;
-        let kept = self.kept.get(&mid)?;
-        self.rested_at = self.rested_at.max(now) + BURST / PACE;
-        self.asked.insert(request, mid);
+        let kept = self.retained.get(&mid)?;
+        self.burst_ready_at = self.burst_ready_at.max(now) + BURST / MESSAGES_PER_SECOND;
+        self.in_flight.insert(request, mid);
         Some(Send {
             request,
-            to: target(&kept.to, kept.room, minor),
+            to: encode_target(&kept.to, kept.room, minor),
             mid,
             text: kept.text.clone(),
             level: kept.wanted,
@@ -262,35 +268,35 @@ impl Outbox {
     }
 
     /// Removes a message permanently.
-    fn take_out(&mut self, mid: Mid) -> Option<Kept> {
+    fn remove(&mut self, mid: Mid) -> Option<OutboxMessage> {
         self.unsent.remove(&mid);
         self.postponed.remove(&mid);
-        let kept = self.kept.remove(&mid)?;
+        let kept = self.retained.remove(&mid)?;
         self.notes.add(|| Note::Done { nth: kept.nth });
         Some(kept)
     }
 
     pub(super) fn expects(&self, request: RequestId) -> bool {
-        self.asked.contains_key(&request)
+        self.in_flight.contains_key(&request)
     }
 
     /// The server answered with a message's state.
-    pub(super) fn sent(&mut self, sent: &Sent) -> Option<Settled> {
-        let mid = self.asked.remove(&sent.request)?;
+    pub(super) fn sent(&mut self, sent: &Sent) -> Option<MessageProgress> {
+        let mid = self.in_flight.remove(&sent.request)?;
         self.window = (self.window + 1).min(WINDOW_MAX);
-        let kept = self.kept.get_mut(&mid)?;
+        let kept = self.retained.get_mut(&mid)?;
         kept.room = Some(sent.room);
         kept.key = Some(sent.key);
         self.reached(mid, sent.level, sent.replicas)
     }
 
-    pub(super) fn replicated(&mut self, mid: Mid, replicas: u16) -> Option<Settled> {
+    pub(super) fn replicated(&mut self, mid: Mid, replicas: u16) -> Option<MessageProgress> {
         self.reached(mid, Level::Replicated, replicas)
     }
 
     /// Records a durability level. Each is reported once, and the last one removes the message.
-    fn reached(&mut self, mid: Mid, level: Level, replicas: u16) -> Option<Settled> {
-        let kept = self.kept.get_mut(&mid)?;
+    fn reached(&mut self, mid: Mid, level: Level, replicas: u16) -> Option<MessageProgress> {
+        let kept = self.retained.get_mut(&mid)?;
         if kept.reached.is_some_and(|reached| reached >= level) {
             return None;
         }
@@ -300,21 +306,21 @@ impl Outbox {
         kept.reached = Some(level);
         let (ticket, room, key, at) = (kept.ticket, kept.room, kept.key, kept.at);
         if level == Level::Replicated {
-            self.take_out(mid);
+            self.remove(mid);
         }
-        Some(Settled { ticket, mid, room, key, level, replicas, at })
+        Some(MessageProgress { ticket, mid, room, key, level, replicas, at })
     }
 
     /// Handles a lost connection by queueing all unreplicated messages again.
     pub(super) fn lost(&mut self) {
-        for mid in std::mem::take(&mut self.asked).into_values() {
-            if let Some(kept) = self.kept.get_mut(&mid) {
-                kept.doubtful = true;
+        for mid in std::mem::take(&mut self.in_flight).into_values() {
+            if let Some(kept) = self.retained.get_mut(&mid) {
+                kept.maybe_accepted = true;
             }
         }
         self.postponed.clear();
-        self.unsent = self.kept.keys().copied().collect();
-        for waits in self.notes.handed.values().chain([&self.notes.waits]) {
+        self.unsent = self.retained.keys().copied().collect();
+        for waits in self.notes.flushing.values().chain([&self.notes.waits]) {
             for mid in &waits.named {
                 self.unsent.remove(mid);
             }
@@ -322,7 +328,7 @@ impl Outbox {
         self.paused_until = None;
         // The next server has its own rate limit. Keep the window at 1 if no server accepts writes:
         // see `hold`.
-        self.rested_at = Time::default();
+        self.burst_ready_at = Time::default();
         if self.window > 1 {
             self.window = WINDOW_MAX;
         }
@@ -331,7 +337,7 @@ impl Outbox {
     /// Resolves a message's nick to an account, so that a retry does not go to the nick's next
     /// holder.
     pub(super) fn resolve(&mut self, mid: Mid, account: AccountId) {
-        if let Some(kept) = self.kept.get_mut(&mid)
+        if let Some(kept) = self.retained.get_mut(&mid)
             && matches!(kept.to, Target::Nick(_))
         {
             kept.to = Target::Account(account);
@@ -342,15 +348,15 @@ impl Outbox {
 
     /// Empties the outbox and returns the tickets that have not been answered.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
-        for mid in self.asked.values() {
-            if let Some(kept) = self.kept.get_mut(mid) {
-                kept.doubtful = true;
+        for mid in self.in_flight.values() {
+            if let Some(kept) = self.retained.get_mut(mid) {
+                kept.maybe_accepted = true;
             }
         }
-        let kept = std::mem::take(&mut self.kept).into_values();
+        let kept = std::mem::take(&mut self.retained).into_values();
         let drafts = std::mem::take(&mut self.drafts);
         let owed = kept.filter(|kept| kept.reached.is_none()).chain(drafts);
-        let tickets = owed.map(|kept| (kept.ticket, kept.doubtful)).collect();
+        let tickets = owed.map(|kept| (kept.ticket, kept.maybe_accepted)).collect();
         let notes = std::mem::take(&mut self.notes);
         *self = Self { notes, ..Self::new() };
         tickets

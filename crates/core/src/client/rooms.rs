@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::features::Tell as _;
-use crate::chat::features::mine::{Mine, With};
-use crate::chat::features::removed::{Rejoin, Removed};
+use crate::chat::features::moderation::removed::{Rejoin, Removed};
+use crate::chat::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use crate::types::event;
 use crate::types::id::{AccountId, EventId, RoomId};
-use crate::types::name::fold;
+use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use crate::wire::session::{
@@ -15,9 +15,9 @@ use crate::wire::session::{
 };
 
 use super::Client;
-use super::ask::{Answer, Ask, Wish};
+use super::dedup::DeliveredSet;
 use super::io::ClientEvent;
-use super::seen::Seen;
+use super::request::{Answer, Ask, OutgoingRequest};
 
 /// [`Event::kind`](crate::types::event::Event::kind) of a direct message.
 pub(super) const KIND_DIRECT: u16 = event::Direct::KIND;
@@ -35,7 +35,7 @@ const DIRECTS_MAX: usize = 1024;
 
 /// Whether the cursor applies to a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Cover {
+enum CursorCoverage {
     /// Not yet, because the room was opened after the newest token.
     Opening,
     /// What the cursor does not cover is new.
@@ -46,14 +46,14 @@ enum Cover {
 struct Room {
     name: String,
     /// The name that the application used to open it.
-    asked: String,
+    requested_name: String,
     since: Hlc,
     mode: Mode,
-    cover: Cover,
+    cover: CursorCoverage,
     /// The cursor when the room was opened. Events that it covers were delivered only for other
     /// rooms.
     opened_with: Vector,
-    seen: Seen,
+    seen: DeliveredSet,
     /// The newest entry delivered.
     newest: Option<Key>,
 }
@@ -61,34 +61,34 @@ struct Room {
 impl Room {
     /// Whether an entry predates the opening of the room.
     fn is_before(&self, line: &Line) -> bool {
-        self.cover == Cover::Opening
+        self.cover == CursorCoverage::Opening
             && line.event.hlc.ms().saturating_add(BEFORE_MS) < self.since.ms()
     }
 }
 
 /// The state kept for a closed room.
 #[derive(Clone, Debug)]
-struct Closed {
+struct ClosedRoom {
     /// Entries may still be queued for the application, which needs the name for them.
     name: String,
     /// Entries that must not be delivered again if the room is reopened. A message that never left
     /// a dead server is resent by its sender and then has another position.
-    seen: Seen,
+    seen: DeliveredSet,
 }
 
 /// The open and recently closed rooms.
 #[derive(Clone, Debug)]
 pub(super) struct Rooms {
     open: BTreeMap<RoomId, Room>,
-    closed: BTreeMap<RoomId, Closed>,
+    closed: BTreeMap<RoomId, ClosedRoom>,
     /// Rooms that were closed because the server does not know them, with their names. Until they
     /// are reopened, these names refer to them and not to other rooms that have the same names on
     /// that server.
-    away: BTreeMap<RoomId, String>,
+    unavailable: BTreeMap<RoomId, String>,
     /// Closed rooms that the user cannot simply join again.
     removed: BTreeMap<RoomId, Rejoin>,
     /// Direct messages and name changes of all users.
-    elsewhere: Seen,
+    elsewhere: DeliveredSet,
     elsewhere_newest: BTreeMap<RoomId, Key>,
     directs: BTreeMap<RoomId, AccountId>,
     remembered: usize,
@@ -99,9 +99,9 @@ impl Rooms {
         Self {
             open: BTreeMap::new(),
             closed: BTreeMap::new(),
-            away: BTreeMap::new(),
+            unavailable: BTreeMap::new(),
             removed: BTreeMap::new(),
-            elsewhere: Seen::default(),
+            elsewhere: DeliveredSet::default(),
             elsewhere_newest: BTreeMap::new(),
             directs: BTreeMap::new(),
             remembered,
@@ -119,17 +119,17 @@ impl Rooms {
 
     /// Resolves the application's reference to a room and reduces `said` to the name. The reference
     /// may contain the id of a previously known room: see [`named`](super::named).
-    pub(super) fn meant(&self, said: &mut String) -> Option<RoomId> {
+    pub(super) fn resolve(&self, said: &mut String) -> Option<RoomId> {
         let (by_id, name) = id_and_name(said);
         if by_id.is_none() {
-            return self.called(name);
+            return self.find_by_name(name);
         }
         *said = name.to_owned();
         by_id
     }
 
     /// Finds an open or unavailable room by name.
-    fn called(&self, name: &str) -> Option<RoomId> {
+    fn find_by_name(&self, name: &str) -> Option<RoomId> {
         if let Some((id, _)) = self.open.iter().find(|(_, room)| room.name == name) {
             return Some(*id); // nearly always
         }
@@ -139,42 +139,46 @@ impl Rooms {
             is_it.iter().position(|is_it| *is_it).map(|rank| (rank, *id))
         };
         let open = self.open.iter().filter_map(rank).min().map(|(_, id)| id);
-        let away = || self.away.iter().find(|(_, name)| fold(name) == folded).map(|(id, _)| *id);
+        let away =
+            || self.unavailable.iter().find(|(_, name)| fold(name) == folded).map(|(id, _)| *id);
         open.or_else(away)
     }
 
     /// Records that an open room was closed because the server does not know it.
-    pub(super) fn put_away(&mut self, room: RoomId, name: String) {
-        if self.away.len() >= CLOSED_MAX {
-            self.away.pop_first();
+    pub(super) fn mark_unavailable(&mut self, room: RoomId, name: String) {
+        if self.unavailable.len() >= CLOSED_MAX {
+            self.unavailable.pop_first();
         }
-        self.away.insert(room, name);
+        self.unavailable.insert(room, name);
     }
 
     /// Records that a room was reopened or never will be.
-    pub(super) fn forget_away(&mut self, room: RoomId) {
-        self.away.remove(&room);
+    pub(super) fn clear_unavailable(&mut self, room: RoomId) {
+        self.unavailable.remove(&room);
     }
 
     /// Resolves a name to a room, also trying the names that the application used to open rooms.
     pub(super) fn id_of(&self, name: &str) -> RoomId {
         let asked = || {
             let folded = fold(name);
-            self.open.iter().find(|(_, room)| fold(&room.asked) == folded).map(|(id, _)| *id)
+            self.open
+                .iter()
+                .find(|(_, room)| fold(&room.requested_name) == folded)
+                .map(|(id, _)| *id)
         };
-        self.called(name).or_else(asked).unwrap_or_else(|| RoomId::public(name))
+        self.find_by_name(name).or_else(asked).unwrap_or_else(|| RoomId::public(name))
     }
 
     /// Records removals and room renames, so that the next attach uses the new names.
-    pub(super) fn heard(&mut self, fact: &Fact) {
+    pub(super) fn on_update(&mut self, fact: &Fact) {
         if let Some(Removed { room, rejoin }) = Removed::read(fact) {
             if self.removed.len() >= CLOSED_MAX {
                 self.removed.pop_first();
             }
             self.removed.insert(room, rejoin);
         }
-        for told in Mine::read(fact).unwrap_or_default().conversations {
-            if let With::Room { name, .. } = told.with
+        for told in ConversationsUpdate::read(fact).unwrap_or_default().conversations {
+            if let ConversationKind::Room { name, .. } = told.with
                 && let Some(room) = self.open.get_mut(&told.room)
             {
                 room.name = name;
@@ -211,7 +215,7 @@ impl Rooms {
     /// Records that a token covers everything delivered before it.
     pub(super) fn covered(&mut self) {
         for room in self.open.values_mut() {
-            room.cover = Cover::Token;
+            room.cover = CursorCoverage::Token;
         }
     }
 
@@ -220,7 +224,7 @@ impl Rooms {
         if self.closed.len() >= CLOSED_MAX {
             self.closed.pop_first();
         }
-        self.closed.insert(room, Closed { name, seen });
+        self.closed.insert(room, ClosedRoom { name, seen });
         true
     }
 
@@ -250,20 +254,20 @@ impl Rooms {
         let covered = cursor.covers(line.key().event());
         match self.open.get(&line.event.room) {
             // Before the first token the cursor knows nothing of this room.
-            Some(room) if room.cover == Cover::Opening => room.is_before(line),
+            Some(room) if room.cover == CursorCoverage::Opening => room.is_before(line),
             _ => covered,
         }
     }
 
     /// Whether `cursor` shows that an entry was delivered or predates the room's opening. Works
     /// after its id has been forgotten.
-    pub(super) fn was_told(&self, room: RoomId, event: EventId, cursor: &Vector) -> bool {
+    pub(super) fn was_delivered(&self, room: RoomId, event: EventId, cursor: &Vector) -> bool {
         let before = self.open.get(&room).is_some_and(|room| room.opened_with.covers(event));
         cursor.covers(event) && !before
     }
 
     /// Records an entry and returns the event to deliver, if it is new.
-    pub(super) fn show(
+    pub(super) fn deliver(
         &mut self,
         line: Line,
         horizon_ms: u64,
@@ -278,7 +282,7 @@ impl Rooms {
                 (&mut room.seen, &mut room.newest)
             }
             None if matches!(line.event.kind, KIND_DIRECT | KIND_NICK) => {
-                return self.show_elsewhere(line, horizon_ms, cursor);
+                return self.deliver_outside_rooms(line, horizon_ms, cursor);
             }
             // The entry was in flight when its room was closed.
             None => return None,
@@ -296,7 +300,7 @@ impl Rooms {
         Some(ClientEvent::Line { line, late })
     }
 
-    fn show_elsewhere(
+    fn deliver_outside_rooms(
         &mut self,
         line: Line,
         horizon_ms: u64,
@@ -322,15 +326,15 @@ impl Rooms {
     }
 
     fn opened_now(&mut self, opened: &RoomOpened, mode: Mode, cursor: &Vector) {
-        self.forget_away(opened.room.id);
+        self.clear_unavailable(opened.room.id);
         self.removed.remove(&opened.room.id);
         let closed = &mut self.closed;
         let room = self.open.entry(opened.room.id).or_insert_with(|| Room {
             name: opened.room.name.clone(),
-            asked: String::new(),
+            requested_name: String::new(),
             since: opened.room.since,
             mode,
-            cover: Cover::Opening,
+            cover: CursorCoverage::Opening,
             opened_with: cursor.clone(),
             seen: closed.remove(&opened.room.id).map(|closed| closed.seen).unwrap_or_default(),
             newest: None,
@@ -358,7 +362,7 @@ impl Client {
     pub(super) fn on_room_opened(&mut self, opened: RoomOpened) {
         let room = self.asks.room_of(opened.request);
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());
-        let taken = self.asks.taken(opened.request);
+        let taken = self.asks.take(opened.request);
         // The client reopens only rooms that the application has open.
         let Some((ticket, wish)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open) else {
             // The request was abandoned. Close the room on the server again, unless another request
@@ -368,18 +372,18 @@ impl Client {
             }
             let request = self.request_id();
             let close = Ask::Close { room: opened.room.name, mode: CloseMode::Keep };
-            return self.asks.again(request, (close, opened.room.id));
+            return self.asks.submit_internal(request, (close, opened.room.id));
         };
         let (mode, asked) = match wish {
-            Wish::Ask(Ask::Open { mode, room, .. })
-            | Wish::Change(Ask::Open { mode, room, .. }, _) => (mode, room),
+            OutgoingRequest::Ask(Ask::Open { mode, room, .. })
+            | OutgoingRequest::Change(Ask::Open { mode, room, .. }, _) => (mode, room),
             // For example, an invitation.
-            Wish::Feature { .. } => (Mode::Join, String::new()),
+            OutgoingRequest::Feature { .. } => (Mode::Join, String::new()),
             _ => (Mode::Watch, String::new()),
         };
         self.rooms.opened_now(&opened, mode, &self.base);
         if let Some(room) = self.rooms.open.get_mut(&opened.room.id) {
-            room.asked = asked;
+            room.requested_name = asked;
         }
         if let Some(ticket) = ticket {
             self.emit(ClientEvent::Answered { ticket, answer: Answer::Opened(opened) });
@@ -435,7 +439,7 @@ mod tests {
     }
 
     fn told_within(rooms: &mut Rooms, line: Line, horizon: u64) -> Option<&'static str> {
-        rooms.show(line, horizon, &Vector::new()).map(|event| match event {
+        rooms.deliver(line, horizon, &Vector::new()).map(|event| match event {
             ClientEvent::Line { late: false, .. } => "line",
             ClientEvent::Line { late: true, .. } => "late line",
             ClientEvent::Direct { late: false, .. } => "direct",
@@ -562,17 +566,20 @@ mod tests {
 
     #[test]
     fn room_resolves_by_current_and_requested_name() {
-        use crate::chat::features::doors::Door;
-        use crate::chat::features::mine::Conversation;
+        use crate::chat::features::room::policy::Door;
+        use crate::chat::features::timeline::conversations::Conversation;
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 1);
-        rooms.open.get_mut(&ROOM).unwrap().asked = "tea".into();
+        rooms.open.get_mut(&ROOM).unwrap().requested_name = "tea".into();
         assert_eq!(["TEA", "soup"].map(|name| rooms.id_of(name)), [ROOM, RoomId::public("soup")]);
         let (door, rank, silence) = (Door::Open, Rank::Member, String::new());
-        let with = With::Room { name: "soup".into(), door, rank, silence };
+        let with = ConversationKind::Room { name: "soup".into(), door, rank, silence };
         let (unread, mentions, first_unread, newest) = (0, 0, None, None);
         let told = Conversation { room: ROOM, with, unread, mentions, first_unread, newest };
-        rooms.heard(&Mine { conversations: vec![told], ..Mine::default() }.fact());
+        rooms.on_update(
+            &ConversationsUpdate { conversations: vec![told], ..ConversationsUpdate::default() }
+                .to_fact(),
+        );
         assert_eq!((rooms.id_of("Soup"), rooms.name(ROOM)), (ROOM, Some("soup")));
     }
 
@@ -601,7 +608,7 @@ mod tests {
     fn unavailable_room_keeps_its_name_until_reopened() {
         let mut rooms = Rooms::new(100);
         for n in 0..=CLOSED_MAX as u128 {
-            rooms.put_away(RoomId::new(n), format!("room {n}"));
+            rooms.mark_unavailable(RoomId::new(n), format!("room {n}"));
         }
         let meant = ["room 0", "room 1", "room 2"].map(|name| rooms.id_of(name));
         assert_eq!(meant, [RoomId::public("room 0"), ROOM, RoomId::new(2)], "one too many");

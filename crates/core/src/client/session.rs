@@ -3,32 +3,32 @@
 use std::time::Duration;
 
 use crate::chat::features::Tell as _;
-use crate::chat::features::refused::RefusedFor;
+use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::types::id::{RequestId, Slot};
 use crate::types::time::Time;
 use crate::wire::session::{ClosedWhy, Item, Moving, Plain, Pong, Request, RoomClosed, TokenBytes};
 
-use super::ask::Answer;
 use super::config::Timing;
 use super::io::{ClientEvent, Conn, LostWhy, MessageState, Output};
-use super::outbox::Settled;
+use super::outbox::MessageProgress;
+use super::request::Answer;
 use super::{Client, Phase};
 
 /// How long to wait for a server whose process is alive but does not respond. Under full load
 /// responses take many seconds, and failing over adds load to the other servers. By this time the
 /// watchdog has ended a stuck server.
-const STUCK: Duration = Duration::from_secs(30);
+const UNRESPONSIVE_MAX: Duration = Duration::from_secs(30);
 /// Delays up to this are normal timer jitter.
-const PUNCTUAL: Duration = Duration::from_millis(20);
+const TIMER_TOLERANCE: Duration = Duration::from_millis(20);
 /// Input passes through two more tasks before it arrives here, each as late as this one.
 const TASKS: u32 = 3;
 /// The maximum grace that a server gets because this host is slow. Together with the two seconds of
 /// silence, this equals QUIC's idle timeout.
-const EXCUSED_MAX: Duration = Duration::from_secs(8);
+const GRACE_MAX: Duration = Duration::from_secs(8);
 
 /// Which part of the item stream the session is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stream {
+pub(super) enum StreamPhase {
     /// Missed entries may still be replayed room by room, so one entry does not imply those before
     /// it.
     Replay,
@@ -48,10 +48,10 @@ pub(super) struct Session {
     /// When the last item arrived.
     heard_at: Time,
     /// When its process last acknowledged a packet.
-    lived_at: Time,
+    acked_at: Time,
     /// Extra time before the server counts as silent, because this side was late itself.
-    excused: Duration,
-    pub(super) stream: Stream,
+    grace: Duration,
+    pub(super) stream: StreamPhase,
     pub(super) detach: Option<(RequestId, Time)>,
     /// The last ping and when it was sent.
     pinged: Option<(RequestId, Time)>,
@@ -72,9 +72,9 @@ impl Session {
             minor,
             since: now,
             heard_at: now,
-            lived_at: now,
-            excused: Duration::ZERO,
-            stream: Stream::Replay,
+            acked_at: now,
+            grace: Duration::ZERO,
+            stream: StreamPhase::Replay,
             detach: None,
             pinged: None,
             pinged_at: now,
@@ -86,28 +86,28 @@ impl Session {
 
     /// Records that an item arrived.
     pub(super) fn hear(&mut self, now: Time) {
-        (self.heard_at, self.excused) = (now, Duration::ZERO);
+        (self.heard_at, self.grace) = (now, Duration::ZERO);
     }
 
     /// Records that the server's process acknowledged a packet. It is alive, although its responses
     /// may be slow.
-    pub(super) fn lives(&mut self, now: Time) {
-        self.lived_at = now;
+    pub(super) fn on_packet_acked(&mut self, now: Time) {
+        self.acked_at = now;
     }
 
     /// Extends the silence deadline if this call is late, because items received meanwhile may not
     /// have been handled yet.
-    pub(super) fn excuse(&mut self, now: Time, timing: &Timing, ran_at: Time) {
+    pub(super) fn add_grace(&mut self, now: Time, timing: &Timing, ran_at: Time) {
         let late = now.since(self.next_deadline(timing).max(ran_at));
-        if late > PUNCTUAL {
-            self.excused = (self.excused + late * TASKS).min(EXCUSED_MAX);
+        if late > TIMER_TOLERANCE {
+            self.grace = (self.grace + late * TASKS).min(GRACE_MAX);
         }
     }
 
     /// When to leave the server if nothing arrives.
     fn silent_at(&self, timing: &Timing) -> Time {
-        let silent = self.heard_at.max(self.lived_at) + timing.silence;
-        silent.min(self.heard_at + STUCK.max(timing.silence)) + self.excused
+        let silent = self.heard_at.max(self.acked_at) + timing.silence;
+        silent.min(self.heard_at + UNRESPONSIVE_MAX.max(timing.silence)) + self.grace
     }
 
     fn ping_at(&self, timing: &Timing) -> Time {
@@ -188,18 +188,18 @@ impl Client {
             Item::Refused(refused) => self.on_refused(now, refused),
             Item::Done(done) => self.on_done(done),
             Item::Sent(sent) => {
-                self.holds = false;
-                self.prove(now, sent.key);
+                self.hold_reported = false;
+                self.advance_cursor(now, sent.key);
                 if let Some(to) = sent.to {
                     self.outbox.resolve(sent.mid, to);
                 }
                 let settled = self.outbox.sent(&sent);
-                self.tell(now, settled);
+                self.emit_progress(now, settled);
             }
             Item::Replicated(replicated) => {
                 for (mid, replicas) in replicated.mids {
                     let settled = self.outbox.replicated(mid, replicas);
-                    self.tell(now, settled);
+                    self.emit_progress(now, settled);
                 }
             }
             Item::RoomOpened(opened) => self.on_room_opened(opened),
@@ -208,7 +208,7 @@ impl Client {
             Item::Moved(moved) => self.on_moved(now, moved),
             Item::Page(page) => {
                 if self.rereads.expects(page.request) {
-                    self.on_reread_page(now, page);
+                    self.on_refetch_page(now, page);
                 } else {
                     self.answer(page.request, Answer::Page(page));
                 }
@@ -229,10 +229,10 @@ impl Client {
             Item::Gap(gap) => self.on_gap(now, gap),
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
-            Item::Fact(fact) => match RefusedFor::read(&fact) {
+            Item::Fact(fact) => match RefusalDetail::read(&fact) {
                 Some(told) => self.refused_for = Some(told),
                 None => {
-                    self.rooms.heard(&fact);
+                    self.rooms.on_update(&fact);
                     self.outputs.push_back(Output::Tell(fact));
                 }
             },
@@ -243,7 +243,7 @@ impl Client {
     }
 
     /// Reports a message's new state to the application.
-    fn tell(&mut self, now: Time, settled: Option<Settled>) {
+    fn emit_progress(&mut self, now: Time, settled: Option<MessageProgress>) {
         let Phase::Attached(session) = &self.phase else { return };
         let Some(settled) = settled else { return };
         let state = MessageState {
@@ -315,7 +315,7 @@ impl Client {
         self.token = token.token;
         let Phase::Attached(session) = &mut self.phase else { return };
         if self.rereads.is_empty() {
-            session.stream = Stream::Live;
+            session.stream = StreamPhase::Live;
             self.base.join(&token.vector);
             self.cursor.join(&token.vector);
             self.rooms.covered();
@@ -326,7 +326,7 @@ impl Client {
 
     pub(super) fn on_room_closed(&mut self, closed: RoomClosed) {
         self.rereads.drop_room(closed.room);
-        self.thaw();
+        self.resume_cursor();
         // The application may have requested this at a server that died before answering. Then only
         // the request is answered and no event is emitted.
         let id_of = |name: &str| self.rooms.id_of(name);

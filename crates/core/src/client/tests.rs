@@ -19,20 +19,20 @@ use crate::wire::session::{
     Shown, Target, TokenBytes, Welcome, Why,
 };
 
-mod better;
+mod upgrade;
 mod dial;
-mod held;
+mod no_writable_server;
 mod journal;
-mod lines;
+mod delivery;
 mod login;
 mod model;
 mod outbox;
-mod program;
-mod refusals;
-mod reread;
+mod api;
+mod rejections;
+mod refetch;
 mod rooms;
 mod session;
-mod silence;
+mod liveness;
 
 const CLOCK_MS: u64 = 1_700_000_000_000;
 const ME: AccountId = AccountId::new(7);
@@ -143,7 +143,7 @@ fn fail_over(client: &mut Client, conn: Conn, welcome: Welcome) -> Conn {
     conn
 }
 
-fn say(client: &mut Client, ticket: u64, text: &str) {
+fn send_text(client: &mut Client, ticket: u64, text: &str) {
     let to = Target::Room("lobby".into());
     let (ticket, text, level) = (Ticket(ticket), text.to_owned(), Level::Stored);
     client.handle(at(1), Input::Command(Command::Send { ticket, to, text, level }));

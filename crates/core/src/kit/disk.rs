@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{
-    Batch, Committed, Entry, Loaded, LoadedLog, Query, Row, Rows, SavedTime, SlotHolder, Sum, View,
-    answer, plan,
+    Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, RoomChecksum, Row, Rows,
+    SavedTime, View, answer, plan,
 };
+use crate::types::disk_health::Standing;
 use crate::types::event::{CHAIN_START, Event, Identity};
 use crate::types::id::{Log, RoomId, ServerId, Slot};
-use crate::types::standing::Standing;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
@@ -31,11 +31,11 @@ pub struct Disk {
     /// Superseded register writes.
     pub lost: BTreeMap<Key, RegisterKey>,
     /// Each room's checksum.
-    pub sums: BTreeMap<RoomId, Sum>,
+    pub sums: BTreeMap<RoomId, RoomChecksum>,
     /// What other servers have announced to hold.
     pub disks: BTreeMap<(ServerId, Log), u64>,
     /// The holder of each server name.
-    pub slots: BTreeMap<Slot, SlotHolder>,
+    pub slots: BTreeMap<Slot, NameHolder>,
     /// The disk's health.
     pub standing: Standing,
     /// The cluster time at the last write.
@@ -92,10 +92,10 @@ impl Disk {
                 assert_eq!(entry.chain, held.chain, "what is left keeps its place");
                 *held = entry;
             }
-            Row::Place(room, key) => {
+            Row::AddToTimeline(room, key) => {
                 self.places.entry(room).or_default().insert(key);
             }
-            Row::Unplace(room, key) => {
+            Row::RemoveFromTimeline(room, key) => {
                 self.places.entry(room).or_default().remove(&key);
             }
             Row::Keys(identity, keys) => {
@@ -107,13 +107,13 @@ impl Disk {
             Row::Register(key, value) => {
                 self.registers.insert(key, value);
             }
-            Row::Lost(key, register) => {
+            Row::Superseded(key, register) => {
                 self.lost.insert(key, register);
             }
-            Row::ForgetLost(key) => {
+            Row::ForgetSuperseded(key) => {
                 self.lost.remove(&key);
             }
-            Row::Sum(room, sum) => {
+            Row::RoomChecksum(room, sum) => {
                 self.sums.insert(room, sum);
             }
             Row::Disk(server, log, upto) => {
@@ -123,7 +123,7 @@ impl Disk {
             Row::Slot(holder) => {
                 self.slots.insert(holder.slot.clone(), holder);
             }
-            Row::Standing(standing) => self.standing = standing,
+            Row::DiskHealth(standing) => self.standing = standing,
             Row::Time(time) => self.time = Some(time),
         }
     }
@@ -135,7 +135,7 @@ impl Disk {
     }
 
     /// The state that a server loads at startup.
-    pub fn load(&self) -> Loaded {
+    pub fn load(&self) -> LoadedState {
         let logs = self.logs.iter().filter_map(|(log, entries)| {
             let last = entries.last()?;
             Some(LoadedLog {
@@ -145,13 +145,13 @@ impl Disk {
                 hlc: last.event.hlc,
             })
         });
-        Loaded {
+        LoadedState {
             logs: logs.collect(),
             registers: self.registers.iter().map(|(k, v)| (*k, v.clone())).collect(),
             sums: self.sums.iter().map(|(room, sum)| (*room, *sum)).collect(),
             disks: self.disks.iter().map(|((server, log), upto)| (*server, *log, *upto)).collect(),
             slots: self.slots.values().cloned().collect(),
-            standing: self.standing,
+            disk_health: self.standing,
             time: self.time,
         }
     }
@@ -188,12 +188,12 @@ impl View for Disk {
         Ok(wanted.cloned().collect())
     }
 
-    fn places(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Infallible> {
+    fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Infallible> {
         let keys = self.places.get(&room).into_iter().flat_map(|keys| keys.range(..below).rev());
         Ok(keys.take(limit).copied().collect())
     }
 
-    fn places_above(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, Infallible> {
+    fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, Infallible> {
         let above = (Bound::Excluded(above), Bound::Unbounded);
         let keys = self.places.get(&room).into_iter().flat_map(|keys| keys.range(above));
         Ok(keys.take(limit).copied().collect())
@@ -226,7 +226,7 @@ impl View for Disk {
         Ok(self.registers.get(key).cloned())
     }
 
-    fn lost(
+    fn superseded(
         &self,
         after: Option<Key>,
         limit: usize,
@@ -236,29 +236,29 @@ impl View for Disk {
         Ok(lost.take(limit).map(|(key, register)| (*key, *register)).collect())
     }
 
-    fn sum(&self, room: RoomId) -> Result<Sum, Infallible> {
+    fn sum(&self, room: RoomId) -> Result<RoomChecksum, Infallible> {
         Ok(self.sums.get(&room).copied().unwrap_or_default())
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, Infallible> {
+    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, Infallible> {
         Ok(self.slots.get(slot).cloned())
     }
 }
 
 /// A disk whose event reads pass through a function that counts, corrupts or fails them.
-pub struct Through<'a, F> {
+pub struct InterceptedDisk<'a, F> {
     /// The underlying disk.
     pub disk: &'a Disk,
     /// Maps the result of each read of a log.
     pub events: F,
 }
 
-fn sound<T, E>(read: Result<T, Infallible>) -> Result<T, E> {
+fn infallible<T, E>(read: Result<T, Infallible>) -> Result<T, E> {
     let Ok(read) = read;
     Ok(read)
 }
 
-impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for Through<'_, F> {
+impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_, F> {
     type Error = E;
 
     fn events(&self, log: Log, from: u64, to: u64, most: usize) -> Result<Vec<Entry>, E> {
@@ -266,16 +266,16 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for Through<'_, F> {
         (self.events)(entries)
     }
 
-    fn places(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, E> {
-        sound(self.disk.places(room, below, limit))
+    fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, E> {
+        infallible(self.disk.keys_before(room, below, limit))
     }
 
-    fn places_above(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, E> {
-        sound(self.disk.places_above(room, above, limit))
+    fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, E> {
+        infallible(self.disk.keys_after(room, above, limit))
     }
 
     fn keys(&self, identity: &Identity) -> Result<Vec<Key>, E> {
-        sound(self.disk.keys(identity))
+        infallible(self.disk.keys(identity))
     }
 
     fn identities(
@@ -284,22 +284,22 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for Through<'_, F> {
         upto_ms: u64,
         limit: usize,
     ) -> Result<Vec<(Identity, Vec<Key>)>, E> {
-        sound(self.disk.identities(after, upto_ms, limit))
+        infallible(self.disk.identities(after, upto_ms, limit))
     }
 
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, E> {
-        sound(self.disk.register(key))
+        infallible(self.disk.register(key))
     }
 
-    fn lost(&self, after: Option<Key>, limit: usize) -> Result<Vec<(Key, RegisterKey)>, E> {
-        sound(self.disk.lost(after, limit))
+    fn superseded(&self, after: Option<Key>, limit: usize) -> Result<Vec<(Key, RegisterKey)>, E> {
+        infallible(self.disk.superseded(after, limit))
     }
 
-    fn sum(&self, room: RoomId) -> Result<Sum, E> {
-        sound(self.disk.sum(room))
+    fn sum(&self, room: RoomId) -> Result<RoomChecksum, E> {
+        infallible(self.disk.sum(room))
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, E> {
-        sound(self.disk.slot(slot))
+    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, E> {
+        infallible(self.disk.slot(slot))
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 
 use crate::chat::features::{Feature, feature};
-use crate::config::{Config, Feeds, Limits, Me, Mesh, Start, Timing};
+use crate::config::{Config, Feeds, InitialPush, Limits, Mesh, ServerIdentity, Timing};
 use crate::io::{PasswordDone, PasswordWork, Peer, Standing};
 use crate::store::{Batch, Committed, Entry, Outcome};
 use crate::types::event::{Event, Retention};
@@ -18,17 +18,17 @@ use crate::types::secret::Secret;
 use crate::types::time::{Hlc, Now, Time};
 use crate::types::token::TokenKey;
 use crate::wire::frame::SERVER_MINOR;
+use crate::wire::framing::LENGTH_BYTES;
 use crate::wire::session::{Asked, Request, ServerAddr};
-use crate::wire::stream::LENGTH_BYTES;
 use crate::wire::{Raw, Wire};
 
-pub use disk::{Disk, Through};
+pub use disk::{Disk, InterceptedDisk};
 pub use server::{Fsync, Server};
-pub use servers::{Servers, Told};
+pub use servers::{DeliveredItem, Servers};
 
 /// The initial wall-clock time, in Unix milliseconds.
 pub const WALL_MS: u64 = 1_700_000_000_000;
-const BEGINNING: Now = Now { time: Time::from_micros(1_000_000), wall_ms: WALL_MS };
+const START: Now = Now { time: Time::from_micros(1_000_000), wall_ms: WALL_MS };
 
 /// Advances `now` by `time`.
 pub(crate) fn later(now: Now, time: Duration) -> Now {
@@ -50,7 +50,7 @@ fn addr(n: u8) -> String {
 pub fn config(n: u8, servers: u8) -> Config {
     let Peer { slot: name, generation, server, origin, .. } = peer(n);
     Config {
-        me: Me {
+        me: ServerIdentity {
             cluster: ClusterId::new(1),
             slot: name,
             generation,
@@ -62,7 +62,7 @@ pub fn config(n: u8, servers: u8) -> Config {
         servers: (1..=servers).map(|n| ServerAddr { name: slot(n), addr: addr(n) }).collect(),
         token_key: TokenKey::new([1; 32]),
         feeds: Feeds::DEFAULT,
-        mesh: Mesh { start: Start::Pruned, ..Mesh::default() },
+        mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
         timing: Timing::default(),
         limits: Limits::default(),
         retention: Retention::default(),
@@ -82,7 +82,7 @@ pub fn peer(n: u8) -> Peer {
 }
 
 /// An event of a kind that no version knows. It is the first of its log, at the initial time.
-pub fn some_event() -> Event {
+pub fn unknown_event() -> Event {
     Event {
         seq: 1,
         hlc: Hlc::at_ms(WALL_MS),
@@ -96,14 +96,14 @@ pub fn some_event() -> Event {
 }
 
 /// Builds a feature request with the idempotency id `mid`.
-pub fn asked<F: Feature>(request: RequestId, mid: Mid, feature: &F) -> Request {
-    let what = crate::types::written(feature);
+pub fn feature_request<F: Feature>(request: RequestId, mid: Mid, feature: &F) -> Request {
+    let what = crate::types::to_bytes(feature);
     Request::Feature(Asked { request, mid, number: F::NUMBER, what })
 }
 
 /// Removes the trailing bytes that a request's feature does not read. A request that the feature
 /// cannot decode is unchanged.
-pub fn cut(asked: &Asked) -> Request {
+pub fn trim_request(asked: &Asked) -> Request {
     let upto = |end: usize| {
         let what = asked.what[..end].to_vec();
         Request::Feature(Asked { what, ..*asked })
@@ -125,7 +125,7 @@ pub fn password(work: &PasswordWork) -> PasswordDone {
         PasswordWork::Hash(new) => PasswordDone::Hashed(hash(new)),
         PasswordWork::Check { given, hashes } => {
             let place = hashes.iter().position(|known| *known == hash(given));
-            place.map_or(PasswordDone::Wrong, PasswordDone::Is)
+            place.map_or(PasswordDone::Wrong, PasswordDone::Matched)
         }
         PasswordWork::Change { given, hash: known, new } => {
             if *known == hash(given) {
@@ -138,7 +138,7 @@ pub fn password(work: &PasswordWork) -> PasswordDone {
 }
 
 /// The result of committing a batch to an empty disk.
-pub fn first_written(batch: &Batch) -> Committed {
+pub fn commit_to_empty_disk(batch: &Batch) -> Committed {
     let outcome = |entry: &Entry| match entry.event.identity() {
         Some(_) => Outcome::New,
         None => Outcome::NoMessage,

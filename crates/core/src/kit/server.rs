@@ -6,11 +6,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{BEGINNING, Disk, first_written, later, password};
+use super::{Disk, START, commit_to_empty_disk, later, password};
 use crate::config::Config;
 use crate::io::{Input, Output, PasswordDone, PasswordWork};
 use crate::replica::Replica;
-use crate::store::{Batch, Loaded, Query};
+use crate::store::{Batch, LoadedState, Query};
 use crate::types::event::Event;
 use crate::types::id::{LinkId, PersistToken, ReadToken, RequestId, SessionId};
 use crate::types::time::Now;
@@ -24,9 +24,9 @@ const ROUNDS_MAX: usize = 100_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fsync {
     /// None.
-    AtOnce,
+    Immediate,
     /// Writes.
-    WhenToldTo,
+    Manual,
     /// Writes, reads and password operations.
     Stuck,
 }
@@ -47,15 +47,15 @@ pub struct Server {
     pub reads: VecDeque<(ReadToken, Query)>,
     passwords: VecDeque<(ReadToken, PasswordWork)>,
     /// How many of the next password operations fail as busy.
-    pub left: usize,
+    pub passwords_to_reject: usize,
     /// How many password operations were run.
-    pub looked_at: usize,
+    pub passwords_checked: usize,
     /// Whether peers answer `Settle` immediately and report no events of their own.
     pub settles: bool,
     /// Everything ever written.
     pub written: Vec<Arc<Event>>,
     /// The items delivered to sessions, with their cost.
-    pub told: Vec<(SessionId, Arc<Item>, usize)>,
+    pub delivered: Vec<(SessionId, Arc<Item>, usize)>,
     /// The sessions that it closed.
     pub closed: Vec<SessionId>,
     /// The frames sent on links.
@@ -70,20 +70,20 @@ pub struct Server {
 
 impl Server {
     /// Creates a server from loaded state, without a disk. `seed` drives its randomness.
-    pub fn new(config: Config, loaded: &Loaded, seed: u64) -> Self {
+    pub fn new(config: Config, loaded: &LoadedState, seed: u64) -> Self {
         Self {
-            replica: Replica::new(config, loaded, seed, BEGINNING),
-            now: BEGINNING,
-            fsync: Fsync::AtOnce,
+            replica: Replica::new(config, loaded, seed, START),
+            now: START,
+            fsync: Fsync::Immediate,
             disk: None,
             writes: VecDeque::new(),
             reads: VecDeque::new(),
             passwords: VecDeque::new(),
-            left: 0,
-            looked_at: 0,
+            passwords_to_reject: 0,
+            passwords_checked: 0,
             settles: true,
             written: Vec::new(),
-            told: Vec::new(),
+            delivered: Vec::new(),
             closed: Vec::new(),
             sent: Vec::new(),
             logged: Vec::new(),
@@ -103,23 +103,23 @@ impl Server {
     }
 
     /// Handles an input and all its consequences.
-    pub fn give(&mut self, input: Input) {
+    pub fn input(&mut self, input: Input) {
         self.replica.handle(self.now, input);
-        self.turn();
+        self.run_until_idle();
     }
 
     /// Advances the clock and fires the timers that are due.
-    pub fn pass(&mut self, time: Duration) {
+    pub fn advance(&mut self, time: Duration) {
         self.now = later(self.now, time);
         self.replica.handle_timeout(self.now);
-        self.turn();
+        self.run_until_idle();
     }
 
     /// A client connects.
     pub fn session(&mut self) -> SessionId {
         self.last_session += 1;
         let id = SessionId(self.last_session);
-        self.give(Input::SessionUp(id));
+        self.input(Input::SessionUp(id));
         id
     }
 
@@ -133,7 +133,7 @@ impl Server {
     ///
     /// # Panics
     /// If an invariant of the core is violated or the server never becomes idle.
-    pub fn turn(&mut self) {
+    pub fn run_until_idle(&mut self) {
         for _ in 0..ROUNDS_MAX {
             let mut asked = Vec::new();
             self.replica.flush(self.now);
@@ -143,7 +143,8 @@ impl Server {
                     Output::Read(token, query) => self.reads.push_back((token, query)),
                     Output::Password(token, work) => self.passwords.push_back((token, work)),
                     Output::Deliver { sessions, item, cost } => {
-                        self.told.extend(sessions.into_iter().map(|s| (s, item.clone(), cost)));
+                        self.delivered
+                            .extend(sessions.into_iter().map(|s| (s, item.clone(), cost)));
                     }
                     Output::CloseSession(id) | Output::DropSession(id) => self.closed.push(id),
                     Output::Log(_, what) => self.logged.push(what),
@@ -173,8 +174,8 @@ impl Server {
     /// Completes one operation that does not wait for the test. Returns whether there was one.
     fn answer(&mut self) -> bool {
         match self.fsync {
-            Fsync::AtOnce => self.read() || self.look_at_password() || self.persist(),
-            Fsync::WhenToldTo => self.read() || self.look_at_password(),
+            Fsync::Immediate => self.read() || self.process_password() || self.persist(),
+            Fsync::Manual => self.read() || self.process_password(),
             Fsync::Stuck => false,
         }
     }
@@ -185,7 +186,7 @@ impl Server {
         self.written.extend(batch.entries.iter().map(|entry| entry.event.clone()));
         let committed = match &mut self.disk {
             Some(disk) => disk.commit(&batch),
-            None => first_written(&batch),
+            None => commit_to_empty_disk(&batch),
         };
         self.replica.handle(self.now, Input::Persisted(token, committed));
         true
@@ -200,13 +201,13 @@ impl Server {
         true
     }
 
-    fn look_at_password(&mut self) -> bool {
+    fn process_password(&mut self) -> bool {
         let Some((token, work)) = self.passwords.pop_front() else { return false };
-        let done = if self.left > 0 {
-            self.left -= 1;
+        let done = if self.passwords_to_reject > 0 {
+            self.passwords_to_reject -= 1;
             PasswordDone::Busy
         } else {
-            self.looked_at += 1;
+            self.passwords_checked += 1;
             password(&work)
         };
         self.replica.handle(self.now, Input::PasswordDone(token, done));

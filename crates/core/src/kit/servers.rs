@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{BEGINNING, Disk, first_written, later, password, wire_bytes};
-use crate::config::{Config, Me};
+use super::{Disk, START, commit_to_empty_disk, later, password, wire_bytes};
+use crate::config::{Config, ServerIdentity};
 use crate::io::{Input, Output, Peer};
 use crate::replica::Replica;
+use crate::types::disk_health::Standing;
 use crate::types::id::{LinkId, Log, Origin, SessionId};
-use crate::types::standing::Standing;
 use crate::types::time::Now;
 use crate::wire::frame::{Frame, SERVER_MINOR};
 use crate::wire::session::{Item, ServerState};
 
 /// An item delivered to sessions of one server.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct DeliveredItem {
     /// The server's index.
     pub server: usize,
     /// The receiving sessions.
@@ -35,15 +35,15 @@ pub struct Servers {
     /// Each server's disk.
     pub disks: Vec<Disk>,
     /// Whether disks discard writes, to save memory.
-    pub forgets: bool,
+    pub discards_writes: bool,
     /// Whether frames between servers are held back.
-    pub is_cut: bool,
+    pub is_partitioned: bool,
     /// The minor version that the servers announce.
     pub minor: u16,
     /// The time, which is the same for all.
     pub now: Now,
     /// The items delivered to sessions. Tests drain this list.
-    pub told: Vec<Told>,
+    pub delivered: Vec<DeliveredItem>,
     /// Other outputs, such as log messages and disconnects, by server. None of them was executed.
     pub others: Vec<(usize, Output)>,
     /// Bytes that they sent each other.
@@ -57,18 +57,18 @@ pub struct Servers {
 impl Servers {
     /// Creates unlinked servers, each on a copy of `disk`.
     pub fn new(configs: Vec<Config>, disk: &Disk) -> Self {
-        let (now, loaded) = (BEGINNING, disk.load());
+        let (now, loaded) = (START, disk.load());
         let replica =
             |(seed, config): (u64, &Config)| Some(Replica::new(config.clone(), &loaded, seed, now));
         Self {
             replicas: (1..).zip(&configs).map(replica).collect(),
             disks: vec![disk.clone(); configs.len()],
             configs,
-            forgets: false,
-            is_cut: false,
+            discards_writes: false,
+            is_partitioned: false,
             minor: SERVER_MINOR,
             now,
-            told: Vec::new(),
+            delivered: Vec::new(),
             others: Vec::new(),
             sent_bytes: 0,
             links: BTreeMap::new(),
@@ -83,10 +83,11 @@ impl Servers {
         let link = LinkId(self.last_link);
         self.links.insert(link, [a, b]);
         for (here, there) in [(a, b), (b, a)] {
-            let Me { slot, generation, server, origin, .. } = self.configs[there].me.clone();
+            let ServerIdentity { slot, generation, server, origin, .. } =
+                self.configs[there].me.clone();
             let (standing, minor) = (Standing::Sound, self.minor);
             let peer = Peer { slot, generation, server, origin, standing, minor };
-            self.give(here, Input::LinkUp(link, peer));
+            self.input(here, Input::LinkUp(link, peer));
         }
     }
 
@@ -101,7 +102,7 @@ impl Servers {
     pub fn unlink(&mut self, n: usize) {
         let lost: Vec<_> = self.links.extract_if(.., |_, ends| ends.contains(&n)).collect();
         for (link, ends) in lost {
-            ends.into_iter().for_each(|end| self.give(end, Input::LinkDown(link)));
+            ends.into_iter().for_each(|end| self.input(end, Input::LinkDown(link)));
         }
     }
 
@@ -127,14 +128,14 @@ impl Servers {
     }
 
     /// Passes an input to a server unless it is dead. [`Self::settle`] processes the outputs.
-    pub fn give(&mut self, n: usize, input: Input) {
+    pub fn input(&mut self, n: usize, input: Input) {
         if let Some(replica) = &mut self.replicas[n] {
             replica.handle(self.now, input);
         }
     }
 
     /// Advances the clock and fires the timers that are due.
-    pub fn pass(&mut self, time: Duration) {
+    pub fn advance(&mut self, time: Duration) {
         self.now = later(self.now, time);
         for replica in self.replicas.iter_mut().flatten() {
             if replica.next_deadline().is_some_and(|at| at <= self.now.time) {
@@ -148,11 +149,11 @@ impl Servers {
     pub fn settle(&mut self) {
         loop {
             (0..self.replicas.len()).for_each(|n| self.flush(n));
-            if self.is_cut || self.frames.is_empty() {
+            if self.is_partitioned || self.frames.is_empty() {
                 return;
             }
             for (to, link, frame) in std::mem::take(&mut self.frames) {
-                self.give(to, Input::Frame(link, Frame::clone(&frame)));
+                self.input(to, Input::Frame(link, Frame::clone(&frame)));
             }
         }
     }
@@ -173,30 +174,30 @@ impl Servers {
             Output::Send { links, class, frame, cost } => {
                 self.sent_bytes += wire_bytes(&*frame) * links.len();
                 for link in links {
-                    self.give(n, Input::Wrote(link, class, cost));
+                    self.input(n, Input::Wrote(link, class, cost));
                     let Some([a, b]) = self.links.get(&link).copied() else { continue };
                     self.frames.push((if a == n { b } else { a }, link, frame.clone()));
                 }
             }
             Output::Persist(token, batch) => {
-                let committed = match self.forgets {
-                    true => first_written(&batch),
+                let committed = match self.discards_writes {
+                    true => commit_to_empty_disk(&batch),
                     false => self.disks[n].commit(&batch),
                 };
-                self.give(n, Input::Persisted(token, committed));
+                self.input(n, Input::Persisted(token, committed));
             }
             Output::Read(token, query) => {
                 let rows = self.disks[n].read(&query);
-                self.give(n, Input::ReadDone(token, rows));
+                self.input(n, Input::ReadDone(token, rows));
             }
             Output::Password(token, work) => {
-                self.give(n, Input::PasswordDone(token, password(&work)));
+                self.input(n, Input::PasswordDone(token, password(&work)));
             }
             Output::Deliver { sessions, item, cost } => {
                 for session in &sessions {
-                    self.give(n, Input::Drained(*session, cost));
+                    self.input(n, Input::Drained(*session, cost));
                 }
-                self.told.push(Told { server: n, sessions, item });
+                self.delivered.push(DeliveredItem { server: n, sessions, item });
             }
             other => self.others.push((n, other)),
         }

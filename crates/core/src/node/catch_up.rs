@@ -17,22 +17,22 @@ use crate::types::time::{Now, Time};
 const NEAR_EVENTS: u64 = 1000;
 
 /// How often progress is logged.
-const TELL_PERIOD: Duration = Duration::from_secs(5);
+const REPORT_PERIOD: Duration = Duration::from_secs(5);
 
 /// How often the lag is checked. A check scans all logs of all links.
-const LOOK_PERIOD: Duration = Duration::from_millis(200);
+const CHECK_PERIOD: Duration = Duration::from_millis(200);
 
 /// The catch-up state of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct CatchUp {
-    look_at: Time,
-    under_way: Option<UnderWay>,
+    check_at: Time,
+    progress: Option<CatchUpProgress>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct UnderWay {
+struct CatchUpProgress {
     since: Time,
-    tell_at: Time,
+    report_at: Time,
     /// The number and size of remote events made durable so far.
     events: u64,
     bytes: u64,
@@ -40,12 +40,12 @@ struct UnderWay {
 
 impl CatchUp {
     pub(crate) const fn new(now: Time) -> Self {
-        Self { look_at: now, under_way: None }
+        Self { check_at: now, progress: None }
     }
 
     /// Counts a batch that became durable.
     pub(crate) fn saved(&mut self, batch: &Batch, own: Log) {
-        let Some(under_way) = &mut self.under_way else { return };
+        let Some(under_way) = &mut self.progress else { return };
         for entry in batch.entries.iter().filter(|entry| entry.log != own) {
             under_way.events += 1;
             under_way.bytes += entry.event.cost() as u64;
@@ -54,11 +54,11 @@ impl CatchUp {
 
     /// When to check for completion, if a catch-up is in progress.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        self.under_way.as_ref().map(|_| self.look_at)
+        self.progress.as_ref().map(|_| self.check_at)
     }
 }
 
-impl UnderWay {
+impl CatchUpProgress {
     /// Formats the progress: event counts, bytes and throughput.
     fn so_far(&self, now: Time, lag: u64) -> String {
         let Self { events, bytes, since, .. } = self;
@@ -78,20 +78,21 @@ impl UnderWay {
 
 impl Node {
     /// Logs the progress if that is due.
-    pub(crate) fn tell_catch_up(&mut self, now: Now) {
+    pub(crate) fn log_catch_up(&mut self, now: Now) {
         // Check a startup immediately, because earlier events would not be counted.
-        let begins = self.catch_up.under_way.is_none() && self.is_starting();
-        if now.time < self.catch_up.look_at && !begins {
+        let begins = self.catch_up.progress.is_none() && self.is_starting();
+        if now.time < self.catch_up.check_at && !begins {
             return;
         }
-        self.catch_up.look_at = now.time + LOOK_PERIOD;
+        self.catch_up.check_at = now.time + CHECK_PERIOD;
         let (lag, far) = (self.broadcast.lag(), self.config.limits.attach_lag as u64);
-        let is_long = now.time.since(self.started) >= TELL_PERIOD;
+        let is_long = now.time.since(self.started) >= REPORT_PERIOD;
         let is_starting = self.is_starting() && lag > 0;
-        let Some(under_way) = &mut self.catch_up.under_way else {
+        let Some(under_way) = &mut self.catch_up.progress else {
             if lag > far || is_starting && (lag >= NEAR_EVENTS || is_long) {
-                let (since, tell_at) = (now.time, now.time + TELL_PERIOD);
-                self.catch_up.under_way = Some(UnderWay { since, tell_at, events: 0, bytes: 0 });
+                let (since, tell_at) = (now.time, now.time + REPORT_PERIOD);
+                self.catch_up.progress =
+                    Some(CatchUpProgress { since, report_at: tell_at, events: 0, bytes: 0 });
                 let what = format!(
                     "catching up: {lag} events behind; clients are sent to other servers meanwhile"
                 );
@@ -100,15 +101,17 @@ impl Node {
             return;
         };
         if self.links.is_empty() {
-            let Some(UnderWay { events, .. }) = self.catch_up.under_way.take() else { return };
+            let Some(CatchUpProgress { events, .. }) = self.catch_up.progress.take() else {
+                return;
+            };
             let what = format!("no server is connected to catch up from; {events} events so far");
             self.log(Severity::Info, what);
         } else if !is_starting && lag <= far.min(NEAR_EVENTS) {
             let what = format!("caught up: {}", under_way.so_far(now.time, lag));
-            self.catch_up.under_way = None;
+            self.catch_up.progress = None;
             self.log(Severity::Info, what);
-        } else if under_way.tell_at <= now.time {
-            under_way.tell_at = now.time + TELL_PERIOD;
+        } else if under_way.report_at <= now.time {
+            under_way.report_at = now.time + REPORT_PERIOD;
             let what = format!("catching up: {}", under_way.so_far(now.time, lag));
             self.log(Severity::Info, what);
         }

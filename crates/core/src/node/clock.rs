@@ -22,15 +22,15 @@ pub enum Fence {
     /// Writes are accepted.
     Open,
     /// Writes are rejected because a majority says that the clock is wrong.
-    Off,
+    Skewed,
     /// Writes are rejected because the clock is outside the certificate's validity period and no
     /// majority confirms it.
-    Doubtful,
+    Unverified,
 }
 
 /// A wall clock that moves by more than this relative to the monotonic clock was stepped. A slewed
 /// clock moves less between two checks.
-const SET_MS: u64 = 100;
+const STEP_MS: u64 = 100;
 
 /// A server's clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -47,7 +47,7 @@ pub struct Clock {
     /// Whether this clock is outside that period.
     outside: bool,
     /// The last wall-clock reading, and when it was taken.
-    looked: Option<(u64, Time)>,
+    last_reading: Option<(u64, Time)>,
 }
 
 impl Clock {
@@ -62,7 +62,7 @@ impl Clock {
             judged: false,
             certified_ms: None,
             outside: false,
-            looked: None,
+            last_reading: None,
         }
     }
 
@@ -87,7 +87,7 @@ impl Clock {
 
     /// The time reported to clients and used to validate message ids. It is the median if this
     /// clock is fenced.
-    pub fn told_ms(&self, now: Now) -> u64 {
+    pub fn client_time_ms(&self, now: Now) -> u64 {
         match self.median_ms(now) {
             Some(median) if self.is_fenced() => median,
             _ => self.reading_ms(now),
@@ -100,7 +100,7 @@ impl Clock {
 
     /// Whether a timestamp is near enough to be followed, so that an own event can be ordered after
     /// it.
-    pub fn reaches(&self, now: Now, stamp: Hlc) -> bool {
+    pub fn is_within_skew(&self, now: Now, stamp: Hlc) -> bool {
         stamp.ms() <= self.horizon_ms(now)
     }
 
@@ -163,22 +163,22 @@ impl Clock {
 
     /// Compares the clock with the certificate, and returns whether it was stepped since the last
     /// check. If so, it must be compared with the other clocks again before it issues a timestamp.
-    pub fn look(&mut self, now: Now) -> bool {
+    pub fn check(&mut self, now: Now) -> bool {
         let outside = |(begins, ends)| now.wall_ms < begins || now.wall_ms > ends;
         self.outside = self.certified_ms.is_some_and(outside) && !bug!(CertificateIgnored);
         let was_set = |(wall_ms, at): (u64, Time)| {
             let passed = u64::try_from(now.time.since(at).as_millis()).unwrap_or(u64::MAX);
-            wall_ms.saturating_add(passed).abs_diff(now.wall_ms) > SET_MS
+            wall_ms.saturating_add(passed).abs_diff(now.wall_ms) > STEP_MS
         };
-        self.looked.replace((now.wall_ms, now.time)).is_some_and(was_set)
+        self.last_reading.replace((now.wall_ms, now.time)).is_some_and(was_set)
     }
 
     /// Whether writes are accepted.
     pub const fn fence(&self) -> Fence {
         if self.fenced {
-            Fence::Off
+            Fence::Skewed
         } else if self.outside && !self.judged {
-            Fence::Doubtful
+            Fence::Unverified
         } else {
             Fence::Open
         }
@@ -225,9 +225,9 @@ mod tests {
     fn fenced_clock_reports_the_median() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(at(100_000), &[100_400, 100_500], 3);
-        assert_eq!(clock.told_ms(at(100_000)), 100_000);
+        assert_eq!(clock.client_time_ms(at(100_000)), 100_000);
         clock.judge(at(200_000), &[100_400, 100_500], 3);
-        assert_eq!(clock.told_ms(at(200_000)), 100_500);
+        assert_eq!(clock.client_time_ms(at(200_000)), 100_500);
     }
 
     #[test]
@@ -235,7 +235,7 @@ mod tests {
         let is_judged = |others: &[u64], voters| {
             let mut wrong = Clock::new(Hlc::default(), 2000);
             wrong.judge(at(3_700_000), others, voters);
-            wrong.fence() == Fence::Off
+            wrong.fence() == Fence::Skewed
         };
         assert!(is_judged(&[100_000, 100_100], 5));
         assert!(!is_judged(&[100_000, 100_100], 6));
@@ -250,7 +250,7 @@ mod tests {
         assert!(!right.is_fenced());
         let mut wrong = Clock::new(Hlc::default(), 2000);
         wrong.judge(at(3_700_000), &[100_000, 100_100], 3);
-        assert_eq!(wrong.fence(), Fence::Off);
+        assert_eq!(wrong.fence(), Fence::Skewed);
         wrong.judge(now, &[100_000, 100_100], 3);
         assert_eq!(wrong.fence(), Fence::Open, "its clock was mended");
     }
@@ -261,12 +261,12 @@ mod tests {
         let others = [100_000, 100_100];
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(behind, &others, 3);
-        assert_eq!(clock.fence(), Fence::Off);
+        assert_eq!(clock.fence(), Fence::Skewed);
         // Other servers write constantly, so the next timestamp would be right although the clock
         // is not.
         clock.observe(behind, Hlc::at_ms(100_050));
         clock.judge(behind, &others, 3);
-        assert_eq!(clock.fence(), Fence::Off);
+        assert_eq!(clock.fence(), Fence::Skewed);
         clock.judge(at(100_100), &others, 3);
         assert_eq!(clock.fence(), Fence::Open, "mended");
     }
@@ -275,7 +275,7 @@ mod tests {
     fn corrected_clock_stays_fenced_while_timestamps_are_ahead() {
         let mut clock = Clock::new(Hlc::at_ms(110_000), 2000);
         clock.judge(at(100_000), &[100_000, 100_100], 3);
-        assert_eq!(clock.fence(), Fence::Off);
+        assert_eq!(clock.fence(), Fence::Skewed);
     }
 
     #[test]
@@ -285,7 +285,7 @@ mod tests {
         assert!(!clock.is_fenced());
         clock.judge(at(9_000_000), &[5, 6], 3);
         clock.judge(at(9_000_000), &[], 3);
-        assert_eq!(clock.fence(), Fence::Off);
+        assert_eq!(clock.fence(), Fence::Skewed);
     }
 
     #[test]
@@ -293,20 +293,20 @@ mod tests {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.certified(50_000, 100_000);
         for (wall_ms, fence) in [
-            (49_999, Fence::Doubtful),
+            (49_999, Fence::Unverified),
             (50_000, Fence::Open),
             (100_000, Fence::Open),
-            (100_001, Fence::Doubtful),
+            (100_001, Fence::Unverified),
         ] {
-            clock.look(at(wall_ms));
+            clock.check(at(wall_ms));
             assert_eq!(clock.fence(), fence, "{wall_ms}");
         }
         clock.judge(at(100_001), &[100_001], 3);
         assert_eq!(clock.fence(), Fence::Open, "the certificate ended, and the clock is right");
         clock.judge(at(100_001), &[], 3);
-        assert_eq!(clock.fence(), Fence::Doubtful, "alone again");
+        assert_eq!(clock.fence(), Fence::Unverified, "alone again");
         clock.certified(50_000, 200_000);
-        clock.look(at(100_001));
+        clock.check(at(100_001));
         assert_eq!(clock.fence(), Fence::Open, "renewed");
     }
 
@@ -327,10 +327,10 @@ mod tests {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.observe(at(1000), Hlc::at_ms(3000));
         assert_eq!(clock.last(), Hlc::at_ms(3000));
-        assert!(clock.reaches(at(1000), Hlc::at_ms(3000)));
+        assert!(clock.is_within_skew(at(1000), Hlc::at_ms(3000)));
         clock.observe(at(1000), Hlc::at_ms(3001));
         assert_eq!(clock.last(), Hlc::at_ms(3000));
-        assert!(!clock.reaches(at(1000), Hlc::at_ms(3001)));
+        assert!(!clock.is_within_skew(at(1000), Hlc::at_ms(3001)));
         assert_eq!(clock.reading_ms(at(1000)), 3000, "the stamps are ahead of the wall");
         assert_eq!(clock.reading_ms(at(4000)), 4000);
         clock.observe(at(1000), Hlc::at_ms(2000));
@@ -345,17 +345,17 @@ mod tests {
             clock.fence()
         };
         assert_eq!(fence(11_000, &[10_000, 10_000], 3), Fence::Open);
-        assert_eq!(fence(11_001, &[10_000, 10_000], 3), Fence::Off);
+        assert_eq!(fence(11_001, &[10_000, 10_000], 3), Fence::Skewed);
         assert_eq!(fence(9000, &[10_000, 10_000], 3), Fence::Open);
-        assert_eq!(fence(8999, &[10_000, 10_000], 3), Fence::Off);
+        assert_eq!(fence(8999, &[10_000, 10_000], 3), Fence::Skewed);
         // With the lower median, the earlier of two clocks is right.
-        assert_eq!(fence(20_000, &[10_000], 2), Fence::Off);
+        assert_eq!(fence(20_000, &[10_000], 2), Fence::Skewed);
         assert_eq!(fence(10_000, &[20_000], 2), Fence::Open);
-        assert_eq!(fence(10_000, &[20_000, 20_000, 20_000], 4), Fence::Off);
-        assert_eq!(fence(20_000, &[10_000, 10_000, 20_000], 4), Fence::Off);
+        assert_eq!(fence(10_000, &[20_000, 20_000, 20_000], 4), Fence::Skewed);
+        assert_eq!(fence(20_000, &[10_000, 10_000, 20_000], 4), Fence::Skewed);
         // Two of four are no majority, and a single server has nothing to compare with.
         assert_eq!(fence(90_000, &[10_000], 4), Fence::Open);
-        assert_eq!(fence(90_000, &[10_000], 3), Fence::Off);
+        assert_eq!(fence(90_000, &[10_000], 3), Fence::Skewed);
         assert_eq!(fence(90_000, &[], 1), Fence::Open);
     }
 
@@ -364,24 +364,28 @@ mod tests {
         let moment = |micros, wall_ms| Now { time: Time::from_micros(micros), wall_ms };
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(moment(0, 50_000), &[10_000, 10_100], 3);
-        assert_eq!(clock.told_ms(moment(0, 50_000)), 10_100);
-        assert_eq!(clock.told_ms(moment(700_000, 50_700)), 10_800);
+        assert_eq!(clock.client_time_ms(moment(0, 50_000)), 10_100);
+        assert_eq!(clock.client_time_ms(moment(700_000, 50_700)), 10_800);
         clock.judge(moment(0, 10_000), &[10_000, 10_100], 3);
-        assert_eq!(clock.told_ms(moment(0, 10_000)), 10_000, "one that is right tells its own");
+        assert_eq!(
+            clock.client_time_ms(moment(0, 10_000)),
+            10_000,
+            "one that is right tells its own"
+        );
         // A timestamp is compared with the later of the two.
         clock.judge(moment(0, 5000), &[10_000, 10_000], 3);
-        assert!(clock.reaches(moment(0, 5000), Hlc::at_ms(12_000)));
-        assert!(!clock.reaches(moment(0, 5000), Hlc::at_ms(12_001)));
+        assert!(clock.is_within_skew(moment(0, 5000), Hlc::at_ms(12_000)));
+        assert!(!clock.is_within_skew(moment(0, 5000), Hlc::at_ms(12_001)));
     }
 
     #[test]
     fn step_is_detected_and_slew_is_not() {
         let moment = |ms: u64, wall_ms| Now { time: Time::from_micros(ms * 1000), wall_ms };
         let mut clock = Clock::new(Hlc::default(), 2000);
-        assert!(!clock.look(moment(0, 1000)), "nothing to compare with");
-        assert!(!clock.look(moment(500, 1600)));
-        assert!(clock.look(moment(1000, 2201)));
-        assert!(!clock.look(moment(1500, 2601)));
-        assert!(clock.look(moment(2000, 3000)), "back");
+        assert!(!clock.check(moment(0, 1000)), "nothing to compare with");
+        assert!(!clock.check(moment(500, 1600)));
+        assert!(clock.check(moment(1000, 2201)));
+        assert!(!clock.check(moment(1500, 2601)));
+        assert!(clock.check(moment(2000, 3000)), "back");
     }
 }

@@ -19,7 +19,7 @@
 use std::collections::BTreeMap;
 
 use crate::bugs::bug;
-use crate::store::{Loaded, SavedTime};
+use crate::store::{LoadedState, SavedTime};
 use crate::types::id::LinkId;
 use crate::types::time::{Hlc, Now, Time};
 use crate::wire::frame::{Ping, TimePong};
@@ -103,7 +103,7 @@ pub(crate) struct ClusterTime {
 
 impl ClusterTime {
     /// Resumes from what the disk holds.
-    pub(super) fn new(loaded: &Loaded, voters: usize, max_skew_ms: u64, now: Now) -> Self {
+    pub(super) fn new(loaded: &LoadedState, voters: usize, max_skew_ms: u64, now: Now) -> Self {
         let saved = loaded.time.unwrap_or_else(|| {
             // Older releases and backups have no saved time. Any log may end with a wrong clock's timestamp, but if all
             // of them end in the future, it is this clock that is wrong.

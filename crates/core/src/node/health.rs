@@ -20,7 +20,7 @@ const STALL: Duration = Duration::from_secs(1);
 
 /// The health of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Pulse {
+struct LinkHealth {
     slot: Slot,
     heard: Time,
     ping_at: Time,
@@ -36,13 +36,13 @@ struct Pulse {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Health {
     timing: Timing,
-    links: BTreeMap<LinkId, Pulse>,
+    links: BTreeMap<LinkId, LinkHealth>,
     last_tick: Time,
 }
 
 /// An action that a link needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Care {
+pub enum HealthAction {
     /// Ping it.
     Ping(LinkId),
     /// It fell silent or recovered.
@@ -59,7 +59,7 @@ impl Health {
 
     /// A link is up.
     pub fn link_up(&mut self, now: Now, link: LinkId, slot: Slot) {
-        let pulse = Pulse {
+        let pulse = LinkHealth {
             slot,
             heard: now.time,
             ping_at: now.time,
@@ -167,24 +167,24 @@ impl Health {
     }
 
     /// The actions that are due now.
-    pub fn due(&mut self, now: Now) -> Vec<Care> {
+    pub fn due(&mut self, now: Now) -> Vec<HealthAction> {
         let mut care = Vec::new();
         for (link, pulse) in &mut self.links {
             let silence = now.time.since(pulse.heard);
             let probed = pulse.probe_until.is_some_and(|until| until <= now.time);
             if silence >= self.timing.down_after || probed {
-                care.push(Care::Close(*link));
+                care.push(HealthAction::Close(*link));
                 pulse.probe_until = None;
                 pulse.heard = now.time; // said once; the driver answers with `LinkDown`
                 continue;
             }
             if silence >= self.timing.suspect_after && !pulse.suspect {
                 pulse.suspect = true;
-                care.push(Care::Suspect(*link));
+                care.push(HealthAction::Suspect(*link));
             }
             if pulse.ping_at <= now.time {
                 pulse.ping_at = now.time + self.timing.ping_period;
-                care.push(Care::Ping(*link));
+                care.push(HealthAction::Ping(*link));
             }
         }
         care
@@ -209,7 +209,7 @@ mod tests {
         let mut health = Health::new(Timing::default(), ms(0));
         let Ok(slot) = Slot::new("s2") else { unreachable!() };
         health.link_up(ms(0), LINK, slot);
-        assert_eq!(health.due(ms(0)), [Care::Ping(LINK)]);
+        assert_eq!(health.due(ms(0)), [HealthAction::Ping(LINK)]);
         health
     }
 
@@ -221,12 +221,14 @@ mod tests {
     }
 
     /// Ticks every 100 ms, as a healthy event loop does.
-    fn turn(health: &mut Health, from: u64, to: u64) -> Vec<(u64, Care)> {
+    fn turn(health: &mut Health, from: u64, to: u64) -> Vec<(u64, HealthAction)> {
         let mut seen = Vec::new();
         for t in (from..=to).step_by(100) {
             health.tick(ms(t));
             let care = health.due(ms(t));
-            seen.extend(care.into_iter().filter(|c| *c != Care::Ping(LINK)).map(|c| (t, c)));
+            seen.extend(
+                care.into_iter().filter(|c| *c != HealthAction::Ping(LINK)).map(|c| (t, c)),
+            );
         }
         seen
     }
@@ -235,21 +237,21 @@ mod tests {
     fn a_silent_link_is_suspected_then_closed() {
         let mut health = linked();
         let seen = turn(&mut health, 100, 5000);
-        assert_eq!(seen, [(2000, Care::Suspect(LINK)), (5000, Care::Close(LINK))]);
+        assert_eq!(seen, [(2000, HealthAction::Suspect(LINK)), (5000, HealthAction::Close(LINK))]);
     }
 
     #[test]
     fn stalled_loop_does_not_blame_peers() {
         let mut health = linked();
         health.tick(ms(10_000));
-        assert_eq!(health.due(ms(10_000)), [Care::Ping(LINK)]);
+        assert_eq!(health.due(ms(10_000)), [HealthAction::Ping(LINK)]);
     }
 
     #[test]
     fn a_hint_is_a_probe_that_an_answer_disproves() {
         let mut health = linked();
         health.hint(ms(100), LINK);
-        assert_eq!(health.due(ms(100)), [Care::Ping(LINK)]);
+        assert_eq!(health.due(ms(100)), [HealthAction::Ping(LINK)]);
         health.heard(ms(110), LINK);
         assert_eq!(turn(&mut health, 200, 600), []);
     }
@@ -259,19 +261,19 @@ mod tests {
         let mut health = linked();
         health.pong(ms(300), LINK, Ping { sent_micros: 0, clock_ms: 300 });
         health.hint(ms(300), LINK);
-        assert_eq!(turn(&mut health, 300, 1000), [(900, Care::Close(LINK))]);
+        assert_eq!(turn(&mut health, 300, 1000), [(900, HealthAction::Close(LINK))]);
     }
 
     #[test]
     fn a_hint_that_nothing_disproves_closes_the_link() {
         let mut health = near();
         health.hint(ms(100), LINK);
-        assert_eq!(turn(&mut health, 100, 400), [(400, Care::Close(LINK))]);
+        assert_eq!(turn(&mut health, 100, 400), [(400, HealthAction::Close(LINK))]);
         // The peer may be far away, since it has never answered.
         let mut health = linked();
         health.hint(ms(100), LINK);
         let seen = turn(&mut health, 100, 2100);
-        assert_eq!(seen.last(), Some(&(2100, Care::Close(LINK))));
+        assert_eq!(seen.last(), Some(&(2100, HealthAction::Close(LINK))));
         assert_eq!(seen.len(), 2, "suspected before: {seen:?}");
     }
 
@@ -281,18 +283,18 @@ mod tests {
         let at = |ms: u64| Some(Time::from_micros(ms * 1000));
         assert_eq!(health.next_deadline(), at(500));
         assert_eq!(health.due(ms(499)), []);
-        assert_eq!(health.due(ms(500)), [Care::Ping(LINK)]);
+        assert_eq!(health.due(ms(500)), [HealthAction::Ping(LINK)]);
         assert_eq!(health.next_deadline(), at(1000));
         health.due(ms(1900));
         assert_eq!(health.next_deadline(), at(2000), "when it falls silent");
-        assert_eq!(health.due(ms(2000)), [Care::Suspect(LINK)]);
+        assert_eq!(health.due(ms(2000)), [HealthAction::Suspect(LINK)]);
         assert_eq!(health.link(LINK), (LinkState::Suspect, 0));
         assert_eq!(health.next_deadline(), at(2400));
         health.due(ms(4900));
         assert_eq!(health.next_deadline(), at(5000), "when it is given up");
         health.hint(ms(4950), LINK);
         assert_eq!(health.next_deadline(), at(4950));
-        assert_eq!(health.due(ms(4950)), [Care::Ping(LINK)]);
+        assert_eq!(health.due(ms(4950)), [HealthAction::Ping(LINK)]);
         assert!(health.heard(ms(4960), LINK), "it was suspected");
         assert!(!health.heard(ms(4960), LINK));
         assert_eq!(health.link(LINK), (LinkState::Up, 0));
@@ -309,7 +311,7 @@ mod tests {
         health.hint(ms(300), LINK);
         assert_eq!(health.next_deadline(), Some(ms(350).time), "a second hint changes nothing");
         assert_eq!(health.due(ms(349)), []);
-        assert_eq!(health.due(ms(350)), [Care::Close(LINK)]);
+        assert_eq!(health.due(ms(350)), [HealthAction::Close(LINK)]);
         assert_eq!(health.next_deadline(), Some(ms(600).time), "said once");
     }
 
@@ -345,11 +347,11 @@ mod tests {
         for t in [1000, 2000] {
             health.tick(ms(t));
         }
-        assert!(health.due(ms(2000)).contains(&Care::Suspect(LINK)));
+        assert!(health.due(ms(2000)).contains(&HealthAction::Suspect(LINK)));
         let mut health = near();
         health.hint(ms(0), LINK);
         health.tick(ms(1001));
-        assert_eq!(health.due(ms(1001)), [Care::Ping(LINK)], "a probe waits as well");
-        assert_eq!(turn(&mut health, 1100, 1300), [(1300, Care::Close(LINK))]);
+        assert_eq!(health.due(ms(1001)), [HealthAction::Ping(LINK)], "a probe waits as well");
+        assert_eq!(turn(&mut health, 1100, 1300), [(1300, HealthAction::Close(LINK))]);
     }
 }

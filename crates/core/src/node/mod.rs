@@ -7,11 +7,11 @@
 pub mod broadcast;
 pub mod clock;
 pub mod health;
-mod anew;
+mod recovery;
 mod catch_up;
 mod cluster_time;
 mod settle;
-mod start;
+mod startup;
 mod version;
 mod write;
 
@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use crate::config::{Config, Members};
 use crate::io::{Output, Peer, Severity};
-use crate::store::{Batch, Loaded, Since};
+use crate::store::{Batch, FeatureVersions, LoadedState};
 use crate::types::id::{LinkId, Log, PersistToken, Slot};
 use crate::types::rng::Rng;
 use crate::types::server::{LinkState, ServerAddr, ServerState};
@@ -34,8 +34,8 @@ use clock::{Clock, Fence};
 use cluster_time::{Basis, ClusterTime};
 use health::Health;
 use settle::Settling;
-use start::Start;
-use version::Version;
+use startup::Startup;
+use version::ClusterVersion;
 pub(crate) use write::Unwritable;
 
 /// This server's replication state.
@@ -52,16 +52,16 @@ pub(crate) struct Node {
     pub(crate) health: Health,
     pub(crate) links: BTreeMap<LinkId, Peer>,
     settling: Settling,
-    version: Version,
+    version: ClusterVersion,
     /// Links closed because their servers are too old, until [`Node::take_cut_off`] reports them.
     cut_off: Vec<(LinkId, Peer)>,
-    start: Start,
+    start: Startup,
     pub(crate) catch_up: CatchUp,
     /// Whether the last disk write failed.
-    pub(crate) refusing: bool,
+    pub(crate) disk_failing: bool,
     /// Whether the disk has space for client writes.
-    has_room: bool,
-    course: Course,
+    has_disk_space: bool,
+    lifecycle: Lifecycle,
     /// What this server held when a drain started.
     drained: Vector,
     pub(crate) certificate_ends_ms: Option<u64>,
@@ -70,7 +70,7 @@ pub(crate) struct Node {
 
 /// The lifecycle stage that the operator requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Course {
+enum Lifecycle {
     Serving,
     /// Clients are no longer accepted, but the log must still reach the other disks.
     Draining,
@@ -82,18 +82,18 @@ impl Node {
     /// feature's data needs. `rng` is the only source of randomness.
     pub(crate) fn new(
         config: Config,
-        loaded: &Loaded,
-        since: Since,
+        loaded: &LoadedState,
+        since: FeatureVersions,
         mut rng: Rng,
         now: Now,
     ) -> Self {
-        let version = Version::new(loaded, since);
+        let version = ClusterVersion::new(loaded, since);
         let broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
         let max_skew_ms = config.timing.max_skew_ms;
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
         let stamps = loaded.logs.iter().map(|log| log.hlc);
         let clock = Clock::load(stamps, max_skew_ms, time.now(now.time));
-        let start = Start::new(&broadcast.members, now.time);
+        let start = Startup::new(&broadcast.members, now.time);
         Self {
             started: now.time,
             clock,
@@ -108,9 +108,9 @@ impl Node {
             cut_off: Vec::new(),
             start,
             catch_up: CatchUp::new(now.time),
-            refusing: false,
-            has_room: true,
-            course: Course::Serving,
+            disk_failing: false,
+            has_disk_space: true,
+            lifecycle: Lifecycle::Serving,
             drained: Vector::new(),
             certificate_ends_ms: None,
             config: Arc::new(config),
@@ -160,7 +160,7 @@ impl Node {
     pub(crate) fn link_up(&mut self, now: Now, link: LinkId, peer: &Peer) -> bool {
         if let Err(why) = self.admits(peer) {
             self.log(Severity::Error, format!("refused {} ({}): {why}", peer.slot, peer.server));
-            self.say(Output::Close(link, why));
+            self.emit(Output::Close(link, why));
             return false;
         }
         self.health.link_up(now, link, peer.slot.clone());
@@ -190,7 +190,7 @@ impl Node {
     pub(crate) fn hear(&mut self, now: Now, link: LinkId) -> Option<Slot> {
         let slot = self.links.get(&link)?.slot.clone();
         if self.health.heard(now, link) {
-            self.tell_health(now, link);
+            self.update_link_health(now, link);
         }
         Some(slot)
     }
@@ -208,7 +208,7 @@ impl Node {
                 let slot = self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
                 self.log(Severity::Info, format!("{slot} is about to stop"));
             }
-            Frame::Settle(settle) => self.settling.owe(now, link, settle),
+            Frame::Settle(settle) => self.settling.add_waiter(now, link, settle),
             Frame::Settled(settled) => {
                 if let Some(peer) = self.links.get(&link) {
                     self.settling.answered(link, Log::of(peer.origin), settled);
@@ -250,20 +250,20 @@ impl Node {
             let is_voter = self.members().voters().any(|voter| *voter == peer.slot);
             self.time.report(now.time, link, is_voter, answer);
         }
-        self.tell_health(now, link);
+        self.update_link_health(now, link);
         self.judge_clock(now);
     }
 
     /// Checks the progress of startup and catch-up.
-    pub(crate) fn look_how_far(&mut self, now: Now) {
+    pub(crate) fn check_progress(&mut self, now: Now) {
         self.check_start(now);
-        self.tell_catch_up(now);
+        self.log_catch_up(now);
     }
 
     /// Handles a completed write and returns its batch.
     pub(crate) fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
-        if std::mem::take(&mut self.refusing) {
+        if std::mem::take(&mut self.disk_failing) {
             self.log(Severity::Info, "the disk accepts writes again".into());
         }
         Some(batch)
@@ -274,13 +274,13 @@ impl Node {
         let what =
             format!("the disk refused a write: {why}; writes are rejected until it recovers");
         self.log(Severity::Error, what);
-        !std::mem::replace(&mut self.refusing, true)
+        !std::mem::replace(&mut self.disk_failing, true)
     }
 
     /// Records whether the disk has space for client writes. Returns whether it has just become
     /// full.
-    pub(crate) fn room(&mut self, room: Result<(), String>) -> bool {
-        match (std::mem::replace(&mut self.has_room, room.is_ok()), room) {
+    pub(crate) fn set_disk_space(&mut self, room: Result<(), String>) -> bool {
+        match (std::mem::replace(&mut self.has_disk_space, room.is_ok()), room) {
             (true, Err(why)) => {
                 let what = "client writes are rejected until there is free space (reads and replication continue)";
                 self.log(Severity::Error, format!("{why}; {what}"));
@@ -296,9 +296,9 @@ impl Node {
 
     /// Stops accepting clients. Returns whether the state changed.
     pub(crate) fn drain(&mut self) -> bool {
-        let is_news = self.course == Course::Serving;
+        let is_news = self.lifecycle == Lifecycle::Serving;
         if is_news {
-            self.course = Course::Draining;
+            self.lifecycle = Lifecycle::Draining;
             self.drained = self.broadcast.held();
         }
         is_news
@@ -306,20 +306,20 @@ impl Node {
 
     /// Accepts clients again. Returns whether the state changed.
     pub(crate) fn resume(&mut self) -> bool {
-        let is_news = self.course == Course::Draining;
+        let is_news = self.lifecycle == Lifecycle::Draining;
         if is_news {
-            self.course = Course::Serving;
+            self.lifecycle = Lifecycle::Serving;
         }
         is_news
     }
 
     /// Marks this run as stopping.
     pub(crate) const fn stop(&mut self) {
-        self.course = Course::Stopping;
+        self.lifecycle = Lifecycle::Stopping;
     }
 
     /// Notifies peers that this server is about to stop.
-    pub(crate) fn say_goodbye(&mut self) {
+    pub(crate) fn announce_leaving(&mut self) {
         let links: Vec<LinkId> = self.links.keys().copied().collect();
         for link in links {
             self.send_control(link, Frame::Leaving(Leaving {}));
@@ -329,7 +329,7 @@ impl Node {
     /// What this run must replicate before it stops: what it held when the drain started, and what
     /// it has written since. Later events of other servers are left to those servers, since under
     /// load some are always in flight.
-    pub(crate) fn owed(&self) -> Vector {
+    pub(crate) fn drain_target(&self) -> Vector {
         let mut all = self.drained.clone();
         all.raise(self.own_log(), self.broadcast.next_seq() - 1);
         all
@@ -345,26 +345,26 @@ impl Node {
     }
 
     /// Whether all servers are linked and have announced what they hold.
-    pub(crate) fn hears_all(&self) -> bool {
-        self.broadcast.links_told() == self.links.len() && self.unreachable().is_empty()
+    pub(crate) fn all_peers_announced(&self) -> bool {
+        self.broadcast.links_announced() == self.links.len() && self.unreachable().is_empty()
     }
 
     /// Whether all servers are linked and everything that they claim is durable here, so that there
     /// is nothing to wait for.
-    pub(crate) fn has_all_there_is(&self) -> bool {
-        self.hears_all() && self.broadcast.durable().covers_all(&self.broadcast.claimed())
+    pub(crate) fn is_fully_synced(&self) -> bool {
+        self.all_peers_announced() && self.broadcast.durable().covers_all(&self.broadcast.claimed())
     }
 
     /// What this server can do now.
     pub fn state(&self) -> ServerState {
-        if self.course != Course::Serving {
+        if self.lifecycle != Lifecycle::Serving {
             ServerState::Stopping
         } else if self.is_starting() || self.broadcast.lag() > self.config.limits.attach_lag as u64
         {
             ServerState::CatchingUp
         } else if self.clock.is_fenced() {
             ServerState::Fenced
-        } else if self.refuses_writes().is_some() || self.broadcast.runs_twice() {
+        } else if self.refuses_writes().is_some() || self.broadcast.is_own_log_forked() {
             ServerState::ReadOnly
         } else {
             ServerState::Ready
@@ -394,17 +394,17 @@ impl Node {
         self.links.values().any(|peer| peer.slot == *slot)
     }
 
-    pub(crate) fn say(&mut self, output: Output) {
+    pub(crate) fn emit(&mut self, output: Output) {
         self.out.push_back(output);
     }
 
     pub(crate) fn log(&mut self, severity: Severity, what: String) {
-        self.say(Output::Log(severity, what));
+        self.emit(Output::Log(severity, what));
     }
 
     pub(crate) fn send_control(&mut self, link: LinkId, frame: Frame) {
         let (class, frame) = (Class::Control, Arc::new(frame));
-        self.say(Output::Send { links: vec![link], class, frame, cost: 64 });
+        self.emit(Output::Send { links: vec![link], class, frame, cost: 64 });
     }
 
     /// A link's round-trip time, or zero if it is not known yet.
@@ -412,7 +412,7 @@ impl Node {
         std::time::Duration::from_micros(self.health.link(link).1)
     }
 
-    pub(crate) fn tell_health(&mut self, now: Now, link: LinkId) {
+    pub(crate) fn update_link_health(&mut self, now: Now, link: LinkId) {
         let (state, rtt) = self.health.link(link);
         self.broadcast.set_health(link, state, rtt);
         self.broadcast.check_feeds(now);
@@ -439,7 +439,7 @@ impl Node {
         };
         let before = self.clock.fence();
         self.clock.judge(own, &clocks, voters);
-        self.tell_clock(before);
+        self.log_fence_change(before);
     }
 
     /// Runs the clock checks that need no peers.
@@ -452,8 +452,8 @@ impl Node {
             Basis::Unconfirmed | Basis::WallClocks => self.time.machine(now.time),
             Basis::Estimate => self.time.now(now.time),
         };
-        let was_set = self.clock.look(own);
-        self.tell_clock(before);
+        let was_set = self.clock.check(own);
+        self.log_fence_change(before);
         if was_set {
             self.judge_clock(now);
         }
@@ -478,13 +478,13 @@ impl Node {
         }
     }
 
-    fn tell_clock(&mut self, before: Fence) {
+    fn log_fence_change(&mut self, before: Fence) {
         let fence = self.clock.fence();
         if fence == before {
             return;
         }
         match fence {
-            Fence::Off => {
+            Fence::Skewed => {
                 // Timestamps issued while the clock was ahead stay ahead. The next run starts
                 // without them.
                 let what = "this server's clock is off: it rejects writes until the clock is \
@@ -492,7 +492,7 @@ impl Node {
                             corrected, restart the server.";
                 self.log(Severity::Error, what.into());
             }
-            Fence::Doubtful => {
+            Fence::Unverified => {
                 let what = "by this server's clock its certificate is not valid, and it reaches \
                             too few servers to check the clock: it rejects writes. Fix the clock \
                             if it is wrong; otherwise renew the certificate.";

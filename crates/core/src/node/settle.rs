@@ -27,26 +27,26 @@ const WAIT: Duration = Duration::from_millis(250);
 /// The upper limit of that wait: twice around the world.
 const WAIT_MAX: Duration = Duration::from_millis(600);
 /// The maximum number of events being settled at once. Beyond that, local state decides.
-const ASKED_MAX: usize = 4096;
+const PENDING_MAX: usize = 4096;
 /// The maximum number of pending responses to peers. A peer that gets none waits at most
 /// [`WAIT_MAX`].
-const OWED_MAX: usize = 4096;
+const WAITERS_MAX: usize = 4096;
 
 /// The state of the settle protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Settling {
     /// The events that are being settled.
-    asked: BTreeMap<EventId, Asked>,
+    pending: BTreeMap<EventId, PendingSettle>,
     /// Peers' requests about events that have not arrived yet, with their deadlines.
-    owed: BTreeMap<(LinkId, EventId), Time>,
+    waiters: BTreeMap<(LinkId, EventId), Time>,
     /// How many events were settled provisionally. Counted in released programs too, like
     /// [`super::broadcast::Counts`].
-    for_now: u64,
+    provisional: u64,
 }
 
 /// An event that is not settled yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Asked {
+struct PendingSettle {
     /// The deadline for peers, or `None` once it has passed.
     until: Option<Time>,
     /// The peers that have not answered.
@@ -55,7 +55,7 @@ struct Asked {
     need: Vector,
 }
 
-impl Asked {
+impl PendingSettle {
     /// Stops waiting for peers and returns whether anything is missing. Events of theirs that have
     /// arrived are on their way to disk.
     fn give_up(&mut self, broadcast: &Broadcast) -> bool {
@@ -70,19 +70,19 @@ impl Asked {
 
 impl Settling {
     pub(super) fn next_deadline(&self) -> Option<Time> {
-        self.asked.values().filter_map(|asked| asked.until).min()
+        self.pending.values().filter_map(|asked| asked.until).min()
     }
 
     /// Records a peer's request to be notified when an event has arrived.
-    pub(super) fn owe(&mut self, now: Now, link: LinkId, Settle { event }: Settle) {
-        if self.owed.len() < OWED_MAX {
-            self.owed.insert((link, event), now.time + WAIT_MAX);
+    pub(super) fn add_waiter(&mut self, now: Now, link: LinkId, Settle { event }: Settle) {
+        if self.waiters.len() < WAITERS_MAX {
+            self.waiters.insert((link, event), now.time + WAIT_MAX);
         }
     }
 
     /// Handles a peer's confirmation of an event. `log` is the log of the peer's run.
     pub(super) fn answered(&mut self, link: LinkId, log: Log, Settled { event, own }: Settled) {
-        if let Some(asked) = self.asked.get_mut(&event)
+        if let Some(asked) = self.pending.get_mut(&event)
             && asked.silent.remove(&link)
         {
             asked.need.raise(log, own);
@@ -90,15 +90,18 @@ impl Settling {
     }
 
     pub(super) fn link_down(&mut self, link: LinkId) {
-        self.owed.retain(|(of, _), _| *of != link);
-        for asked in self.asked.values_mut() {
-            self.for_now += u64::from(asked.silent.remove(&link));
+        self.waiters.retain(|(of, _), _| *of != link);
+        for asked in self.pending.values_mut() {
+            self.provisional += u64::from(asked.silent.remove(&link));
         }
     }
 
     pub(super) fn assert_invariants(&self) {
-        assert!(self.asked.len() <= ASKED_MAX, "events that are to be settled over their bound");
-        assert!(self.owed.len() <= OWED_MAX, "answers owed to others over their bound");
+        assert!(
+            self.pending.len() <= PENDING_MAX,
+            "events that are to be settled over their bound"
+        );
+        assert!(self.waiters.len() <= WAITERS_MAX, "answers owed to others over their bound");
     }
 }
 
@@ -106,8 +109,8 @@ impl Node {
     /// Starts settling an event. Once [`Self::is_settled`] returns true, every competing event is
     /// on this server's disk.
     pub(crate) fn settle(&mut self, now: Now, event: EventId) {
-        let is_full = self.settling.asked.len() >= ASKED_MAX;
-        if is_full || self.settling.asked.contains_key(&event) || bug!(SettledAtOnce) {
+        let is_full = self.settling.pending.len() >= PENDING_MAX;
+        if is_full || self.settling.pending.contains_key(&event) || bug!(SettledAtOnce) {
             return;
         }
         let answers = self.links.iter().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
@@ -117,20 +120,20 @@ impl Node {
             self.send_control(*link, Frame::Settle(Settle { event }));
         }
         let until = Some(now.time + slowest.saturating_mul(2).clamp(WAIT, WAIT_MAX));
-        self.settling.asked.insert(event, Asked { until, silent, need: Vector::new() });
+        self.settling.pending.insert(event, PendingSettle { until, silent, need: Vector::new() });
     }
 
     /// Whether no peer is awaited for an event any more.
     pub(crate) fn is_settled(&self, event: EventId) -> bool {
-        !self.settling.asked.contains_key(&event)
+        !self.settling.pending.contains_key(&event)
     }
 
     /// Ends a tick by answering peers whose events have arrived. Returns whether any event was
     /// settled since the last call.
-    pub(crate) fn look_what_is_settled(&mut self, now: Now) -> bool {
+    pub(crate) fn poll_settled(&mut self, now: Now) -> bool {
         self.answer_others(now);
         let (broadcast, durable) = (&self.broadcast, self.broadcast.durable());
-        let Settling { asked, for_now, .. } = &mut self.settling;
+        let Settling { pending: asked, provisional: for_now, .. } = &mut self.settling;
         let before = asked.len();
         asked.retain(|event, asked| {
             if asked.until.is_some_and(|until| until <= now.time) {
@@ -143,11 +146,11 @@ impl Node {
     }
 
     fn answer_others(&mut self, now: Now) {
-        if self.settling.owed.is_empty() {
+        if self.settling.waiters.is_empty() {
             return;
         }
         let own = self.broadcast.next_seq() - 1;
-        let mut owed = std::mem::take(&mut self.settling.owed);
+        let mut owed = std::mem::take(&mut self.settling.waiters);
         owed.retain(|(link, event), until| {
             let is_here = self.broadcast.held_of(event.log) >= event.seq;
             if is_here {
@@ -155,13 +158,13 @@ impl Node {
             }
             !is_here && *until > now.time
         });
-        self.settling.owed = owed;
+        self.settling.waiters = owed;
     }
 
     /// How many events were settled without a response from every peer.
     #[cfg(any(test, feature = "models"))]
-    pub(crate) const fn settled_for_now(&self) -> u64 {
-        self.settling.for_now
+    pub(crate) const fn settled_provisionally(&self) -> u64 {
+        self.settling.provisional
     }
 }
 
@@ -171,8 +174,8 @@ mod tests {
 
     use super::*;
     use crate::io::Output;
-    use crate::kit::{WALL_MS, config, peer, some_event};
-    use crate::store::{Loaded, Since};
+    use crate::kit::{WALL_MS, config, peer, unknown_event};
+    use crate::store::{FeatureVersions, LoadedState};
     use crate::types::event::CHAIN_START;
     use crate::types::id::{AccountId, Mid, RoomId};
     use crate::types::rng::Rng;
@@ -197,7 +200,7 @@ mod tests {
 
     /// `s1` of three, linked with both others.
     fn linked() -> Node {
-        let (loaded, since) = (Loaded::default(), Since(&[]));
+        let (loaded, since) = (LoadedState::default(), FeatureVersions(&[]));
         let mut node = Node::new(config(1, 3), &loaded, since, Rng::new(1), at(0));
         assert!([2, 3].into_iter().all(|n| node.link_up(at(0), link(n), &peer(n))));
         node
@@ -205,14 +208,14 @@ mod tests {
 
     /// Server `n` pushes its first event.
     fn pushed(n: u8) -> Frame {
-        let event = some_event();
+        let event = unknown_event();
         let (log, chain) = (Log::of(peer(n).origin), event.chain(CHAIN_START));
         Frame::Events(Events { log, base: 1, hops: 0, events: vec![Arc::new(event)], chain })
     }
 
     /// Ends a tick, completes all writes and returns the settle frames sent.
     fn turn(node: &mut Node, now: Now) -> Vec<(LinkId, Frame)> {
-        node.look_what_is_settled(now);
+        node.poll_settled(now);
         node.broadcast.flush(now);
         let mut said = Vec::new();
         while let Some(output) = node.poll_output() {
@@ -246,13 +249,13 @@ mod tests {
         let mut late = node.clone();
 
         node.frame(at(249), link(2), pushed(2)).unwrap();
-        assert!(!node.look_what_is_settled(at(250)), "it is on its way to the disk");
+        assert!(!node.poll_settled(at(250)), "it is on its way to the disk");
         turn(&mut node, at(251));
-        assert!(node.look_what_is_settled(at(251)));
-        assert_eq!(node.settled_for_now(), 0);
+        assert!(node.poll_settled(at(251)));
+        assert_eq!(node.settled_provisionally(), 0);
 
-        assert!(late.look_what_is_settled(at(250)), "nobody waits for it any more");
-        assert_eq!(late.settled_for_now(), 1);
+        assert!(late.poll_settled(at(250)), "nobody waits for it any more");
+        assert_eq!(late.settled_provisionally(), 1);
     }
 
     #[test]
@@ -278,12 +281,12 @@ mod tests {
     #[test]
     fn settle_requests_are_deduplicated_and_bounded() {
         let mut node = linked();
-        for seq in (1..).take(ASKED_MAX + 1) {
+        for seq in (1..).take(PENDING_MAX + 1) {
             node.settle(at(0), event(1, seq));
             node.settle(at(0), event(1, seq));
         }
-        assert_eq!(turn(&mut node, at(0)).len(), 2 * ASKED_MAX, "each of both others");
-        let settled = [0, 1].map(|more| node.is_settled(event(1, ASKED_MAX as u64 + more)));
+        assert_eq!(turn(&mut node, at(0)).len(), 2 * PENDING_MAX, "each of both others");
+        let settled = [0, 1].map(|more| node.is_settled(event(1, PENDING_MAX as u64 + more)));
         assert_eq!(settled, [false, true]);
     }
 
@@ -291,22 +294,22 @@ mod tests {
     fn owing(questions: usize) -> Settling {
         let mut settling = Settling::default();
         for seq in (1..).take(questions) {
-            settling.owe(at(0), link(2), Settle { event: event(2, seq) });
+            settling.add_waiter(at(0), link(2), Settle { event: event(2, seq) });
         }
         settling
     }
 
     #[test]
     fn waiters_are_bounded() {
-        assert_eq!(owing(OWED_MAX + 1).owed.len(), OWED_MAX);
+        assert_eq!(owing(WAITERS_MAX + 1).waiters.len(), WAITERS_MAX);
     }
 
     #[test]
     #[should_panic(expected = "answers owed to others over their bound")]
     fn too_many_waiters_violate_invariant() {
-        let mut settling = owing(OWED_MAX);
+        let mut settling = owing(WAITERS_MAX);
         settling.assert_invariants();
-        settling.owed.insert((link(3), event(2, 1)), Time::default());
+        settling.waiters.insert((link(3), event(2, 1)), Time::default());
         settling.assert_invariants();
     }
 }

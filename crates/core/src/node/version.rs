@@ -8,7 +8,7 @@
 use super::Node;
 use crate::bugs::bug;
 use crate::io::{Output, Peer, Severity};
-use crate::store::{Loaded, Since};
+use crate::store::{FeatureVersions, LoadedState};
 use crate::types::event::Change;
 use crate::types::id::{AccountId, LinkId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
@@ -16,8 +16,8 @@ use crate::wire::frame::{CHANGES_FROM, Events, Frame, Range};
 
 /// What the servers of this cluster must be able to read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Version {
-    since: Since,
+pub(super) struct ClusterVersion {
+    since: FeatureVersions,
     /// The highest minor version that this cluster's data needs, or 0 if features have changed
     /// nothing. It never decreases.
     needed: u16,
@@ -25,12 +25,12 @@ pub(super) struct Version {
     is_behind: bool,
 }
 
-impl Version {
-    pub(super) fn new(loaded: &Loaded, since: Since) -> Self {
+impl ClusterVersion {
+    pub(super) fn new(loaded: &LoadedState, since: FeatureVersions) -> Self {
         Self {
             since,
             needed: loaded.features().map(|feature| since.needed(feature)).max().unwrap_or(0),
-            is_behind: loaded.features().any(|feature| since.obeyed(feature).is_none()),
+            is_behind: loaded.features().any(|feature| since.enforced_since(feature).is_none()),
         }
     }
 
@@ -81,8 +81,8 @@ impl Node {
     ///
     /// # Errors
     /// Which servers prevent it, and what to do.
-    pub(crate) fn may_use_changes(&self) -> Result<(), String> {
-        self.all_speak(CHANGES_FROM)
+    pub(crate) fn check_changes_supported(&self) -> Result<(), String> {
+        self.require_version(CHANGES_FROM)
     }
 
     /// Checks whether a feature may write changes: either the cluster already has changes that need
@@ -90,16 +90,16 @@ impl Node {
     ///
     /// # Errors
     /// Which servers prevent it, and what to do.
-    pub(crate) fn may_use(&self, feature: u16) -> Result<(), String> {
-        self.all_speak(self.version.since.needed(feature))
+    pub(crate) fn check_feature(&self, feature: u16) -> Result<(), String> {
+        self.require_version(self.version.since.needed(feature))
     }
 
-    fn all_speak(&self, needed: u16) -> Result<(), String> {
+    fn require_version(&self, needed: u16) -> Result<(), String> {
         if self.version.needed >= needed {
             return Ok(());
         }
         let others = self.members().others().map(|server| &server.name);
-        let in_the_way = others.filter_map(|slot| match self.broadcast.spoke(slot) {
+        let in_the_way = others.filter_map(|slot| match self.broadcast.last_minor_version(slot) {
             Some(minor) if is_enough(minor, needed) => None,
             Some(_) => Some(format!("{slot} runs an older version of chatty-server; upgrade it")),
             None => Some(format!("{slot} has not been seen yet; start it")),
@@ -119,7 +119,7 @@ impl Node {
         about: (RoomId, AccountId, Mid),
         change: &Change,
     ) -> Result<Key, String> {
-        self.may_use(change.feature)?;
+        self.check_feature(change.feature)?;
         self.append_kind(now, seen, about, (Change::KIND, change.encode()))
     }
 
@@ -127,7 +127,7 @@ impl Node {
     /// disconnected first, so that it is not forwarded to them.
     pub(super) fn use_change(&mut self, now: Now, body: &[u8]) {
         let (feature, since) = (Change::feature_of(body), self.version.since);
-        if since.obeyed(feature).is_none() && !self.version.is_behind {
+        if since.enforced_since(feature).is_none() && !self.version.is_behind {
             self.version.is_behind = true;
             self.out.extend(self.version.advice());
         }
@@ -140,7 +140,7 @@ impl Node {
         let refused: Vec<(LinkId, String)> = self.links.iter().filter_map(refused).collect();
         for (link, why) in refused {
             self.log(Severity::Error, format!("closed a link: {why}"));
-            self.say(Output::Close(link, why));
+            self.emit(Output::Close(link, why));
             let gone = self.link_down(now, link);
             self.cut_off.extend(gone.map(|peer| (link, peer)));
         }

@@ -11,7 +11,7 @@ pub(crate) enum Unwritable {
     /// This server's clock is wrong.
     Clock,
     /// Another host continues the same run.
-    Twice,
+    Forked,
     /// The disk is full or fails.
     Disk(&'static str),
     /// The disk is behind.
@@ -27,8 +27,8 @@ impl Node {
         if self.clock.is_fenced() {
             return Err(Unwritable::Clock);
         }
-        if self.broadcast.runs_twice() {
-            return Err(Unwritable::Twice);
+        if self.broadcast.is_own_log_forked() {
+            return Err(Unwritable::Forked);
         }
         if let Some(why) = self.refuses_writes() {
             return Err(Unwritable::Disk(why));
@@ -41,7 +41,7 @@ impl Node {
 
     /// The message for clients if the disk prevents writes. The server's log has the details.
     pub(crate) fn refuses_writes(&self) -> Option<&'static str> {
-        match (self.has_room, self.refusing) {
+        match (self.has_disk_space, self.disk_failing) {
             (false, _) => Some("this server's disk is full, so it is not accepting writes"),
             (true, true) => Some("this server's disk is failing, so it is not accepting writes"),
             (true, false) => None,
@@ -53,7 +53,7 @@ impl Node {
     /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
     /// right clock, may be far ahead of it. Then only the end of the certificate is a limit.
     pub(crate) fn latest_id_ms(&self, now: Now) -> u64 {
-        let latest = self.clock.told_ms(now).saturating_add(self.config.timing.max_skew_ms);
+        let latest = self.clock.client_time_ms(now).saturating_add(self.config.timing.max_skew_ms);
         let is_estimate = self.time.lead_ms(now.time) > 0;
         self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, |ends| ends.max(latest))
     }
@@ -84,14 +84,14 @@ impl Node {
         about: (RoomId, AccountId, Mid),
         what: (u16, Vec<u8>),
     ) -> Result<Key, String> {
-        self.append_of(now, now.wall_ms, seen, about, what)
+        self.append_with_time(now, now.wall_ms, seen, about, what)
     }
 
     /// Appends an event that was first created at `wall_ms`.
     ///
     /// # Errors
     /// As for [`Self::append_kind`].
-    pub(crate) fn append_of(
+    pub(crate) fn append_with_time(
         &mut self,
         now: Now,
         wall_ms: u64,

@@ -1,11 +1,11 @@
 //! Shared helpers for testing one server through its inputs and outputs.
 
 use super::*;
-use crate::kit::{WALL_MS, config, first_written, peer, slot, some_event};
+use crate::kit::{WALL_MS, commit_to_empty_disk, config, peer, slot, unknown_event};
 use crate::store::{Batch, Outcome};
+use crate::types::disk_health::Standing;
 use crate::types::event::{BODY_BYTES_MAX, Body, CHAIN_START, Event, Topic};
 use crate::types::id::{AccountId, Log, Mid, Origin, RoomId, ServerId, SessionId};
-use crate::types::standing::Standing;
 use crate::types::time::Hlc;
 use crate::wire::frame::{Have, Haves, Leaving, Ping};
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, Direct, Item, Request};
@@ -25,7 +25,7 @@ const fn at(ms: u64) -> Now {
 
 /// `s1` of two, linked with `s2`, which has not announced what it holds.
 fn starting() -> Replica {
-    let mut replica = Replica::new(config(1, 2), &Loaded::default(), 1, at(0));
+    let mut replica = Replica::new(config(1, 2), &LoadedState::default(), 1, at(0));
     replica.handle(at(1), Input::LinkUp(LINK, peer(2)));
     replica
 }
@@ -57,7 +57,7 @@ fn persist(outputs: &[Output]) -> Option<(PersistToken, Arc<Batch>)> {
 fn save(replica: &mut Replica) -> Option<Arc<Batch>> {
     let mut last = None;
     while let Some((token, batch)) = persist(&outputs(replica)) {
-        replica.handle(at(3), Input::Persisted(token, first_written(&batch)));
+        replica.handle(at(3), Input::Persisted(token, commit_to_empty_disk(&batch)));
         last = Some(batch);
     }
     last
@@ -65,7 +65,7 @@ fn save(replica: &mut Replica) -> Option<Arc<Batch>> {
 
 /// An event of the other server, pushed.
 fn pushed(seq: u64) -> Frame {
-    let event = |seq| Arc::new(Event { seq, hlc: Hlc::at_ms(WALL_MS + seq), ..some_event() });
+    let event = |seq| Arc::new(Event { seq, hlc: Hlc::at_ms(WALL_MS + seq), ..unknown_event() });
     let chain = (1..=seq).fold(CHAIN_START, |chain, seq| event(seq).chain(chain));
     let (log, events) = (Log::of(Origin::at(WALL_MS, 2)), vec![event(seq)]);
     Frame::Events(crate::wire::frame::Events { log, base: seq, hops: 0, events, chain })
@@ -101,7 +101,7 @@ fn logged(outputs: &[Output]) -> Vec<(Severity, &str)> {
 
 /// `s1` of three, of which `s3` is linked, or both.
 fn of_three(standing: Standing, links: &[u8]) -> Replica {
-    let loaded = Loaded { standing, ..Loaded::default() };
+    let loaded = LoadedState { disk_health: standing, ..LoadedState::default() };
     let mut replica = Replica::new(config(1, 3), &loaded, 1, at(0));
     for n in links {
         let link = LinkId(u64::from(*n));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Query, Rows, View, count, floor_of, is_kept};
+use super::{Query, Rows, View, count, cutoff_of, is_retained};
 use crate::bugs::bug;
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
@@ -34,12 +34,12 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             since(view, cursor, within, rooms, (*scan_max, *bytes_max))?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
-            let mut left = Left { places: *scan_max, bytes: *bytes_max };
+            let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
             let share = |left: usize, nth: usize| left.div_ceil(rooms.len() - nth);
             let (mut waiting, mut cut) = (Vec::new(), Vec::new());
             for (nth, (room, seen)) in rooms.iter().enumerate() {
                 let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
-                let of = Left { places: share(left.places, nth), bytes: share(left.bytes, nth) };
+                let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
                 let found = newest(view, *room, unseen, *limit, of, &mut left)?;
                 let others = found.lines.into_iter().filter(|line| line.event.actor != *account);
                 waiting.extend(others);
@@ -48,10 +48,8 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             waiting.sort_by_key(Line::key);
             Rows::Waiting(waiting, cut)
         }
-        Query::Scrub { at, within, rooms } => {
-            Rows::Scrubbed(scrub::piece(view, at, within, rooms)?)
-        }
-        Query::Count { room, count } => Rows::Counted(count::go_on(view, *room, count.clone())?),
+        Query::Scrub { at, within, rooms } => Rows::Scrubbed(scrub::step(view, at, within, rooms)?),
+        Query::Count { room, count } => Rows::Counted(count::advance(view, *room, count.clone())?),
         Query::Message(identity) => Rows::Message(match view.keys(identity)?.first() {
             Some(key) => line(view, *key)?,
             None => None,
@@ -65,8 +63,8 @@ fn lines_of<V: View>(view: &V, messages: &[Identity]) -> Result<Vec<Line>, V::Er
     for message in messages {
         let Some(key) = view.keys(message)?.first().copied() else { continue };
         let floor = view.register(&RegisterKey::Floor(message.room))?;
-        let floor_ms = floor_of(floor.as_ref());
-        lines.extend(line(view, key)?.filter(|line| is_kept(&line.event, floor_ms)));
+        let floor_ms = cutoff_of(floor.as_ref());
+        lines.extend(line(view, key)?.filter(|line| is_retained(&line.event, floor_ms)));
     }
     lines.sort_by_key(Line::key);
     Ok(lines)
@@ -87,14 +85,14 @@ fn page<V: View>(
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
-    let floor_ms = floor_of(view.register(&RegisterKey::Floor(room))?.as_ref());
+    let floor_ms = cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref());
     let mut lines = Vec::new();
     let mut below = before;
     for _ in 0..10 {
         if lines.len() >= limit {
             break;
         }
-        let places = view.places(room, below, limit)?;
+        let places = view.keys_before(room, below, limit)?;
         let end = places.len() < limit;
         for key in places {
             if lines.len() >= limit {
@@ -103,9 +101,9 @@ fn page<V: View>(
                 return Ok((lines, true));
             }
             below = key;
-            let here = if fits(key) { Some(key) } else { was_at(view, key, &fits)? };
+            let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
             if let Some(key) = here.filter(|key| *key < before) {
-                lines.extend(line(view, key)?.filter(|line| is_kept(&line.event, floor_ms)));
+                lines.extend(line(view, key)?.filter(|line| is_retained(&line.event, floor_ms)));
             }
         }
         if end {
@@ -113,13 +111,13 @@ fn page<V: View>(
             return Ok((lines, false));
         }
     }
-    let more = !view.places(room, below, 1)?.is_empty();
+    let more = !view.keys_before(room, below, 1)?.is_empty();
     lines.sort_by_key(Line::key);
     Ok((lines, more))
 }
 
 /// The key that a message had before it moved to `place`: its smallest key that fits.
-fn was_at<V: View>(
+fn previous_key<V: View>(
     view: &V,
     place: Key,
     fits: impl Fn(Key) -> bool,
@@ -130,20 +128,20 @@ fn was_at<V: View>(
 }
 
 /// How much a query may still scan and return.
-struct Left {
-    places: usize,
+struct QueryBudget {
+    keys: usize,
     bytes: usize,
 }
 
 /// The entries found in one room.
-struct Found {
+struct RoomEntries {
     lines: Vec<Line>,
     /// If entries were omitted, a lower bound of their keys.
     cut_above: Option<Key>,
 }
 
 /// How many keys are read at once when scanning for unread direct messages.
-const PLACES_STEP: usize = 256;
+const KEYS_STEP: usize = 256;
 
 /// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
 /// One entry may exceed that share if the total budget allows. The scan stops at the room's share
@@ -153,18 +151,18 @@ fn newest<V: View>(
     room: RoomId,
     fits: impl Fn(Key) -> bool,
     limit: usize,
-    share: Left,
-    left: &mut Left,
-) -> Result<Found, V::Error> {
-    let mut found = Found { lines: Vec::new(), cut_above: None };
+    share: QueryBudget,
+    left: &mut QueryBudget,
+) -> Result<RoomEntries, V::Error> {
+    let mut found = RoomEntries { lines: Vec::new(), cut_above: None };
     let mut fitting = Vec::new();
     let mut below = Key::MAX;
-    let mut places_left = share.places;
+    let mut places_left = share.keys;
     while fitting.len() < limit && places_left > 0 {
-        let step = PLACES_STEP.min(places_left);
-        let places = view.places(room, below, step)?;
+        let step = KEYS_STEP.min(places_left);
+        let places = view.keys_before(room, below, step)?;
         places_left -= places.len().min(places_left);
-        left.places -= places.len().min(left.places);
+        left.keys -= places.len().min(left.keys);
         let end = places.len() < step;
         below = places.last().copied().unwrap_or(below);
         fitting.extend(places.into_iter().filter(|key| fits(*key)));
@@ -200,9 +198,9 @@ fn since<V: View>(
     }
     let mut floors: BTreeMap<RoomId, u64> = BTreeMap::new();
     for room in rooms {
-        floors.insert(*room, floor_of(view.register(&RegisterKey::Floor(*room))?.as_ref()));
+        floors.insert(*room, cutoff_of(view.register(&RegisterKey::Floor(*room))?.as_ref()));
     }
-    let kept = |event: &Event| floors.get(&event.room).is_some_and(|ms| is_kept(event, *ms));
+    let kept = |event: &Event| floors.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
     let mut lines = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
@@ -217,7 +215,7 @@ fn since<V: View>(
                 if bug!(CursorAsPosition) && is_below(view, cursor, &line)? {
                     continue;
                 }
-                if !is_told_otherwise(view, cursor, within, &line)? {
+                if !is_delivered_as_alias(view, cursor, within, &line)? {
                     bytes += line.event.cost();
                     lines.push(line);
                 }
@@ -259,7 +257,7 @@ fn is_below<V: View>(view: &V, cursor: &Vector, line: &Line) -> Result<bool, V::
 
 /// Whether a client with this cursor already has the message under another key, or will receive it
 /// under a smaller one.
-fn is_told_otherwise<V: View>(
+fn is_delivered_as_alias<V: View>(
     view: &V,
     cursor: &Vector,
     within: &Vector,

@@ -13,11 +13,11 @@ use crate::types::id::RoomId;
 use crate::types::time::Key;
 
 /// How many keys one step scans, so that counting does not block other work.
-const PIECE_PLACES: usize = 1024;
+const STEP_KEYS: usize = 1024;
 
 /// The progress of counting a room's messages, from the newest backwards.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Count {
+pub struct RetentionCount {
     /// How many messages to retain. At least 1.
     pub keep: u64,
     /// How far an id may be ahead of its message's timestamp, in milliseconds.
@@ -30,19 +30,19 @@ pub struct Count {
     /// How many messages these are.
     pub found: u64,
     /// Whether the scan is complete.
-    pub is_over: bool,
+    pub is_finished: bool,
 }
 
-impl Count {
+impl RetentionCount {
     /// Starts a count at the newest entry.
-    pub const fn begin(keep: u64, ahead_ms: u64) -> Self {
+    pub const fn new(keep: u64, ahead_ms: u64) -> Self {
         let newest = BTreeMap::new();
-        Self { keep, ahead_ms, below: Key::MAX, newest, found: 0, is_over: false }
+        Self { keep, ahead_ms, below: Key::MAX, newest, found: 0, is_finished: false }
     }
 
     /// The id time, in Unix milliseconds, before which scanned messages may be erased. `None` if
     /// too few were found.
-    pub fn stays_from(&self) -> Option<u64> {
+    pub fn retained_from(&self) -> Option<u64> {
         let (oldest, _) = self.newest.first_key_value()?;
         (self.found >= self.keep).then_some(*oldest)
     }
@@ -59,13 +59,17 @@ impl Count {
 }
 
 /// Runs one step of a count.
-pub(super) fn go_on<V: View>(view: &V, room: RoomId, mut count: Count) -> Result<Count, V::Error> {
-    let places = view.places(room, count.below, PIECE_PLACES)?;
-    count.is_over = places.len() < PIECE_PLACES;
+pub(super) fn advance<V: View>(
+    view: &V,
+    room: RoomId,
+    mut count: RetentionCount,
+) -> Result<RetentionCount, V::Error> {
+    let places = view.keys_before(room, count.below, STEP_KEYS)?;
+    count.is_finished = places.len() < STEP_KEYS;
     for key in places {
         let newest_ms = key.hlc.ms().saturating_add(count.ahead_ms);
-        if count.stays_from().is_some_and(|ms| ms > newest_ms) {
-            count.is_over = true;
+        if count.retained_from().is_some_and(|ms| ms > newest_ms) {
+            count.is_finished = true;
             break;
         }
         if let Some(line) = line(view, key)? {

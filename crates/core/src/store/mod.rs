@@ -12,28 +12,28 @@ mod answer;
 mod count;
 mod plan;
 mod query;
-mod since;
-mod tidy;
-mod walk;
+mod feature_versions;
+mod compaction;
+mod chain;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use crate::bugs::bug;
+use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Identity, first_eight};
 use crate::types::id::{Generation, Log, Mid, RoomId, ServerId, Slot};
-use crate::types::standing::Standing;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use register::{Register, RegisterKey};
 
 pub use answer::answer;
-pub use count::Count;
+pub use chain::ChainVerifier;
+pub use count::RetentionCount;
+pub use feature_versions::FeatureVersions;
 pub use plan::plan;
 pub use query::{Query, Rows};
-pub use since::Since;
-pub use walk::Walk;
 
 /// An event of a log, with its hash chain value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -55,17 +55,17 @@ pub struct Batch {
     pub disks: Vec<(ServerId, Log, u64)>,
     /// New holders of server names, and holders whose version changed. The counts for a replaced
     /// holder are dropped.
-    pub slots: Vec<SlotHolder>,
+    pub slots: Vec<NameHolder>,
     /// The disk's new health state.
-    pub standing: Option<Standing>,
+    pub disk_health: Option<Standing>,
     /// The cluster time. It is saved with other writes and causes none by itself.
     pub time: Option<SavedTime>,
     /// The retention cutoffs that are replicated. Messages before them need not be stored.
-    pub floors: Floors,
+    pub floors: RetentionCutoffs,
     /// Continue erasing expired messages after this identity.
     pub sweep: Option<SweepAfter>,
     /// Continue erasing superseded register writes.
-    pub tidy: Option<Tidy>,
+    pub compact: Option<Compaction>,
 }
 
 /// Lower bounds of the cluster time for the next run, in Unix milliseconds, or 0 if unknown.
@@ -79,7 +79,7 @@ pub struct SavedTime {
 
 /// One step of erasing superseded register writes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Tidy {
+pub struct Compaction {
     /// Where to resume. `None` starts at the first.
     pub after: Option<Key>,
     /// The replicated events. Only writes superseded by one of these may be erased.
@@ -87,7 +87,7 @@ pub struct Tidy {
 }
 
 /// For each room, the Unix millisecond up to which its messages have expired.
-pub type Floors = Arc<BTreeMap<RoomId, u64>>;
+pub type RetentionCutoffs = Arc<BTreeMap<RoomId, u64>>;
 
 /// Where a sweep over message identities resumes. `None` starts at the beginning.
 pub type SweepAfter = Option<Identity>;
@@ -97,15 +97,15 @@ impl Batch {
     pub fn can_wait(&self) -> bool {
         self.entries.is_empty()
             && self.slots.is_empty()
-            && self.standing.is_none()
+            && self.disk_health.is_none()
             && self.sweep.is_none()
-            && self.tidy.is_none()
+            && self.compact.is_none()
     }
 }
 
 /// The disk that currently holds a configured server name, and its version.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SlotHolder {
+pub struct NameHolder {
     /// The server name.
     pub slot: Slot,
     /// The disk.
@@ -134,7 +134,7 @@ pub enum Outcome {
         from: Key,
     },
     /// A message before its room's retention cutoff, which has already expired.
-    Below,
+    Expired,
 }
 
 /// The results of a committed batch.
@@ -143,16 +143,16 @@ pub struct Committed {
     /// The outcome of each event, in batch order.
     pub outcomes: Vec<Outcome>,
     /// The checksums of the rooms that it changed.
-    pub sums: Vec<(RoomId, Sum)>,
+    pub sums: Vec<(RoomId, RoomChecksum)>,
     /// The progress of the sweep, if it ran one.
     pub swept: Option<Swept>,
     /// The progress of the compaction, if it ran one.
-    pub tidied: Option<Tidied>,
+    pub compacted: Option<Compacted>,
 }
 
 /// The progress of an incremental erase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Erased<T> {
+pub enum EraseProgress<T> {
     /// There may be more after this.
     Upto(T),
     /// The scan is complete.
@@ -160,21 +160,21 @@ pub enum Erased<T> {
 }
 
 /// The progress of erasing expired messages.
-pub type Swept = Erased<Identity>;
+pub type Swept = EraseProgress<Identity>;
 
 /// The progress of erasing superseded register writes.
-pub type Tidied = Erased<Key>;
+pub type Compacted = EraseProgress<Key>;
 
 /// The number of messages in a room's timeline, and an order-independent hash of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub struct Sum {
+pub struct RoomChecksum {
     /// The number of messages.
     pub messages: u64,
     /// The wrapping sum of their hashes.
     pub digest: u64,
 }
 
-impl Sum {
+impl RoomChecksum {
     pub(crate) const fn add(&mut self, line: u64) {
         self.messages = self.messages.wrapping_add(1);
         self.digest = self.digest.wrapping_add(line);
@@ -187,7 +187,7 @@ impl Sum {
 }
 
 /// The hash of one entry in a [`RoomChecksum`]: its key, identity and content.
-pub(crate) fn line_hash(key: Key, event: &Event) -> u64 {
+pub(crate) fn entry_hash(key: Key, event: &Event) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&key.hlc.bits().to_be_bytes());
     hasher.update(&key.origin.to_bytes());
@@ -200,7 +200,7 @@ pub(crate) fn line_hash(key: Key, event: &Event) -> u64 {
 }
 
 /// The retention cutoff stored in a register.
-fn floor_of(register: Option<&Register>) -> u64 {
+fn cutoff_of(register: Option<&Register>) -> u64 {
     match register {
         Some(Register::Floor { ms, .. }) => *ms,
         _ => 0,
@@ -208,7 +208,7 @@ fn floor_of(register: Option<&Register>) -> u64 {
 }
 
 /// Whether a message id is before a room's retention cutoff. A cutoff of 0 means none.
-pub(crate) const fn is_below_floor(mid: Mid, floor_ms: u64) -> bool {
+pub(crate) const fn is_before_cutoff(mid: Mid, floor_ms: u64) -> bool {
     floor_ms > 0 && mid.unix_ms() <= floor_ms
 }
 
@@ -220,16 +220,16 @@ const AHEAD_MS: u64 = 2000;
 /// but a change's id may contain any time. One without a time would sort first and make the
 /// database rewrite tables that it can leave alone while rows arrive in order. One far ahead would
 /// force a lookup for every message, since only an id newer than all others is certainly new.
-pub(crate) fn keeps_name(name: Mid, stamp: Hlc) -> bool {
+pub(crate) fn indexes_change_id(name: Mid, stamp: Hlc) -> bool {
     (1..=stamp.ms().saturating_add(AHEAD_MS)).contains(&name.unix_ms())
 }
 
 /// Whether an event is still shown: it is not a message, or it is after the retention cutoff.
-pub(crate) fn is_kept(event: &Event, floor_ms: u64) -> bool {
+pub(crate) fn is_retained(event: &Event, floor_ms: u64) -> bool {
     if bug!(FloorOnStamp) {
         return event.identity().is_none() || event.hlc.ms() > floor_ms;
     }
-    event.identity().is_none_or(|identity| !is_below_floor(identity.mid, floor_ms))
+    event.identity().is_none_or(|identity| !is_before_cutoff(identity.mid, floor_ms))
 }
 
 /// One row to write. The store decides the key layout.
@@ -240,9 +240,9 @@ pub enum Row {
     /// Replace an event of a log with its stub.
     Void(Entry),
     /// Add a message to a room's timeline.
-    Place(RoomId, Key),
+    AddToTimeline(RoomId, Key),
     /// Remove a message from a room's timeline.
-    Unplace(RoomId, Key),
+    RemoveFromTimeline(RoomId, Key),
     /// All keys of a message identity, in ascending order. The first is its timeline entry.
     Keys(Identity, Vec<Key>),
     /// Remove a message identity.
@@ -250,19 +250,19 @@ pub enum Row {
     /// A register's merged value.
     Register(RegisterKey, Register),
     /// A write of this register was superseded by another.
-    Lost(Key, RegisterKey),
+    Superseded(Key, RegisterKey),
     /// Remove the record of a superseded write.
-    ForgetLost(Key),
+    ForgetSuperseded(Key),
     /// A room's checksum.
-    Sum(RoomId, Sum),
+    RoomChecksum(RoomId, RoomChecksum),
     /// What another server holds of a log.
     Disk(ServerId, Log, u64),
     /// Forget all [`Row::Disk`]s of that server.
     ForgetDisk(ServerId),
     /// The holder of a server name.
-    Slot(SlotHolder),
+    Slot(NameHolder),
     /// The disk's health.
-    Standing(Standing),
+    DiskHealth(Standing),
     /// The cluster time.
     Time(SavedTime),
 }
@@ -289,14 +289,13 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn places(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Self::Error>;
+    fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Self::Error>;
 
     /// Up to `limit` keys of a room's timeline after `above`, oldest first.
     ///
     /// # Errors
     /// The read failed.
-    fn places_above(&self, room: RoomId, above: Key, limit: usize)
-    -> Result<Vec<Key>, Self::Error>;
+    fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, Self::Error>;
 
     /// All keys of a message identity, in ascending order.
     ///
@@ -327,7 +326,7 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn lost(
+    fn superseded(
         &self,
         after: Option<Key>,
         limit: usize,
@@ -337,35 +336,35 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn sum(&self, room: RoomId) -> Result<Sum, Self::Error>;
+    fn sum(&self, room: RoomId) -> Result<RoomChecksum, Self::Error>;
 
     /// The holder of a server name.
     ///
     /// # Errors
     /// The read failed.
-    fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, Self::Error>;
+    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, Self::Error>;
 }
 
 /// The state that a server loads from disk at startup.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct Loaded {
+pub struct LoadedState {
     /// A summary of every log.
     pub logs: Vec<LoadedLog>,
     /// Every register.
     pub registers: Vec<(RegisterKey, Register)>,
     /// Every room's checksum.
-    pub sums: Vec<(RoomId, Sum)>,
+    pub sums: Vec<(RoomId, RoomChecksum)>,
     /// What other servers have announced to hold.
     pub disks: Vec<(ServerId, Log, u64)>,
     /// The holder of each server name.
-    pub slots: Vec<SlotHolder>,
+    pub slots: Vec<NameHolder>,
     /// The disk's health.
-    pub standing: Standing,
+    pub disk_health: Standing,
     /// The cluster time at the last write. Older releases and backups have none.
     pub time: Option<SavedTime>,
 }
 
-impl Loaded {
+impl LoadedState {
     /// The feature number of every feature register, with repetitions.
     pub fn features(&self) -> impl Iterator<Item = u16> {
         self.registers.iter().filter_map(|(name, _)| match name {
@@ -426,7 +425,7 @@ pub trait Store {
     ///
     /// # Errors
     /// The data folder is unreadable or inconsistent.
-    fn load(&mut self) -> Result<Loaded, StoreError>;
+    fn load(&mut self) -> Result<LoadedState, StoreError>;
 
     /// Writes a batch, all or nothing; durable (fsynced) when it returns.
     ///
@@ -439,7 +438,7 @@ pub trait Store {
     ///
     /// # Errors
     /// Why there is no space, and what to do.
-    fn room(&self) -> Result<(), String> {
+    fn check_space(&self) -> Result<(), String> {
         Ok(())
     }
 

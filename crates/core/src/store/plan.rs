@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, btree_map};
 use std::sync::Arc;
 
 use super::{
-    Batch, Committed, Entry, Floors, Outcome, Row, Sum, SweepAfter, Swept, View, floor_of,
-    is_below_floor, keeps_name, line_hash,
+    Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, SweepAfter, Swept, View,
+    cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
 };
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey, write_of};
@@ -39,7 +39,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         let outcome = planned.message(entry)?;
         outcomes.push(outcome);
         let mut kept = entry.clone();
-        if outcome == Outcome::Below {
+        if outcome == Outcome::Expired {
             if is_below(&batch.floors, &entry.event) {
                 kept = void(entry);
             } else {
@@ -60,13 +60,13 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         Some(after) => Some(planned.sweep(after, &batch.floors)?),
         None => None,
     };
-    let tidied = match &batch.tidy {
-        Some(tidy) => Some(planned.tidy(tidy)?),
+    let tidied = match &batch.compact {
+        Some(tidy) => Some(planned.compact(tidy)?),
         None => None,
     };
     let Plan { mut rows, first, sums, registers, .. } = planned;
     rows.extend(first.into_iter().map(|((_, identity), (keys, _))| Row::Keys(identity, keys)));
-    rows.extend(sums.iter().map(|(room, sum)| Row::Sum(*room, *sum)));
+    rows.extend(sums.iter().map(|(room, sum)| Row::RoomChecksum(*room, *sum)));
     let written = registers.into_iter().filter_map(|(key, value)| Some((key, value?)));
     rows.extend(written.map(|(key, value)| Row::Register(key, value)));
     rows.extend(batch.disks.iter().map(|(server, log, upto)| Row::Disk(*server, *log, *upto)));
@@ -78,17 +78,17 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         }
         rows.push(Row::Slot(holder.clone()));
     }
-    rows.extend(batch.standing.map(Row::Standing));
+    rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
-    Ok((rows, Committed { outcomes, sums: sums.into_iter().collect(), swept, tidied }))
+    Ok((rows, Committed { outcomes, sums: sums.into_iter().collect(), swept, compacted: tidied }))
 }
 
 /// How many message identities one batch of a sweep scans.
 const SWEEP_STEP: usize = 256;
 
 /// Whether a message is before its room's retention cutoff.
-fn is_below(floors: &Floors, event: &Event) -> bool {
-    floors.get(&event.room).is_some_and(|floor| is_below_floor(event.mid, *floor))
+fn is_below(floors: &RetentionCutoffs, event: &Event) -> bool {
+    floors.get(&event.room).is_some_and(|floor| is_before_cutoff(event.mid, *floor))
 }
 
 pub(super) fn void(entry: &Entry) -> Entry {
@@ -104,7 +104,7 @@ pub(super) struct Plan<'a, V> {
     pub(super) rows: Vec<Row>,
     /// The keys of messages and changes, with the event at the smallest key.
     first: BTreeMap<ByMid, (Vec<Key>, Arc<Event>)>,
-    sums: BTreeMap<RoomId, Sum>,
+    sums: BTreeMap<RoomId, RoomChecksum>,
     /// The registers including this batch. `None` means that the register does not exist.
     registers: BTreeMap<RegisterKey, Option<Register>>,
 }
@@ -131,34 +131,34 @@ impl<V: View> Plan<'_, V> {
                 None
             }
         };
-        self.rows.extend(lost.map(|key| Row::Lost(key, name)));
+        self.rows.extend(lost.map(|key| Row::Superseded(key, name)));
         Ok(())
     }
 
     /// The room's retention cutoff: messages with ids up to this Unix millisecond have expired.
     fn floor_ms(&mut self, room: RoomId) -> Result<u64, V::Error> {
-        Ok(floor_of(self.register(RegisterKey::Floor(room))?.as_ref()))
+        Ok(cutoff_of(self.register(RegisterKey::Floor(room))?.as_ref()))
     }
 
     /// Erases some expired messages: their timeline keys, identities and contents. The events
     /// remain as stubs, so that the log has no holes and its chain can be verified.
-    fn sweep(&mut self, after: SweepAfter, floors: &Floors) -> Result<Swept, V::Error> {
+    fn sweep(&mut self, after: SweepAfter, floors: &RetentionCutoffs) -> Result<Swept, V::Error> {
         let highest = floors.values().copied().max().unwrap_or(0);
         let found = self.view.identities(after.as_ref(), highest, SWEEP_STEP)?;
         let end = found.len() < SWEEP_STEP;
         let last = found.last().map(|(identity, _)| *identity);
         for (identity, keys) in found {
             let room = identity.room;
-            if floors.get(&room).is_none_or(|floor| !is_below_floor(identity.mid, *floor)) {
+            if floors.get(&room).is_none_or(|floor| !is_before_cutoff(identity.mid, *floor)) {
                 continue;
             }
             self.rows.push(Row::ForgetKey(identity));
             for key in keys {
                 let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
                 let Some(entry) = entries.first() else { continue };
-                if self.is_placed(room, key)? {
-                    self.rows.push(Row::Unplace(room, key));
-                    self.sum(room)?.remove(line_hash(key, &entry.event));
+                if self.is_in_timeline(room, key)? {
+                    self.rows.push(Row::RemoveFromTimeline(room, key));
+                    self.sum(room)?.remove(entry_hash(key, &entry.event));
                 }
                 self.rows.push(Row::Void(void(entry)));
             }
@@ -167,9 +167,9 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Whether a key is in its room's timeline.
-    fn is_placed(&self, room: RoomId, key: Key) -> Result<bool, V::Error> {
+    fn is_in_timeline(&self, room: RoomId, key: Key) -> Result<bool, V::Error> {
         let above = Key { seq: key.seq.saturating_add(1), ..key };
-        Ok(self.view.places(room, above, 1)?.first() == Some(&key))
+        Ok(self.view.keys_before(room, above, 1)?.first() == Some(&key))
     }
 
     /// Records an expired message whose cutoff is not replicated yet. It gets no timeline entry,
@@ -183,7 +183,7 @@ impl<V: View> Plan<'_, V> {
     /// erased. The first event written for it counts.
     fn change(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let stamp = entry.event.hlc;
-        let asked = entry.event.asked_as().filter(|change| keeps_name(change.mid, stamp));
+        let asked = entry.event.asked_as().filter(|change| indexes_change_id(change.mid, stamp));
         asked.map_or(Ok(()), |change| self.remember(change, entry, 1))
     }
 
@@ -209,8 +209,8 @@ impl<V: View> Plan<'_, V> {
         let room = identity.room;
         let floor_ms = self.floor_ms(room)?;
         let by_stamp = bug!(FloorOnStamp) && entry.event.hlc.ms() > floor_ms;
-        if is_below_floor(identity.mid, floor_ms) && !by_stamp {
-            return Ok(Outcome::Below);
+        if is_before_cutoff(identity.mid, floor_ms) && !by_stamp {
+            return Ok(Outcome::Expired);
         }
         let by_mid = (identity.mid, identity);
         let held = match self.first.get(&by_mid) {
@@ -239,19 +239,19 @@ impl<V: View> Plan<'_, V> {
                 return Ok(Outcome::Alias { of: first });
             }
             Some((first, event)) => {
-                self.rows.push(Row::Unplace(room, first));
-                self.sum(room)?.remove(line_hash(first, &event));
+                self.rows.push(Row::RemoveFromTimeline(room, first));
+                self.sum(room)?.remove(entry_hash(first, &event));
                 Outcome::Moved { from: first }
             }
             None => Outcome::New,
         };
-        self.rows.push(Row::Place(room, key));
-        self.sum(room)?.add(line_hash(key, &entry.event));
+        self.rows.push(Row::AddToTimeline(room, key));
+        self.sum(room)?.add(entry_hash(key, &entry.event));
         self.first.insert(by_mid, (keys, entry.event.clone()));
         Ok(outcome)
     }
 
-    fn sum(&mut self, room: RoomId) -> Result<&mut Sum, V::Error> {
+    fn sum(&mut self, room: RoomId) -> Result<&mut RoomChecksum, V::Error> {
         let held = match self.sums.get(&room) {
             Some(sum) => *sum,
             None => self.view.sum(room)?,

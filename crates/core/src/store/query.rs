@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Count, Entry, scrub};
+use super::{Entry, RetentionCount, scrub};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
@@ -74,12 +74,12 @@ pub enum Query {
         /// The room.
         room: RoomId,
         /// The progress so far.
-        count: Count,
+        count: RetentionCount,
     },
     /// One step of a scrub.
     Scrub {
         /// Where to resume.
-        at: scrub::At,
+        at: scrub::ScrubPosition,
         /// What is durable.
         within: Arc<Vector>,
         /// The rooms with messages, ascending.
@@ -103,10 +103,10 @@ pub enum Rows {
     Waiting(Vec<Line>, Vec<(RoomId, Key)>),
     /// The result of [`Query::Message`].
     Message(Option<Line>),
-    /// The progress after a [`Query::Count`].
-    Counted(Count),
+    /// The progress after a [`Query::RetentionCount`].
+    Counted(RetentionCount),
     /// The result of [`Query::Scrub`].
-    Scrubbed(scrub::Piece),
+    Scrubbed(scrub::ScrubStep),
     /// The read failed. Carries a description of the damage.
     Failed(String),
 }

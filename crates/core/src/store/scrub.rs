@@ -11,61 +11,61 @@
 use std::sync::Arc;
 
 use crate::bugs::bug;
-use crate::store::{Sum, View, Walk, line_hash};
+use crate::store::{ChainVerifier, RoomChecksum, View, entry_hash};
 use crate::types::event::CHAIN_START;
 use crate::types::id::{Log, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
 /// The maximum bytes of events read in one step, not counting its last event.
-pub const PIECE_BYTES: usize = 256 * 1024;
+pub const STEP_BYTES: usize = 256 * 1024;
 /// The maximum number of timeline keys looked up in one step.
-pub const PIECE_PLACES: usize = 1024;
+pub const STEP_KEYS: usize = 1024;
 
 /// The position of a scrub.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum At {
+pub enum ScrubPosition {
     /// Before this event of a log, with the preceding chain value.
     Log(Log, u64, u64),
     /// In a timeline.
-    Room(RoomAt),
+    Room(RoomPosition),
 }
 
 /// The position of a scrub within a timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct RoomAt {
+pub struct RoomPosition {
     /// The room.
     pub room: RoomId,
     /// The last entry read.
     pub after: Key,
     /// The checksum of the entries read.
-    pub found: Sum,
+    pub found: RoomChecksum,
 }
 
-impl RoomAt {
+impl RoomPosition {
     /// The position before a room's first entry.
-    pub fn begin(room: RoomId) -> Self {
-        Self { room, after: Key::MIN, found: Sum::default() }
+    pub fn start_of(room: RoomId) -> Self {
+        Self { room, after: Key::MIN, found: RoomChecksum::default() }
     }
 }
 
 /// The result of one step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub struct Piece {
+pub struct ScrubStep {
     /// Where to resume, or `None` if the scrub is complete.
-    pub next: Option<At>,
+    pub next: Option<ScrubPosition>,
     /// How many events were verified.
     pub events: u64,
     /// A description of the damage found, which ends the scrub.
     pub damage: Option<String>,
     /// Set if a room was completed and its entries do not match its checksum.
-    pub miscount: Option<Miscount>,
+    pub mismatch: Option<ChecksumMismatch>,
 }
 
 /// A room's entries do not match its checksum. This is damage unless entries were added or removed
 /// during the scan.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Miscount {
+pub struct ChecksumMismatch {
     /// The room.
     pub room: RoomId,
     /// Its last entry.
@@ -74,52 +74,54 @@ pub struct Miscount {
     pub why: String,
 }
 
-impl Piece {
+impl ScrubStep {
     /// The problem found, assuming that nothing was written since the scrub started.
-    pub fn wrong(&self) -> Option<&str> {
-        let miscount = self.miscount.as_ref().map(|miscount| &miscount.why);
+    pub fn problem(&self) -> Option<&str> {
+        let miscount = self.mismatch.as_ref().map(|miscount| &miscount.why);
         self.damage.as_ref().or(miscount).map(String::as_str)
     }
 }
 
 /// The starting position for a scrub of the events in `within`.
-pub fn start(within: &Vector, rooms: &[RoomId]) -> Option<At> {
+pub fn start(within: &Vector, rooms: &[RoomId]) -> Option<ScrubPosition> {
     let log = within.iter().find(|(_, upto)| *upto > 0);
-    log.map(|(log, _)| At::Log(log, 1, CHAIN_START)).or_else(|| first_room(rooms))
+    log.map(|(log, _)| ScrubPosition::Log(log, 1, CHAIN_START)).or_else(|| first_room(rooms))
 }
 
-fn first_room(rooms: &[RoomId]) -> Option<At> {
-    rooms.first().map(|room| At::Room(RoomAt::begin(*room)))
+fn first_room(rooms: &[RoomId]) -> Option<ScrubPosition> {
+    rooms.first().map(|room| ScrubPosition::Room(RoomPosition::start_of(*room)))
 }
 
 /// Runs the step at `at`. `rooms` lists all rooms with messages in ascending order.
 ///
 /// # Errors
 /// Damage that the disk itself detects.
-pub fn piece<V: View>(
+pub fn step<V: View>(
     view: &V,
-    at: &At,
+    at: &ScrubPosition,
     within: &Arc<Vector>,
     rooms: &[RoomId],
-) -> Result<Piece, V::Error> {
+) -> Result<ScrubStep, V::Error> {
     match at {
-        At::Log(log, from, chain) => log_piece(view, (*log, *from, *chain), within, rooms),
-        At::Room(at) => room_piece(view, *at, rooms),
+        ScrubPosition::Log(log, from, chain) => {
+            log_step(view, (*log, *from, *chain), within, rooms)
+        }
+        ScrubPosition::Room(at) => room_step(view, *at, rooms),
     }
 }
 
-fn log_piece<V: View>(
+fn log_step<V: View>(
     view: &V,
     (log, from, chain): (Log, u64, u64),
     within: &Arc<Vector>,
     rooms: &[RoomId],
-) -> Result<Piece, V::Error> {
+) -> Result<ScrubStep, V::Error> {
     let upto = within.upto(log);
-    let entries = view.events(log, from, upto, PIECE_BYTES)?;
-    let mut piece = Piece::default();
-    let mut walk = Walk { next: from, chain };
+    let entries = view.events(log, from, upto, STEP_BYTES)?;
+    let mut piece = ScrubStep::default();
+    let mut walk = ChainVerifier { next: from, chain };
     for entry in &entries {
-        if !walk.pass(entry) && !bug!(BlindScrub) {
+        if !walk.verify(entry) && !bug!(BlindScrub) {
             let seq = walk.next;
             piece.damage = Some(format!("event {seq} of log {log} is corrupt"));
             return Ok(piece);
@@ -132,23 +134,23 @@ fn log_piece<V: View>(
         return Ok(piece);
     }
     piece.next = if next <= upto {
-        Some(At::Log(log, next, walk.chain))
+        Some(ScrubPosition::Log(log, next, walk.chain))
     } else {
         let after = within.iter().find(|(other, held)| *other > log && *held > 0);
-        let log = after.map(|(log, _)| At::Log(log, 1, CHAIN_START));
+        let log = after.map(|(log, _)| ScrubPosition::Log(log, 1, CHAIN_START));
         log.or_else(|| first_room(rooms))
     };
     Ok(piece)
 }
 
-fn room_piece<V: View>(view: &V, at: RoomAt, rooms: &[RoomId]) -> Result<Piece, V::Error> {
-    let RoomAt { room, mut after, mut found } = at;
-    let mut piece = Piece::default();
-    let places = view.places_above(room, after, PIECE_PLACES)?;
-    let mut all = places.len() < PIECE_PLACES;
+fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<ScrubStep, V::Error> {
+    let RoomPosition { room, mut after, mut found } = at;
+    let mut piece = ScrubStep::default();
+    let places = view.keys_after(room, after, STEP_KEYS)?;
+    let mut all = places.len() < STEP_KEYS;
     let mut bytes = 0;
     for key in places {
-        if bytes >= PIECE_BYTES {
+        if bytes >= STEP_BYTES {
             all = false;
             break;
         }
@@ -157,12 +159,12 @@ fn room_piece<V: View>(view: &V, at: RoomAt, rooms: &[RoomId]) -> Result<Piece, 
             piece.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
             return Ok(piece);
         };
-        found.add(line_hash(key, &entry.event));
+        found.add(entry_hash(key, &entry.event));
         bytes += entry.event.cost();
         after = key;
     }
     if !all {
-        piece.next = Some(At::Room(RoomAt { room, after, found }));
+        piece.next = Some(ScrubPosition::Room(RoomPosition { room, after, found }));
         return Ok(piece);
     }
     let sum = view.sum(room)?;
@@ -171,7 +173,7 @@ fn room_piece<V: View>(view: &V, at: RoomAt, rooms: &[RoomId]) -> Result<Piece, 
             "room {room} has {} timeline entries, but its summary says {}; or one of them differs",
             found.messages, sum.messages
         );
-        piece.miscount = Some(Miscount { room, last: after, why });
+        piece.mismatch = Some(ChecksumMismatch { room, last: after, why });
     }
     piece.next = first_room(&rooms[rooms.partition_point(|other| *other <= room)..]);
     Ok(piece)

@@ -11,7 +11,7 @@ use std::cell::Cell;
 use std::convert::Infallible;
 
 use super::*;
-use crate::kit::{Disk, Through};
+use crate::kit::{Disk, InterceptedDisk};
 use crate::types::event::{Body, Msg};
 use crate::types::id::{AccountId, Mid, Origin};
 use crate::wire::session::Line;
@@ -20,17 +20,17 @@ const LOG: Log = Log::of(Origin::new(1));
 
 /// A disk with one log that counts its reads.
 #[derive(Default)]
-struct Shelf(Disk, Looked);
+struct CountingDisk(Disk, ReadStats);
 
 /// The number of reads, and the events and bytes that they returned.
 #[derive(Default)]
-struct Looked {
-    goes: Cell<usize>,
+struct ReadStats {
+    reads: Cell<usize>,
     events: Cell<usize>,
     bytes: Cell<usize>,
 }
 
-impl Shelf {
+impl CountingDisk {
     fn say(&mut self, room: u128, bytes: usize) -> Key {
         let seq = self.0.upto(LOG) + 1;
         let body = Body::Msg(Msg { nick: "ann".into(), text: "x".repeat(bytes) });
@@ -50,14 +50,14 @@ impl Shelf {
     }
 
     fn read(&self, query: &Query) -> Rows {
-        let Looked { goes, events, bytes } = &self.1;
+        let ReadStats { reads: goes, events, bytes } = &self.1;
         let counted = |found: Vec<Entry>| {
             goes.set(goes.get() + 1);
             events.set(events.get() + found.len());
             bytes.set(bytes.get() + found.iter().map(|e| e.event.cost()).sum::<usize>());
             Ok::<_, Infallible>(found)
         };
-        let Ok(rows) = answer(&Through { disk: &self.0, events: counted }, query);
+        let Ok(rows) = answer(&InterceptedDisk { disk: &self.0, events: counted }, query);
         rows
     }
 
@@ -70,7 +70,7 @@ impl Shelf {
 
 #[test]
 fn cursor_beyond_the_end_misses_nothing() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     shelf.say(1, 10);
     for cursor in [1, 2, u64::MAX - 1, u64::MAX] {
         assert_eq!(shelf.since(cursor, 1 << 20), Rows::Since(Vec::new()));
@@ -81,7 +81,7 @@ fn cursor_beyond_the_end_misses_nothing() {
 /// than fits in the page.
 #[test]
 fn full_page_reports_more() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     for _ in 0..60 {
         shelf.say(1, 10);
     }
@@ -100,7 +100,7 @@ fn full_page_reports_more() {
 
 #[test]
 fn oversized_replay_returns_its_start() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     let keys: Vec<Key> = (0..10).map(|_| shelf.say(1, 1000)).collect();
     assert!(matches!(shelf.since(0, 20_000), Rows::Since(lines) if lines.len() == 10));
     assert_eq!(shelf.since(2, 5000), Rows::TooFar(keys[2]));
@@ -108,16 +108,16 @@ fn oversized_replay_returns_its_start() {
 
 #[test]
 fn missed_events_are_read_in_256_kib_chunks() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     for _ in 0..80 {
         shelf.say(1, 16_000);
     }
     let each = 256 * 1024 / shelf.0.logs[&LOG][0].event.cost() + 1;
     assert!(matches!(shelf.since(0, 1 << 30), Rows::Since(lines) if lines.len() == 80));
-    assert_eq!((shelf.1.goes.get(), shelf.1.events.get()), (80_usize.div_ceil(each), 80));
+    assert_eq!((shelf.1.reads.get(), shelf.1.events.get()), (80_usize.div_ceil(each), 80));
 }
 
-fn waiting(shelf: &Shelf, rooms: u128, bytes_max: usize) -> (Vec<Line>, Vec<(RoomId, Key)>) {
+fn waiting(shelf: &CountingDisk, rooms: u128, bytes_max: usize) -> (Vec<Line>, Vec<(RoomId, Key)>) {
     let query = Query::Waiting {
         account: AccountId::new(9),
         rooms: (1..=rooms).map(|room| (RoomId::new(room), Vector::new())).collect(),
@@ -132,7 +132,7 @@ fn waiting(shelf: &Shelf, rooms: u128, bytes_max: usize) -> (Vec<Line>, Vec<(Roo
 
 #[test]
 fn unread_messages_share_a_byte_budget() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     let mut keys: BTreeMap<u128, Vec<Key>> = BTreeMap::new();
     for n in 0..300 {
         let room = if n < 10 { 3 } else { 1 + n % 2 };
@@ -153,7 +153,7 @@ fn unread_messages_share_a_byte_budget() {
 
 #[test]
 fn unread_messages_within_budget_are_all_returned() {
-    let mut shelf = Shelf::default();
+    let mut shelf = CountingDisk::default();
     let keys: Vec<Key> = (0..6).map(|n| shelf.say(1 + n % 3, 100)).collect();
     let (lines, cut) = waiting(&shelf, 3, 1 << 20);
     assert_eq!(lines.iter().map(Line::key).collect::<Vec<_>>(), keys);
@@ -161,25 +161,25 @@ fn unread_messages_within_budget_are_all_returned() {
 }
 
 /// Runs the next scrub step of a room.
-fn piece(shelf: &Shelf, at: scrub::RoomAt) -> scrub::Piece {
+fn piece(shelf: &CountingDisk, at: scrub::RoomPosition) -> scrub::ScrubStep {
     let (within, rooms) = (shelf.0.within(), Arc::new([at.room]));
-    let query = Query::Scrub { at: scrub::At::Room(at), within, rooms };
+    let query = Query::Scrub { at: scrub::ScrubPosition::Room(at), within, rooms };
     let Rows::Scrubbed(piece) = shelf.read(&query) else { panic!("no piece") };
     piece
 }
 
 /// Scrubs a room and asserts that each step is bounded. Returns any problem and the number of
 /// steps.
-fn scrubbed(shelf: &Shelf, room: RoomId) -> (Option<String>, usize) {
-    let mut at = scrub::RoomAt::begin(room);
+fn scrubbed(shelf: &CountingDisk, room: RoomId) -> (Option<String>, usize) {
+    let mut at = scrub::RoomPosition::start_of(room);
     for pieces in 1.. {
         shelf.1.events.set(0);
         shelf.1.bytes.set(0);
         let piece = piece(shelf, at);
-        assert!(shelf.1.events.get() <= scrub::PIECE_PLACES);
-        assert!(shelf.1.bytes.get() <= scrub::PIECE_BYTES + crate::types::event::BODY_BYTES_MAX);
-        match (piece.wrong().map(str::to_owned), piece.next) {
-            (None, Some(scrub::At::Room(next))) => at = next,
+        assert!(shelf.1.events.get() <= scrub::STEP_KEYS);
+        assert!(shelf.1.bytes.get() <= scrub::STEP_BYTES + crate::types::event::BODY_BYTES_MAX);
+        match (piece.problem().map(str::to_owned), piece.next) {
+            (None, Some(scrub::ScrubPosition::Room(next))) => at = next,
             (wrong, _) => return (wrong, pieces),
         }
     }
@@ -189,14 +189,14 @@ fn scrubbed(shelf: &Shelf, room: RoomId) -> (Option<String>, usize) {
 #[test]
 fn room_is_verified_in_bounded_steps() {
     for (lines, bytes, pieces) in [(0, 0, 1), (1023, 10, 1), (1024, 10, 2), (40, 16_384, 3)] {
-        let mut shelf = Shelf::default();
+        let mut shelf = CountingDisk::default();
         let keys: Vec<Key> = (0..lines).map(|_| shelf.say(1, bytes)).collect();
         assert_eq!(scrubbed(&shelf, RoomId::new(1)), (None, pieces), "{lines} lines");
 
         // The entries read up to the last one differ from those in the checksum.
         let Some(after) = keys.last().copied() else { continue };
-        let found = Sum { messages: 1, digest: 1 };
-        let piece = piece(&shelf, scrub::RoomAt { room: RoomId::new(1), after, found });
-        assert!(piece.miscount.is_some_and(|miscount| miscount.room == RoomId::new(1)));
+        let found = RoomChecksum { messages: 1, digest: 1 };
+        let piece = piece(&shelf, scrub::RoomPosition { room: RoomId::new(1), after, found });
+        assert!(piece.mismatch.is_some_and(|miscount| miscount.room == RoomId::new(1)));
     }
 }

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, EventId, Log, Mid, Origin, RoomId};
 use crate::types::time::{Hlc, Key};
 
-pub(crate) use body::Encoded;
+pub(crate) use body::EncodedBody;
 pub use body::*;
 pub use change::{Change, Merge};
 pub use room::{KEEP_MESSAGES_MAX, Rank, Retention};
@@ -29,7 +29,7 @@ pub use room::{KEEP_MESSAGES_MAX, Rank, Retention};
 /// The kind of an erased event. See [`Event::void`].
 pub const VOID: u16 = 0;
 /// Most events fit in this many bytes. They are serialized once and hashed without an allocation.
-const USUAL_BYTES: usize = 512;
+const TYPICAL_BYTES: usize = 512;
 /// What an event costs on the wire besides its body, rounded up.
 pub const EVENT_OVERHEAD_BYTES: usize = 80;
 
@@ -95,10 +95,10 @@ impl Event {
         {
             return hash;
         }
-        let mut bytes = [0u8; USUAL_BYTES];
+        let mut bytes = [0u8; TYPICAL_BYTES];
         match postcard::to_slice(self, &mut bytes) {
             Ok(encoded) => blake3::hash(encoded).into(),
-            Err(_) => blake3::hash(&crate::types::written(self)).into(),
+            Err(_) => blake3::hash(&crate::types::to_bytes(self)).into(),
         }
     }
 

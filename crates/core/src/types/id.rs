@@ -121,7 +121,7 @@ const UNATTENDED: Uuid = Uuid::from_u128(0x7c41_90fb_2d6e_4a87_b3c5_e81d_06f2_9a
 const NEXT_ROOMS: Uuid = Uuid::from_u128(0x228c_c2a2_99dd_4fc1_89e1_c2bd_142f_0240);
 /// The last four bytes of a private group's id, which spell `shut` and make servers treat it as
 /// private. Older groups have random bytes there.
-const SHUT: u32 = 0x7368_7574;
+const PRIVATE_GROUP_TAG: u32 = 0x7368_7574;
 /// The cluster's own pseudo-room: a random UUID that must never change.
 const CLUSTER_ROOM: u128 = 0x6c1a_10b3_db1c_4c3d_b2a0_e4e4_c2e1_6949;
 
@@ -152,12 +152,12 @@ impl RoomId {
     /// A private group. It is private until someone opens it, whichever of its events have arrived.
     pub const fn group(random: u128) -> Self {
         let last = u32::MAX as u128;
-        Self((random & !last) | SHUT as u128)
+        Self((random & !last) | PRIVATE_GROUP_TAG as u128)
     }
 
     /// Whether it was made by [`Self::group`].
     pub const fn is_group(self) -> bool {
-        self.0 & u32::MAX as u128 == SHUT as u128
+        self.0 & u32::MAX as u128 == PRIVATE_GROUP_TAG as u128
     }
 
     /// The pseudo-room for an account's own data, such as its settings. It has no messages.
@@ -213,7 +213,7 @@ impl Origin {
 
 /// The last four bytes of a guest account whose name can expire, which spell `free`. Older accounts
 /// have random bytes there, so one in four billion is mistaken for a newer one.
-const NAME_IS_FREED: u32 = 0x6672_6565;
+const GUEST_TAG: u32 = 0x6672_6565;
 
 impl AccountId {
     /// A new account, as the first release made it.
@@ -224,12 +224,12 @@ impl AccountId {
     /// A new guest account, whose name is released after a long absence.
     pub const fn of_guest(unix_ms: u64, random: u128) -> Self {
         let last = u32::MAX as u128;
-        Self((uuid_v7(unix_ms, random) & !last) | NAME_IS_FREED as u128)
+        Self((uuid_v7(unix_ms, random) & !last) | GUEST_TAG as u128)
     }
 
     /// Whether it was made by [`Self::of_guest`].
     pub const fn is_of_guest(self) -> bool {
-        self.0 & u32::MAX as u128 == NAME_IS_FREED as u128
+        self.0 & u32::MAX as u128 == GUEST_TAG as u128
     }
 
     /// When it was created, in Unix milliseconds.

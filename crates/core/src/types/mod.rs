@@ -1,26 +1,24 @@
 //! The plain data that everything else uses: ids, keys, times, events.
 
-pub mod calendar;
-pub mod encoding;
+pub mod strings;
 pub mod event;
-pub mod hex;
 pub mod id;
-pub mod link;
-pub mod manner;
-pub mod name;
+pub mod secret_link;
+pub mod message_style;
+#[doc(hidden)]
+pub use message_style as manner;
 pub mod password;
 pub mod rng;
 pub mod secret;
 pub mod server;
-pub mod standing;
+pub mod disk_health;
 pub mod text;
 pub mod time;
 pub mod token;
 pub mod vector;
-pub mod visible;
 
 /// Serializes a value for storage or the wire.
-pub fn written(what: &impl serde::Serialize) -> Vec<u8> {
+pub fn to_bytes(what: &impl serde::Serialize) -> Vec<u8> {
     // Postcard cannot fail when writing to a vector.
     postcard::to_allocvec(what).unwrap_or_default()
 }

@@ -1,14 +1,14 @@
 //! Parses message text into spans: links, names and code. User input always remains text and cannot
 //! affect what is displayed around it.
 
-mod callers;
-mod words;
+mod mentions;
+mod highlights;
 
-use super::visible::{changes_neighbours, is_invisible};
+use super::strings::invisible::{is_invisible, is_layout_control};
 
-pub use callers::{CALLER_CHARS_MAX, Callers, PEOPLE_MAX, folded};
-use callers::{Called, goes_on};
-pub(crate) use words::Words;
+pub(crate) use highlights::HighlightIndex;
+pub use mentions::{MENTION_CHARS_MAX, MentionMatcher, PEOPLE_MAX, folded};
+use mentions::{Mentioned, word_continues};
 
 /// A span of a text. A front end displays it and never interprets it further.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -42,7 +42,7 @@ fn starts_with(text: &str, prefix: &str) -> bool {
 }
 
 /// Whether the spans mention the reader.
-pub fn calls(spans: &[Span]) -> bool {
+pub fn mentions_me(spans: &[Span]) -> bool {
     spans.iter().any(|span| matches!(span, Span::Me(_)))
 }
 
@@ -77,7 +77,7 @@ pub fn plain(text: &str) -> String {
             '\n' | '\u{2028}' | '\u{2029}' => plain.push('\n'),
             '\t' => plain.push_str("    "),
             c if c.is_control() => plain.push('\u{fffd}'),
-            c if changes_neighbours(c) => {}
+            c if is_layout_control(c) => {}
             c => plain.push(c),
         }
     }
@@ -85,23 +85,23 @@ pub fn plain(text: &str) -> String {
 }
 
 /// Parses a text into spans, in linear time for any input.
-pub fn spans(text: &str, callers: &Callers) -> Vec<Span> {
+pub fn spans(text: &str, callers: &MentionMatcher) -> Vec<Span> {
     read(text, callers).0
 }
 
 /// The spans, and how many characters were examined to find them.
-fn read(text: &str, callers: &Callers) -> (Vec<Span>, usize) {
-    let mut reader = Reader::of(text, callers);
-    reader.go_through();
+fn read(text: &str, callers: &MentionMatcher) -> (Vec<Span>, usize) {
+    let mut reader = SpanParser::of(text, callers);
+    reader.parse();
     reader.take_text(&text[reader.taken..]);
     (reader.spans, reader.steps)
 }
 
 /// Finds names and highlight words in a text.
-trait Wanted {
+trait Matcher {
     /// Matches a whole word at the start of `text`, and returns its length and who is mentioned.
     /// Adds the characters examined to `steps`.
-    fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Called)>;
+    fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Mentioned)>;
 }
 
 /// The number of backticks that fence a code block. Fewer mark inline code.
@@ -113,22 +113,22 @@ const BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
 const TRAILING: [char; 14] =
     ['.', ',', ';', ':', '!', '?', '\'', '’', '…', '*', '|', '(', '[', '{'];
 
-struct Reader<'a, W> {
+struct SpanParser<'a, W> {
     text: &'a str,
-    wanted: W,
+    matcher: W,
     spans: Vec<Span>,
     /// The text up to here is in the spans.
     taken: usize,
     steps: usize,
 }
 
-impl<'a, W: Wanted> Reader<'a, W> {
+impl<'a, W: Matcher> SpanParser<'a, W> {
     const fn of(text: &'a str, wanted: W) -> Self {
-        Self { text, wanted, spans: Vec::new(), taken: 0, steps: 0 }
+        Self { text, matcher: wanted, spans: Vec::new(), taken: 0, steps: 0 }
     }
 
     /// Parses all spans except the trailing plain text.
-    fn go_through(&mut self) {
+    fn parse(&mut self) {
         let text = self.text;
         let mut at = 0;
         while let Some(c) = text[at..].chars().next() {
@@ -266,16 +266,16 @@ impl<'a, W: Wanted> Reader<'a, W> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
         let first = rest.chars().next()?;
-        if goes_on(first, before.chars().rev()) {
+        if word_continues(first, before.chars().rev()) {
             return None;
         }
         let bare = rest.strip_prefix('@').unwrap_or(rest);
-        let (length, called) = self.wanted.find(bare, &mut self.steps)?;
+        let (length, called) = self.matcher.find(bare, &mut self.steps)?;
         let end = text.len() - bare.len() + length;
         let name = plain(&text[at..end]);
         let span = match called {
-            Called::Me => Span::Me(name),
-            Called::Somebody => Span::Name(name),
+            Mentioned::Me => Span::Me(name),
+            Mentioned::Somebody => Span::Name(name),
         };
         Some((end, span))
     }
@@ -316,8 +316,8 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn callers() -> Callers {
-        Callers::new("Ann", ["soup", "free beer"], ["bob", "王芳", "Νίκος", "free"])
+    fn callers() -> MentionMatcher {
+        MentionMatcher::new("Ann", ["soup", "free beer"], ["bob", "王芳", "Νίκος", "free"])
     }
 
     /// Renders spans as the first letter of their kind followed by their text in braces. Plain text
@@ -390,19 +390,19 @@ mod tests {
 
     #[test]
     fn only_own_name_and_highlight_words_mention_me() {
-        let calls = |text| calls(&spans(text, &callers()));
+        let calls = |text| mentions_me(&spans(text, &callers()));
         assert!(calls("hey ann") && calls("SOUP!"));
         assert!(!calls("hey bob") && !calls("`ann`") && !calls("https://x.org/ann"));
-        assert!(!super::calls(&spans("hey", &Callers::new("", [""], [" "]))));
+        assert!(!super::mentions_me(&spans("hey", &MentionMatcher::new("", [""], [" "]))));
     }
 
     #[test]
     fn a_name_may_be_as_long_as_its_bound() {
         let is_found = |length| {
             let name = "a".repeat(length);
-            calls(&spans(&name, &Callers::new(&name, [], [])))
+            mentions_me(&spans(&name, &MentionMatcher::new(&name, [], [])))
         };
-        assert_eq!([CALLER_CHARS_MAX, CALLER_CHARS_MAX + 1].map(is_found), [true, false]);
+        assert_eq!([MENTION_CHARS_MAX, MENTION_CHARS_MAX + 1].map(is_found), [true, false]);
     }
 
     #[test]
@@ -464,7 +464,7 @@ mod tests {
     /// The bound above is meaningless unless steps are counted.
     #[test]
     fn each_examined_character_is_a_step() {
-        let steps = |text| read(text, &Callers::new("ann", [], [])).1;
+        let steps = |text| read(text, &MentionMatcher::new("ann", [], [])).1;
         // Each is counted once as a possible start and once within the match.
         assert_eq!(["", "ann", "http://a.b"].map(steps), [0, 1 + 3, 1 + 3]);
         // Unclosed backticks, followed by a letter and another backtick.

@@ -68,12 +68,12 @@ pub struct Token {
     pub hlc: Hlc,
     /// How the bearer logged in, or `None` for an account without a password.
     #[serde(skip)]
-    pub given: Option<Given>,
+    pub given: Option<LoginClaims>,
 }
 
 /// The password and device that a token was issued for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Given {
+pub struct LoginClaims {
     /// The change that set the password.
     pub password: Mid,
     /// When the password was set. A server that lacks that change can tell that it knows only an
@@ -88,15 +88,15 @@ pub const TOKEN_BYTES_MAX: usize = 256 * 1024;
 const MAC_BYTES: usize = 32;
 /// The error message for a token of another cluster. Tokens of this cluster are rejected with other
 /// messages, since their holders can log in with a password.
-pub const STRANGE: &str =
+pub const FOREIGN_TOKEN: &str =
     "the account's token is not of this cluster; remove the identity file or choose another";
 
 impl Token {
     /// Encodes the token and appends its MAC.
     pub fn seal(&self, key: &TokenKey) -> Vec<u8> {
-        let mut bytes = crate::types::written(self);
+        let mut bytes = crate::types::to_bytes(self);
         if let Some(given) = &self.given {
-            bytes.extend(crate::types::written(given));
+            bytes.extend(crate::types::to_bytes(given));
         }
         let mac = blake3::keyed_hash(&key.0, &bytes);
         bytes.extend_from_slice(mac.as_bytes());
@@ -153,8 +153,8 @@ mod tests {
         Token { cluster: CLUSTER, account, vector, hlc, given: None }
     }
 
-    fn given() -> Given {
-        Given { password: Mid::new(1), set_at: Hlc::at_ms(2), device: DeviceId::new(3) }
+    fn given() -> LoginClaims {
+        LoginClaims { password: Mid::new(1), set_at: Hlc::at_ms(2), device: DeviceId::new(3) }
     }
 
     /// As a server of the first release reads it.

@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Retention, first_eight};
 use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, Slot};
 use crate::types::server::ServerState;
-use crate::types::standing::Standing;
 use crate::wire::{DecodeError, wire};
 
 /// The stream of a link that carries a frame. Control has priority and the others share the link.
@@ -88,7 +88,7 @@ wire! {
         /// How many clients are attached to the sender, and whether it accepts more.
         15 => Load(Load),
         /// Ephemeral events of users, which are never stored.
-        16 => Words(Words),
+        16 => Words(EphemeralBatch),
         /// Asks to be notified once the receiver has this event.
         17 => Settle(Settle),
         /// Confirms the event and reports the length of the sender's own log.
@@ -129,12 +129,12 @@ pub struct Hello {
     /// The health of the sender's disk.
     pub standing: Standing,
     /// The settings that must be equal on all servers. Present from minor version 1.
-    pub common: Option<Common>,
+    pub common: Option<SharedConfig>,
 }
 
 /// The settings that must be equal on all servers of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Common {
+pub struct SharedConfig {
     /// The servers whose disks count. With other voters, *replicated* means something else.
     pub voters: BTreeSet<Slot>,
     /// The default retention policy of rooms. If servers differ, the one that sets a room's cutoff
@@ -234,17 +234,17 @@ pub const HAVES_MAX: usize = 8192;
 
 /// A batch of ephemeral events, such as read positions and away status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Words {
+pub struct EphemeralBatch {
     /// Up to [`EPHEMERAL_BATCH_MAX`] events.
-    pub words: Vec<Word>,
+    pub words: Vec<RawEphemeral>,
 }
 
 /// The maximum number of entries in one [`EphemeralBatch`]. Longer lists use several frames.
-pub const WORDS_MAX: usize = 1024;
+pub const EPHEMERAL_BATCH_MAX: usize = 1024;
 
 /// An encoded ephemeral event. The `chat` module interprets its number and bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Word {
+pub struct RawEphemeral {
     /// The user that it comes from.
     pub account: AccountId,
     /// Its room, or 0 for none.
@@ -380,7 +380,7 @@ mod tests {
     #[test]
     fn a_hello_is_read_from_every_minor_version() {
         let voters = ["s1", "s2"].map(|name| Slot::new(name).unwrap()).into();
-        let common = Common { voters, retention: Retention { age_ms: 7, messages: 0 } };
+        let common = SharedConfig { voters, retention: Retention { age_ms: 7, messages: 0 } };
         let mut hello = Hello {
             minor: SERVER_MINOR,
             origin: Origin::new(5),

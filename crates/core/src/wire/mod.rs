@@ -2,7 +2,7 @@
 //! elsewhere.
 
 pub mod codec;
-pub mod stream;
+pub mod framing;
 pub mod frame;
 pub mod session;
 

@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::error::{CloseCode, EXPIRED_ALERT, is_certificate};
-use super::slots::{Place, Slots, Verdict};
+use super::handshake_limit::{HandshakeLimiter, HandshakePermit, Verdict};
 use super::{NotAMember, config, read};
 use crate::pki::Identity;
 use crate::tls::{ALPN_SERVER, ServerTls};
@@ -21,9 +21,9 @@ use crate::tls::{ALPN_SERVER, ServerTls};
 /// The handshake timeout: several round trips around the world, allowing for packet loss.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(5);
 /// The same refusal is logged at most once in this interval.
-const SAME_LINE: Duration = Duration::from_secs(60);
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The maximum number of distinct refusals logged in that interval.
-const LINES: usize = 64;
+const LOGGED_MAX: usize = 64;
 /// The first message that a server sends to a peer it admits.
 pub(super) const ADMITTED: &[u8] = b"admitted";
 
@@ -48,13 +48,13 @@ pub enum Accepted {
 pub(super) fn spawn(
     endpoint: quinn::Endpoint,
     tls: Arc<RwLock<Arc<ServerTls>>>,
-    slots: Slots,
+    slots: HandshakeLimiter,
 ) -> (AbortHandle, mpsc::Receiver<Accepted>) {
     let (done, accepted) = mpsc::channel(1);
     let task = tokio::spawn(async move {
         // Dropping this set with the task aborts all handshakes.
         let mut handshakes = JoinSet::new();
-        let told = Arc::new(Mutex::new(Told::default()));
+        let told = Arc::new(Mutex::new(RefusalLog::default()));
         while let Some(incoming) = endpoint.accept().await {
             while handshakes.try_join_next().is_some() {}
             if let Some((incoming, place)) = admit(incoming, &slots) {
@@ -72,15 +72,15 @@ pub(super) fn spawn(
 }
 
 /// Acquires a handshake permit, or answers with a retry or a refusal.
-fn admit(incoming: Incoming, slots: &Slots) -> Option<(Incoming, Place)> {
-    match slots.ask(incoming.remote_address(), incoming.remote_address_validated()) {
-        Verdict::Take(place) => Some((incoming, place)),
-        Verdict::Prove if incoming.may_retry() => {
+fn admit(incoming: Incoming, slots: &HandshakeLimiter) -> Option<(Incoming, HandshakePermit)> {
+    match slots.acquire(incoming.remote_address(), incoming.remote_address_validated()) {
+        Verdict::Admit(place) => Some((incoming, place)),
+        Verdict::Retry if incoming.may_retry() => {
             // This cannot fail, because `may_retry` is true.
             let _ = incoming.retry();
             None
         }
-        Verdict::Prove | Verdict::Refuse => {
+        Verdict::Retry | Verdict::Refuse => {
             incoming.refuse();
             None
         }
@@ -91,7 +91,7 @@ async fn handshake(
     incoming: Incoming,
     cluster: ClusterId,
     done: mpsc::Sender<Accepted>,
-    told: Arc<Mutex<Told>>,
+    told: Arc<Mutex<RefusalLog>>,
 ) {
     let from = incoming.remote_address();
     let result = tokio::time::timeout(HANDSHAKE_LIMIT, complete(incoming, cluster)).await;
@@ -99,11 +99,11 @@ async fn handshake(
         // This fails only while the endpoint is being closed, and the connection with it.
         Ok(Ok(accepted)) => return drop(done.send(accepted).await),
         Ok(Err(refused)) => refused,
-        Err(_) => Refused::Late,
+        Err(_) => Refused::TimedOut,
     };
     let advice = refused.advice();
     let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
-    if !told.is_news(Instant::now(), (from, advice)) {
+    if !told.should_log(Instant::now(), (from, advice)) {
         return;
     }
     match advice {
@@ -114,15 +114,15 @@ async fn handshake(
 
 /// Recently logged refusals. Refused peers retry constantly, which would flood the log.
 #[derive(Debug, Default)]
-struct Told(BTreeMap<Line, Instant>);
+struct RefusalLog(BTreeMap<RefusalKey, Instant>);
 
-type Line = (SocketAddr, Option<&'static str>);
+type RefusalKey = (SocketAddr, Option<&'static str>);
 
-impl Told {
+impl RefusalLog {
     /// Whether to log this refusal. Once there are too many distinct ones, no more are logged.
-    fn is_news(&mut self, now: Instant, line: Line) -> bool {
-        self.0.retain(|_, at| now.saturating_duration_since(*at) < SAME_LINE);
-        if self.0.len() >= LINES || self.0.contains_key(&line) {
+    fn should_log(&mut self, now: Instant, line: RefusalKey) -> bool {
+        self.0.retain(|_, at| now.saturating_duration_since(*at) < LOG_INTERVAL);
+        if self.0.len() >= LOGGED_MAX || self.0.contains_key(&line) {
             return false;
         }
         self.0.insert(line, now);
@@ -139,7 +139,7 @@ enum Refused {
     #[error("the peer disconnected before it was admitted: {0}")]
     Left(#[from] quinn::WriteError),
     #[error("the handshake took longer than {HANDSHAKE_LIMIT:?}")]
-    Late,
+    TimedOut,
 }
 
 impl Refused {
@@ -175,14 +175,14 @@ impl Refused {
             Self::NotAMember(_) => {
                 Some("servers must present a certificate issued for this cluster")
             }
-            Self::Handshake(_) | Self::Left(_) | Self::Late => None,
+            Self::Handshake(_) | Self::Left(_) | Self::TimedOut => None,
         }
     }
 }
 
 async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Refused> {
     let connection = incoming.accept()?.await?;
-    if !speaks_server(&connection) {
+    if !is_server_protocol(&connection) {
         return Ok(Accepted::Client { connection });
     }
     let identity = identity(&connection, cluster).inspect_err(|reason| {
@@ -196,7 +196,7 @@ async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Re
     Ok(Accepted::Peer { connection, identity })
 }
 
-fn speaks_server(connection: &Connection) -> bool {
+fn is_server_protocol(connection: &Connection) -> bool {
     connection
         .handshake_data()
         .and_then(|data| data.downcast::<HandshakeData>().ok())

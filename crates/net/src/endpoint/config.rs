@@ -15,8 +15,8 @@ use ring::hmac;
 use socket2::{Domain, Protocol, Socket, Type};
 
 use super::error::BindError;
-use crate::hint::HintSocket;
 use crate::tls::ServerTls;
+use crate::unreachable::HintSocket;
 
 /// Default buffers of 208 KiB lose 0.3 to 1.5 % of packets on loopback at full rate, these none.
 const SOCKET_BUFFER_BYTES: usize = 4 << 20;
@@ -30,7 +30,7 @@ const STREAM_BYTES: u32 = 1_250_000;
 /// How many packets one acknowledgement covers, unless 25 ms pass first (draft-ietf-quic-ack-frequency). By default it
 /// covers two: a burst of four packets caused two acknowledgements, and these were half of all packets of a busy
 /// server.
-const PACKETS_AN_ACK: u32 = 10;
+const PACKETS_PER_ACK: u32 = 10;
 /// A packet counts as lost once this many later packets have arrived, or once a later packet has
 /// arrived and this many round trips have passed. With the defaults of 3 and 9/8 (RFC 9002, section
 /// 6.1), nearly every burst counted as lost on a path whose delay alternates between 60 and 140 ms.
@@ -41,7 +41,7 @@ const REORDERED_ROUND_TRIPS: f32 = 2.0;
 /// The minimum interval between stateless resets. A restarted server can reset the 20,000 clients
 /// of a full server in a second; with the default of 20 ms it would take minutes. Each reset is
 /// shorter than the packet it answers, so resets cannot be used for amplification.
-const RESETS_APART: Duration = Duration::from_micros(50);
+const RESET_INTERVAL: Duration = Duration::from_micros(50);
 /// A client opens one bidirectional stream.
 const CLIENT_STREAMS: u32 = 1;
 /// The receive window for a client: 5 Mbit/s at 100 ms.
@@ -62,7 +62,7 @@ const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
 pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
     bind_socket(address).map_err(|source| match source.kind() {
         io::ErrorKind::AddrInUse => BindError::AddressInUse { address },
-        io::ErrorKind::AddrNotAvailable => BindError::NotHere { address },
+        io::ErrorKind::AddrNotAvailable => BindError::AddressNotAvailable { address },
         _ => BindError::Socket { address, source },
     })
 }
@@ -115,18 +115,18 @@ pub(super) fn endpoint(
     config: EndpointConfig,
     accepting: Option<ServerConfig>,
 ) -> io::Result<(quinn::Endpoint, Arc<HintSocket>)> {
-    over(HintSocket::new(socket)?, config, accepting)
+    endpoint_on(HintSocket::new(socket)?, config, accepting)
 }
 
 /// Creates a dial-only endpoint that shares the hint channel of `first`.
-pub(super) fn beside(
+pub(super) fn secondary_endpoint(
     first: &HintSocket,
     socket: UdpSocket,
 ) -> io::Result<(quinn::Endpoint, Arc<HintSocket>)> {
-    over(first.beside(socket)?, EndpointConfig::default(), None)
+    endpoint_on(first.sharing_hints(socket)?, EndpointConfig::default(), None)
 }
 
-fn over(
+fn endpoint_on(
     socket: HintSocket,
     config: EndpointConfig,
     accepting: Option<ServerConfig>,
@@ -147,7 +147,7 @@ pub(super) fn server_endpoint(secret: &[u8; 32]) -> EndpointConfig {
     let ids = connection_ids(&secret);
     let mut config = EndpointConfig::new(Arc::new(reset));
     config.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(ids)));
-    config.min_reset_interval(RESETS_APART);
+    config.min_reset_interval(RESET_INTERVAL);
     config
 }
 
@@ -177,7 +177,7 @@ pub(super) fn admit_server(connection: &Connection) {
 }
 
 /// Reduces the send window of a client that is one of many at its address.
-pub fn crowd(connection: &Connection) {
+pub fn shrink_send_window(connection: &Connection) {
     connection.set_send_window(CROWDED_SEND_BYTES);
 }
 
@@ -199,7 +199,7 @@ fn transport() -> TransportConfig {
     transport.keep_alive_interval(Some(KEEP_ALIVE));
     transport.stream_receive_window(STREAM_BYTES.into());
     let mut acks = AckFrequencyConfig::default();
-    acks.ack_eliciting_threshold((PACKETS_AN_ACK - 1).into());
+    acks.ack_eliciting_threshold((PACKETS_PER_ACK - 1).into());
     acks.reordering_threshold((REORDERED_PACKETS - 1).into());
     transport.packet_threshold(REORDERED_PACKETS);
     transport.time_threshold(REORDERED_ROUND_TRIPS);

@@ -1,7 +1,7 @@
 //! Tests of endpoints over loopback, and their shared helpers.
 
 mod certificates;
-mod reach;
+mod dialling;
 mod streams;
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
@@ -10,10 +10,10 @@ use super::*;
 use crate::pki::{Authority, Fingerprint, SERVER_VALIDITY};
 
 /// Time limit for what should happen at once: only a failing test waits this long.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 async fn soon<T>(fact: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, fact).await.expect("it did not happen")
+    tokio::time::timeout(TIMEOUT, fact).await.expect("it did not happen")
 }
 
 fn authority(cluster: u128) -> Authority {
@@ -47,7 +47,7 @@ fn trust(fingerprint: Fingerprint) -> Trust {
 
 async fn peers(a: &Endpoint, b: &Endpoint) -> (Connection, Connection) {
     let address = b.local_addr().unwrap();
-    let (dialled, accepted) = tokio::join!(a.dial_peer(address, PATIENCE), soon(b.accept()));
+    let (dialled, accepted) = tokio::join!(a.dial_peer(address, TIMEOUT), soon(b.accept()));
     let Some(Accepted::Peer { connection, .. }) = accepted else { panic!("{accepted:?}") };
     (dialled.unwrap().0, connection)
 }
@@ -58,7 +58,7 @@ async fn attached(
     trust: &Trust,
     (server, address): (&Endpoint, SocketAddr),
 ) -> (Connection, Connection) {
-    let dialling = client.dial_server(address, trust, PATIENCE);
+    let dialling = client.dial_server(address, trust, TIMEOUT);
     let (dialled, accepted) = tokio::join!(dialling, soon(server.accept()));
     let Some(Accepted::Client { connection }) = accepted else { panic!("{accepted:?}") };
     (dialled.unwrap(), connection)

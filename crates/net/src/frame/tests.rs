@@ -56,13 +56,13 @@ async fn a_frame_longer_than_allowed_is_refused_until_more_is_allowed() {
     let frames = [frame(1, &[7; 9]), frame(2, &[7; 10]), frame(3, &[7; 20])];
     let bytes = encode(&frames);
     let mut reader = FrameReader::new(&bytes[..]);
-    reader.allow(10);
+    reader.set_max_length(10);
     assert_eq!(reader.next().await.unwrap().as_ref(), Some(&frames[0]), "kind and body count");
     for _ in 0..2 {
         let error = reader.next().await.unwrap_err();
         assert!(matches!(error, FrameError::TooLong { length: 11, max: 10 }), "{error}");
     }
-    reader.allow(21);
+    reader.set_max_length(21);
     assert_eq!(reader.next().await.unwrap().as_ref(), Some(&frames[1]), "nothing is lost");
     assert_eq!(reader.next().await.unwrap().as_ref(), Some(&frames[2]));
 }

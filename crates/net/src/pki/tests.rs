@@ -21,7 +21,7 @@ fn identity_and_validity_round_trip_through_a_certificate() {
     let (read, validity) = Identity::from_certificate(&der(&issued.cert_pem)).unwrap();
 
     assert_eq!(read, identity(1));
-    let left = validity.left(SystemTime::now());
+    let left = validity.remaining(SystemTime::now());
     let expected = SERVER_VALIDITY - Duration::from_secs(60)..=SERVER_VALIDITY;
     assert!(expected.contains(&left), "{left:?}");
 }

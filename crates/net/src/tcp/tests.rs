@@ -12,7 +12,7 @@ use crate::pki::{Authority, Fingerprint, Identity, SERVER_VALIDITY};
 use crate::tls::tests::over_tcp;
 
 /// Time limit for what should happen at once: only a failing test waits this long.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A server that sends back what comes, on a port of its own.
 struct Echo {
@@ -35,7 +35,7 @@ impl Echo {
                 // The client reports handshake errors.
                 if let Ok(stream) = tls.accept(stream).await {
                     let (from, to) = tokio::io::split(stream);
-                    echo(FrameReader::new(from), FrameWriter::new(Flushed::new(to))).await;
+                    echo(FrameReader::new(from), FrameWriter::new(FlushingSink::new(to))).await;
                 }
             }
         });
@@ -44,11 +44,11 @@ impl Echo {
 
     async fn dial(&self, pinned: Fingerprint) -> Result<(Incoming, Outgoing), DialError> {
         let trust = Trust::pinned(pinned).unwrap();
-        dial_name(&self.address.to_string(), Port::Named, &[], &trust, PATIENCE).await
+        dial_name(&self.address.to_string(), Port::Named, &[], &trust, TIMEOUT).await
     }
 }
 
-async fn echo<R, W>(mut from: FrameReader<R>, mut to: FrameWriter<Flushed<W>>)
+async fn echo<R, W>(mut from: FrameReader<R>, mut to: FrameWriter<FlushingSink<W>>)
 where
     R: tokio::io::AsyncRead + Unpin,
     W: tokio::io::AsyncWrite + Unpin + Send,
@@ -91,7 +91,7 @@ async fn http_only_port_is_an_incompatible_server() {
     for protocols in web {
         let server = Echo::start(protocols).await;
         let error = server.dial(server.authority.fingerprint()).await.unwrap_err();
-        assert_eq!(error, DialError::Unintelligible { address: server.address });
+        assert_eq!(error, DialError::IncompatibleVersion { address: server.address });
     }
 }
 
@@ -111,6 +111,6 @@ fn port_443_is_tried_once_and_not_on_loopback() {
     let at = |texts: &[&str]| texts.iter().map(|text| text.parse().unwrap()).collect::<Vec<_>>();
     let addresses =
         ["10.0.0.1:7400", "10.0.0.2:443", "127.0.0.1:7400", "[::1]:7400", "[fd00::1]:7400"];
-    assert_eq!(Port::Named.of(at(&addresses)), at(&addresses));
-    assert_eq!(Port::Https.of(at(&addresses)), at(&["10.0.0.1:443", "[fd00::1]:443"]));
+    assert_eq!(Port::Named.select(at(&addresses)), at(&addresses));
+    assert_eq!(Port::Https.select(at(&addresses)), at(&["10.0.0.1:443", "[fd00::1]:443"]));
 }

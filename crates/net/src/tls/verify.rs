@@ -52,19 +52,19 @@ fn algorithms() -> WebPkiSupportedAlgorithms {
 
 /// Standard verification, at the time chosen by [`verification_time`].
 #[derive(Debug)]
-pub(super) struct Peers<V: ?Sized> {
+pub(super) struct PeerVerifier<V: ?Sized> {
     pub(super) inner: Arc<V>,
     pub(super) own: Validity,
 }
 
-impl<V: ?Sized> Peers<V> {
+impl<V: ?Sized> PeerVerifier<V> {
     fn at(&self, now: UnixTime, shown: &CertificateDer<'_>) -> UnixTime {
         // The verification rejects anything that is not a certificate.
-        Validity::of(shown).map_or(now, |other| judged_at(now, Some(self.own), other))
+        Validity::of(shown).map_or(now, |other| verification_time(now, Some(self.own), other))
     }
 }
 
-impl ClientCertVerifier for Peers<dyn ClientCertVerifier> {
+impl ClientCertVerifier for PeerVerifier<dyn ClientCertVerifier> {
     fn offer_client_auth(&self) -> bool {
         self.inner.offer_client_auth()
     }
@@ -89,7 +89,7 @@ impl ClientCertVerifier for Peers<dyn ClientCertVerifier> {
     verify_signatures!();
 }
 
-impl ServerCertVerifier for Peers<WebPkiServerVerifier> {
+impl ServerCertVerifier for PeerVerifier<WebPkiServerVerifier> {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -108,11 +108,11 @@ impl ServerCertVerifier for Peers<WebPkiServerVerifier> {
 /// Finds the pinned authority among the certificates shown and verifies the server's against it
 /// alone.
 #[derive(Debug)]
-pub(super) struct Pinned {
+pub(super) struct PinnedVerifier {
     pub(super) fingerprint: Fingerprint,
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -133,7 +133,7 @@ impl ServerCertVerifier for Pinned {
         roots.add(authority.clone().into_owned())?;
         let validity = Validity::of(end_entity)
             .map_err(|_| Error::InvalidCertificate(CertificateError::BadEncoding))?;
-        verify_leaf(end_entity, &roots, &name, judged_at(now, None, validity))?;
+        verify_leaf(end_entity, &roots, &name, verification_time(now, None, validity))?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -160,11 +160,11 @@ pub(super) fn verify_leaf(
 /// clock says. Only a clock can tell whether it has expired. A server whose own certificate appears
 /// expired cannot trust its clock, so it accepts any certificate whose validity overlaps its own.
 /// If its clock is right it gains nothing, since the others reject it. (docs/decisions/0010)
-fn judged_at(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
-    let (begins, ends) = (unix(other.begins()), unix(other.ends()));
+fn verification_time(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
+    let (begins, ends) = (unix(other.not_before()), unix(other.not_after()));
     let at = now.max(begins);
     match own {
-        Some(own) if now > unix(own.ends()) && ends >= unix(own.begins()) => at.min(ends),
+        Some(own) if now > unix(own.not_after()) && ends >= unix(own.not_before()) => at.min(ends),
         _ => at,
     }
 }
@@ -184,8 +184,8 @@ mod tests {
     fn expired_certificate_is_accepted_only_if_ours_expired_too() {
         let at = |now: u64, own: Option<Validity>, other: Validity| {
             let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now));
-            let at = judged_at(now, own, other);
-            at >= unix(other.begins()) && at <= unix(other.ends())
+            let at = verification_time(now, own, other);
+            at >= unix(other.not_before()) && at <= unix(other.not_after())
         };
         let own = Some(good(100, 200));
         assert!(at(150, own, good(100, 160)));

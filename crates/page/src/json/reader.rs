@@ -14,27 +14,27 @@ use serde::forward_to_deserialize_any;
 
 /// The input is not JSON of the expected type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Unread;
+pub(crate) struct InvalidJson;
 
-impl fmt::Display for Unread {
+impl fmt::Display for InvalidJson {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("invalid request from the web app")
     }
 }
 
-impl std::error::Error for Unread {}
+impl std::error::Error for InvalidJson {}
 
-impl de::Error for Unread {
+impl de::Error for InvalidJson {
     fn custom<T: fmt::Display>(_why: T) -> Self {
         Self
     }
 }
 
 /// Parses a complete JSON text.
-pub(crate) fn read<T: DeserializeOwned>(json: &str) -> Result<T, Unread> {
+pub(crate) fn read<T: DeserializeOwned>(json: &str) -> Result<T, InvalidJson> {
     let mut reader = Reader { rest: json };
     let value = T::deserialize(&mut reader)?;
-    if reader.rest.is_empty() { Ok(value) } else { Err(Unread) }
+    if reader.rest.is_empty() { Ok(value) } else { Err(InvalidJson) }
 }
 
 struct Reader<'a> {
@@ -46,23 +46,23 @@ impl Reader<'_> {
         self.rest.starts_with(begin)
     }
 
-    fn take(&mut self, expected: &str) -> Result<(), Unread> {
-        self.rest = self.rest.strip_prefix(expected).ok_or(Unread)?;
+    fn take(&mut self, expected: &str) -> Result<(), InvalidJson> {
+        self.rest = self.rest.strip_prefix(expected).ok_or(InvalidJson)?;
         Ok(())
     }
 
-    fn number(&mut self) -> Result<u64, Unread> {
+    fn number(&mut self) -> Result<u64, InvalidJson> {
         let is_over = |c: char| !c.is_ascii_digit();
         let (digits, rest) = self.rest.split_at(self.rest.find(is_over).unwrap_or(self.rest.len()));
         self.rest = rest;
-        digits.parse().map_err(|_| Unread)
+        digits.parse().map_err(|_| InvalidJson)
     }
 
-    fn text(&mut self) -> Result<String, Unread> {
+    fn text(&mut self) -> Result<String, InvalidJson> {
         self.take("\"")?;
         let mut text = String::new();
         loop {
-            let (plain, rest) = self.rest.split_at(self.rest.find(['"', '\\']).ok_or(Unread)?);
+            let (plain, rest) = self.rest.split_at(self.rest.find(['"', '\\']).ok_or(InvalidJson)?);
             text.push_str(plain);
             self.rest = rest;
             if self.take("\"").is_ok() {
@@ -74,9 +74,9 @@ impl Reader<'_> {
     }
 
     /// Parses the escape sequence after a backslash.
-    fn escaped(&mut self) -> Result<char, Unread> {
+    fn escaped(&mut self) -> Result<char, InvalidJson> {
         let mut rest = self.rest.chars();
-        let sign = rest.next().ok_or(Unread)?;
+        let sign = rest.next().ok_or(InvalidJson)?;
         self.rest = rest.as_str();
         Ok(match sign {
             'b' => '\u{8}',
@@ -85,9 +85,9 @@ impl Reader<'_> {
             'r' => '\r',
             't' => '\t',
             'u' => {
-                let (digits, rest) = self.rest.split_at_checked(4).ok_or(Unread)?;
+                let (digits, rest) = self.rest.split_at_checked(4).ok_or(InvalidJson)?;
                 self.rest = rest;
-                let code = u32::from_str_radix(digits, 16).map_err(|_| Unread)?;
+                let code = u32::from_str_radix(digits, 16).map_err(|_| InvalidJson)?;
                 // An invalid code point is a surrogate whose other half was deleted.
                 char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER)
             }
@@ -97,9 +97,9 @@ impl Reader<'_> {
 }
 
 impl<'de> Deserializer<'de> for &mut Reader<'_> {
-    type Error = Unread;
+    type Error = InvalidJson;
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unread> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, InvalidJson> {
         if self.is_at('"') {
             return visitor.visit_string(self.text()?);
         }
@@ -119,7 +119,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
         visitor.visit_u64(self.number()?)
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unread> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, InvalidJson> {
         if self.take("null").is_ok() { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
@@ -127,7 +127,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
         self,
         _name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Unread> {
+    ) -> Result<V::Value, InvalidJson> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -137,7 +137,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
         _name: &'static str,
         _variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unread> {
+    ) -> Result<V::Value, InvalidJson> {
         if self.is_at('"') {
             return visitor.visit_enum(self);
         }
@@ -154,12 +154,12 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
 
 /// Commas are skipped without validation, since `JSON.stringify` omits none.
 impl<'de> SeqAccess<'de> for Reader<'_> {
-    type Error = Unread;
+    type Error = InvalidJson;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(
         &mut self,
         seed: T,
-    ) -> Result<Option<T::Value>, Unread> {
+    ) -> Result<Option<T::Value>, InvalidJson> {
         if self.is_at(']') {
             return Ok(None);
         }
@@ -170,12 +170,12 @@ impl<'de> SeqAccess<'de> for Reader<'_> {
 }
 
 impl<'de> MapAccess<'de> for Reader<'_> {
-    type Error = Unread;
+    type Error = InvalidJson;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(
         &mut self,
         seed: K,
-    ) -> Result<Option<K::Value>, Unread> {
+    ) -> Result<Option<K::Value>, InvalidJson> {
         if self.is_at('}') {
             return Ok(None);
         }
@@ -183,30 +183,39 @@ impl<'de> MapAccess<'de> for Reader<'_> {
         seed.deserialize(self).map(Some)
     }
 
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Unread> {
+    fn next_value_seed<V: DeserializeSeed<'de>>(
+        &mut self,
+        seed: V,
+    ) -> Result<V::Value, InvalidJson> {
         self.take(":")?;
         seed.deserialize(self)
     }
 }
 
 impl<'de> EnumAccess<'de> for &mut Reader<'_> {
-    type Error = Unread;
+    type Error = InvalidJson;
     type Variant = Self;
 
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Unread> {
+    fn variant_seed<V: DeserializeSeed<'de>>(
+        self,
+        seed: V,
+    ) -> Result<(V::Value, Self), InvalidJson> {
         let variant = seed.deserialize(&mut *self)?;
         Ok((variant, self))
     }
 }
 
 impl<'de> VariantAccess<'de> for &mut Reader<'_> {
-    type Error = Unread;
+    type Error = InvalidJson;
 
-    fn unit_variant(self) -> Result<(), Unread> {
+    fn unit_variant(self) -> Result<(), InvalidJson> {
         Ok(())
     }
 
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Unread> {
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(
+        self,
+        seed: T,
+    ) -> Result<T::Value, InvalidJson> {
         self.take(":")?;
         seed.deserialize(self)
     }
@@ -215,7 +224,7 @@ impl<'de> VariantAccess<'de> for &mut Reader<'_> {
         self,
         _fields: usize,
         visitor: V,
-    ) -> Result<V::Value, Unread> {
+    ) -> Result<V::Value, InvalidJson> {
         self.take(":")?;
         self.deserialize_any(visitor)
     }
@@ -224,7 +233,7 @@ impl<'de> VariantAccess<'de> for &mut Reader<'_> {
         self,
         _fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unread> {
+    ) -> Result<V::Value, InvalidJson> {
         self.take(":")?;
         self.deserialize_any(visitor)
     }
@@ -270,7 +279,7 @@ mod tests {
             "[]",
         ];
         for json in others.into_iter().chain(more) {
-            assert_eq!(read::<Action>(json), Err(Unread), "{json}");
+            assert_eq!(read::<Action>(json), Err(InvalidJson), "{json}");
         }
     }
 }

@@ -28,7 +28,7 @@ struct Page {
     /// Servers whose hosts are gone, so that nothing is answered.
     silent: Vec<&'static str>,
     dialled: Vec<String>,
-    said: Vec<Send>,
+    sent: Vec<Send>,
     pings: u32,
     refusal: Option<(Code, &'static str)>,
     visitor: Visitor,
@@ -37,7 +37,7 @@ struct Page {
     token: Vec<u8>,
     drafts: Vec<u8>,
     outbox: Vec<u8>,
-    ended: Option<Over>,
+    ended: Option<EndReason>,
 }
 
 impl Page {
@@ -49,7 +49,7 @@ impl Page {
         let config = Config { pages, seed: 1, token, drafts, left, visitor };
         self.machine = Some(Machine::new(config));
         self.at_ms = 0.0;
-        self.pass(0.0);
+        self.advance(0.0);
         self
     }
 
@@ -64,7 +64,7 @@ impl Page {
     }
 
     /// Advances the clock and fires the state machine's timers.
-    fn pass(&mut self, ms: f64) {
+    fn advance(&mut self, ms: f64) {
         let until = self.at_ms + ms;
         self.work();
         while let Some(at) = self.machine().next_deadline().filter(|at| *at <= until) {
@@ -104,7 +104,7 @@ impl Page {
         let now = self.at_ms;
         while let Some(step) = self.machine().poll() {
             match step {
-                Do::Dial(conn, page) => {
+                HostCommand::Dial(conn, page) => {
                     self.dialled.push(page.clone());
                     if self.dead.contains(&page.as_str()) {
                         self.machine().disconnected(now, conn, "refused".into());
@@ -113,22 +113,22 @@ impl Page {
                         self.machine().connected(now, conn);
                     }
                 }
-                Do::Send(conn, message) => {
+                HostCommand::Send(conn, message) => {
                     for item in self.answers(conn, &message) {
                         self.machine().bytes_in(now, conn, &frame(&item).unwrap());
                     }
                 }
-                Do::HangUp(conn) => {
+                HostCommand::HangUp(conn) => {
                     self.conns.remove(&conn);
                 }
-                Do::KeepDrafts(drafts) => self.drafts = drafts,
-                Do::KeepOutbox(batch, outbox) => {
+                HostCommand::KeepDrafts(drafts) => self.drafts = drafts,
+                HostCommand::KeepOutbox(batch, outbox) => {
                     self.outbox = outbox;
                     self.machine().kept(now, batch);
                 }
-                Do::KeepToken(token) => self.token = token,
-                Do::Changed | Do::Call(_) => {}
-                Do::Ended(over) => self.ended = Some(over),
+                HostCommand::KeepToken(token) => self.token = token,
+                HostCommand::Changed | HostCommand::Call(_) => {}
+                HostCommand::Ended(over) => self.ended = Some(over),
             }
         }
     }
@@ -138,7 +138,7 @@ impl Page {
         if self.silent.contains(&page.as_str()) {
             return vec![];
         }
-        let mut frames = Frames::default();
+        let mut frames = FrameBuffer::default();
         frames.add(message);
         let mut items = Vec::new();
         while let Some((kind, body)) = frames.next().unwrap() {
@@ -170,7 +170,7 @@ impl Page {
             }
             Request::Feature(asked) => Item::Done(Plain { request: asked.request }),
             Request::Send(send) => {
-                self.said.push(send);
+                self.sent.push(send);
                 return None;
             }
             _ => return None,
@@ -182,8 +182,8 @@ impl Page {
         serde_json::from_str(&screen).unwrap()
     }
 
-    fn said(&self) -> Vec<(&str, Mid)> {
-        self.said.iter().map(|send| (send.text.as_str(), send.mid)).collect()
+    fn sent(&self) -> Vec<(&str, Mid)> {
+        self.sent.iter().map(|send| (send.text.as_str(), send.mid)).collect()
     }
 }
 
@@ -228,9 +228,9 @@ fn starts_at_own_server_and_fails_over() {
 fn unacknowledged_message_is_resent_once_by_next_tab() {
     let mut page = Page::default().open();
     page.types("anchor is out");
-    let said: Vec<Mid> = page.said().iter().map(|(_, mid)| *mid).collect();
+    let said: Vec<Mid> = page.sent().iter().map(|(_, mid)| *mid).collect();
     let page = page.close().open();
-    assert_eq!(page.said(), [("anchor is out", said[0])]);
+    assert_eq!(page.sent(), [("anchor is out", said[0])]);
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn message_sent_offline_waits_for_next_tab() {
     page.kill(S1);
     page.types("is anybody there");
     let page = page.close().open();
-    assert_eq!(page.said().iter().map(|(text, _)| *text).collect::<Vec<_>>(), ["is anybody there"]);
+    assert_eq!(page.sent().iter().map(|(text, _)| *text).collect::<Vec<_>>(), ["is anybody there"]);
 }
 
 #[test]
@@ -258,30 +258,30 @@ fn hidden_tab_pings_rarely_but_detects_vanished_server() {
     let mut page = Page::default().open();
     let now = page.at_ms;
     page.machine().sees(now, Visibility::Hidden);
-    page.pass(60_000.0);
+    page.advance(60_000.0);
     page.pings = 0;
-    page.pass(300_000.0);
+    page.advance(300_000.0);
     assert!((8..=24).contains(&page.pings), "{} pings", page.pings);
     page.silent = vec![S1];
-    page.pass(40_000.0);
+    page.advance(40_000.0);
     assert_eq!(page.dialled.last().unwrap(), S2);
 }
 
 #[test]
 fn a_frozen_server_is_left_in_time_to_resend_within_3_seconds() {
     let mut page = Page::default().open();
-    page.pass(5000.0);
+    page.advance(5000.0);
     page.silent = vec![S1];
     page.types(&"x".repeat(9000));
-    page.pass(2300.0);
+    page.advance(2300.0);
     assert_eq!(page.dialled, [S1, S2]);
-    assert_eq!(page.said.len(), 1);
+    assert_eq!(page.sent.len(), 1);
 
     // The upload may have caused the delay, so this time it gets the nine seconds of a slow link.
     page.silent = vec![S2];
-    page.pass(9000.0);
+    page.advance(9000.0);
     assert_eq!(page.dialled, [S1, S2]);
-    page.pass(3000.0);
+    page.advance(3000.0);
     assert_eq!(page.dialled, [S1, S2, S1]);
 }
 
@@ -291,7 +291,7 @@ fn waking_probes_server_and_fails_over_quickly() {
     page.silent = vec![S1];
     let now = page.at_ms;
     page.machine().woke(now);
-    page.pass(1600.0);
+    page.advance(1600.0);
     assert_eq!(page.dialled, [S1, S2]);
 }
 
@@ -305,22 +305,22 @@ fn slow_link_is_kept_when_tab_becomes_visible() {
         let now = page.at_ms;
         page.machine().bytes_in(now, conn, piece);
         page.machine().sees(now, Visibility::Visible);
-        page.pass(1000.0);
+        page.advance(1000.0);
     }
     assert_eq!(page.dialled, [S1]);
-    page.pass(1100.0);
+    page.advance(1100.0);
     let now = page.at_ms;
     page.machine().sees(now, Visibility::Visible);
-    page.pass(1600.0);
+    page.advance(1600.0);
     assert_eq!(page.dialled, [S1, S2], "nothing came for a while");
 }
 
 #[test]
 fn foreign_token_is_distinguished_from_other_rejections() {
     for (code, why, over) in [
-        (Code::BadToken, STRANGE, Over::Stranger(STRANGE.into())),
-        (Code::BadToken, "taken back", Over::Locked("taken back".into())),
-        (Code::Forbidden, "no", Over::Refused("no".into())),
+        (Code::BadToken, FOREIGN_TOKEN, EndReason::Stranger(FOREIGN_TOKEN.into())),
+        (Code::BadToken, "taken back", EndReason::Locked("taken back".into())),
+        (Code::Forbidden, "no", EndReason::Refused("no".into())),
     ] {
         let page = Page { refusal: Some((code, why)), token: vec![9], ..Page::default() };
         assert_eq!(page.open().ended, Some(over));
@@ -333,7 +333,7 @@ fn foreign_outbox_does_not_lock_user_out() {
     let said = Note::Said { nth: 1, to, text, level: Level::Stored };
     let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), said]);
     let page = Page { outbox, ..Page::default() }.open();
-    assert!(matches!(page.ended, Some(Over::Refused(_))), "{:?}", page.ended);
+    assert!(matches!(page.ended, Some(EndReason::Refused(_))), "{:?}", page.ended);
     assert_eq!(page.close().open().screen()["connection"], "connected");
 }
 
@@ -356,7 +356,7 @@ fn time_on_welcome_screen_is_not_an_outage() {
 #[test]
 fn connection_errors_are_worded_for_browsers() {
     let mut page = Page { silent: vec![S1], ..Page::default() }.open();
-    page.pass(150.0);
+    page.advance(150.0);
     let why = &page.screen()["connection"]["connecting"]["errors"];
     assert_eq!(*why, serde_json::json!([format!("{S1}: not responding")]));
 }

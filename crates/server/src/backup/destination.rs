@@ -7,8 +7,8 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _, OpenOptionsExt as _}
 use std::path::{Path, PathBuf};
 
 use super::BackupError;
-use super::file::{Summary, verify, verify_from};
-use crate::files::{self, FileError};
+use super::format::{Summary, verify, verify_from};
+use crate::system::files::{self, FileError};
 
 /// What `backup --out` names.
 #[derive(Debug)]
@@ -107,7 +107,7 @@ fn replace(
     let written = write_part(&part, write).map_err(FileError::new(&part, "writing"));
     let made =
         written.map_err(BackupError::from).and_then(|()| verify(&part)).and_then(|summary| {
-            let renamed = fs::rename(&part, out).and_then(|()| files::sync_name(out));
+            let renamed = fs::rename(&part, out).and_then(|()| files::sync_parent(out));
             renamed.map_err(FileError::new(out, "renaming"))?;
             Ok(summary)
         });

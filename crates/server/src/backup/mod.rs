@@ -11,9 +11,9 @@
 //! cut at one moment: all that was durable when the backup began, nothing that came later.
 
 mod destination;
-mod file;
+mod format;
 mod restore;
-mod room;
+mod free_space;
 
 use std::io::{self, Write as _};
 use std::path::PathBuf;
@@ -22,26 +22,26 @@ use std::time::SystemTime;
 
 use chatty_core::event::Event;
 use chatty_core::id::{ClusterId, Generation, Log, ServerId, Slot};
-use chatty_core::store::{Query, Reader, Rows, Store, StoreError, Walk};
+use chatty_core::store::{ChainVerifier, Query, Reader, Rows, Store, StoreError};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::check::CheckError;
+use crate::commands::check::CheckError;
 use crate::config::Config;
-use crate::control::{self, AskError};
-use crate::credentials;
+use crate::control::{self, ControlError};
 use crate::data_dir::{self, DataDir};
-use crate::file_owner::as_owner_of;
-use crate::files::FileError;
-use crate::inbox::Held;
+use crate::identity::credentials;
 use crate::init::InitError;
+use crate::runtime::inbox::DiskSnapshot;
 use crate::store;
-use crate::wall::unix_ms;
-use file::Sealed;
-use room::Sparing;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::FileError;
+use crate::system::wall_clock::unix_ms;
+use format::RecordWriter;
+use free_space::ReserveGuard;
 
 pub use destination::Destination;
-pub use file::{Summary, verify, verify_from};
+pub use format::{Summary, verify, verify_from};
 pub use restore::restore;
 
 /// The first bytes of a backup.
@@ -52,7 +52,7 @@ const MAGIC_CHANGES: &[u8; 16] = b"chatty backup 2\n";
 /// Bytes of events in a piece.
 const PIECE_BYTES: usize = 256 * 1024;
 /// Pieces to read ahead.
-const AHEAD: usize = 4;
+const READ_AHEAD: usize = 4;
 
 /// The server that a backup was taken from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,7 +108,7 @@ pub enum BackupError {
     },
     /// The file is truncated.
     #[error("{}: the backup is truncated after {at} bytes; take another one", file.display())]
-    CutOff {
+    Truncated {
         /// The file.
         file: PathBuf,
         /// Its length.
@@ -157,7 +157,7 @@ pub enum BackupError {
         "the certificate belongs to server {server}, which the cluster already knows with different data; give \
          it a new identity first: chatty-server reissue --dir DIR {slot} (or restore with --dir DIR)"
     )]
-    NotNew {
+    IdentityNotNew {
         /// The server's ID.
         server: ServerId,
         /// The server's name.
@@ -173,7 +173,7 @@ pub enum BackupError {
     },
     /// The new certificate was written to where the server does not look for it.
     #[error("the new certificate is in {}; copy it and its key to {}, then restore without --dir", issued.display(), wanted.display())]
-    Elsewhere {
+    CertificateElsewhere {
         /// The path of the new certificate.
         issued: PathBuf,
         /// The path in the server's configuration.
@@ -187,7 +187,7 @@ pub enum BackupError {
     Check(#[from] CheckError),
     /// The running server refused.
     #[error(transparent)]
-    Ask(#[from] AskError),
+    Control(#[from] ControlError),
     /// The database failed.
     #[error("{}: {source}", data.display())]
     Store {
@@ -202,9 +202,9 @@ pub enum BackupError {
 pub(crate) fn read(
     reader: impl Reader + 'static,
     source: Source,
-    held: Held,
+    held: DiskSnapshot,
 ) -> mpsc::Receiver<Vec<u8>> {
-    let (to, pieces) = mpsc::channel(AHEAD);
+    let (to, pieces) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
         produce(&reader, source, &held, |bytes| to.blocking_send(bytes).is_ok());
     });
@@ -212,8 +212,13 @@ pub(crate) fn read(
 }
 
 /// Produces a backup. `take` receives its bytes and returns whether to continue.
-fn produce(reader: &impl Reader, source: Source, held: &Held, take: impl FnMut(Vec<u8>) -> bool) {
-    let mut to = Sealed::new(take, if held.uses_changes { MAGIC_CHANGES } else { MAGIC });
+fn produce(
+    reader: &impl Reader,
+    source: Source,
+    held: &DiskSnapshot,
+    take: impl FnMut(Vec<u8>) -> bool,
+) {
+    let mut to = RecordWriter::new(take, if held.uses_changes { MAGIC_CHANGES } else { MAGIC });
     if let Err(why) = pieces(reader, source, held, &mut to) {
         tracing::error!("backup failed: {why}");
         to.put(&Record::Failed(why));
@@ -223,15 +228,15 @@ fn produce(reader: &impl Reader, source: Source, held: &Held, take: impl FnMut(V
 fn pieces<T: FnMut(Vec<u8>) -> bool>(
     reader: &impl Reader,
     source: Source,
-    held: &Held,
-    to: &mut Sealed<T>,
+    held: &DiskSnapshot,
+    to: &mut RecordWriter<T>,
 ) -> Result<(), String> {
     let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
     let taken_ms = unix_ms(SystemTime::now());
     to.put(&Record::Head { source, taken_ms, holders });
     let mut count = 0;
     for (log, upto) in held.vector.iter() {
-        let mut walk = Walk::START;
+        let mut walk = ChainVerifier::START;
         while walk.next <= upto {
             let base = walk.next;
             let query = Query::Events { log, from: base, to: upto, bytes_max: PIECE_BYTES };
@@ -240,7 +245,7 @@ fn pieces<T: FnMut(Vec<u8>) -> bool>(
                 Rows::Failed(why) => return Err(why),
                 _ => return Err(format!("event {base} of log {log} is missing")),
             };
-            if !entries.iter().all(|entry| walk.pass(entry)) {
+            if !entries.iter().all(|entry| walk.verify(entry)) {
                 return Err(format!(
                     "event {} of log {log} does not match its hash chain",
                     walk.next
@@ -265,9 +270,9 @@ fn pieces<T: FnMut(Vec<u8>) -> bool>(
 pub fn backup(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
     match control::backup(config) {
         Ok(mut bytes) => {
-            out.save(|to| io::copy(&mut bytes, &mut Sparing::new(config, out, to)).map(drop))
+            out.save(|to| io::copy(&mut bytes, &mut ReserveGuard::new(config, out, to)).map(drop))
         }
-        Err(AskError::NotRunning { .. }) => backup_stopped(config, out),
+        Err(ControlError::NotRunning { .. }) => backup_stopped(config, out),
         Err(error) => Err(error.into()),
     }
 }
@@ -282,7 +287,7 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
     let opened = as_owner_of(&config.data, || store::open_to_read(&data.database()));
     let mut store = opened.map_err(broken)?;
     let loaded = store.load().map_err(broken)?;
-    let held = Held {
+    let held = DiskSnapshot {
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
         uses_changes: loaded.uses_changes(),
         holders: loaded.slots,
@@ -293,7 +298,7 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
         server: proof.identity.server,
     };
     out.save(|to| {
-        let mut to = Sparing::new(config, out, to);
+        let mut to = ReserveGuard::new(config, out, to);
         let mut failed = Ok(());
         produce(&store.reader(), source, &held, |bytes| {
             failed = to.write_all(&bytes);

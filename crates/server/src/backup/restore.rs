@@ -7,25 +7,25 @@ use std::io;
 use std::path::Path;
 
 use chatty_core::id::ClusterId;
-use chatty_core::store::{Batch, SlotHolder, Store};
+use chatty_core::store::{Batch, NameHolder, Store};
 
 use super::BackupError;
-use super::file::{Summary, scan, verify};
-use crate::check::CheckError;
+use super::format::{Summary, scan, verify};
+use crate::commands::check::CheckError;
 use crate::config::Config;
-use crate::credentials;
 use crate::data_dir::{self, DataDir};
-use crate::file_owner::as_owner_of;
-use crate::files::{self, FileError};
+use crate::identity::credentials;
 use crate::init;
 use crate::store::FjallStore;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, FileError};
 
 /// The database while it is being written.
 const UNFINISHED: &str = "db.new";
 /// The data folder's identity file.
 const IDENTITY: &str = "identity.toml";
 /// The high-water mark beside the database.
-const HIGH: &str = "db.high";
+const HIGH_WATER_MARK: &str = "db.high";
 
 /// Restores a backup into the empty data folder of a server that is new: its certificate was
 /// issued for it, or is issued here by the authority in the cluster's folder. The backup is checked
@@ -52,13 +52,16 @@ pub fn restore(
         let held = credentials::load(config).map_err(CheckError::from)?;
         if held.identity != issued {
             let issued = init::Layout::of(dir).server(&config.name).cert();
-            return Err(BackupError::Elsewhere { issued, wanted: config.certificate.clone() });
+            return Err(BackupError::CertificateElsewhere {
+                issued,
+                wanted: config.certificate.clone(),
+            });
         }
     }
     let identity = credentials::load(config).map_err(CheckError::from)?.identity;
     check_cluster(&summary, identity.cluster)?;
     if summary.servers.contains(&identity.server) {
-        return Err(BackupError::NotNew { server: identity.server, slot: identity.slot });
+        return Err(BackupError::IdentityNotNew { server: identity.server, slot: identity.slot });
     }
 
     clear(&config.data)?;
@@ -67,7 +70,7 @@ pub fn restore(
     // Build the database under a temporary name, so that it appears atomically.
     let new = config.data.join(UNFINISHED);
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
-    let slots = summary.holders.iter().map(|(slot, server, generation)| SlotHolder {
+    let slots = summary.holders.iter().map(|(slot, server, generation)| NameHolder {
         slot: slot.clone(),
         server: *server,
         generation: *generation,
@@ -125,7 +128,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
             "control.sock.new",
             IDENTITY,
             "identity.toml.new",
-            HIGH,
+            HIGH_WATER_MARK,
             UNFINISHED,
             // mkfs creates this on a dedicated volume.
             "lost+found",
@@ -139,7 +142,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
 
 /// Removes the leftovers of an interrupted restore, after `check_empty` has passed.
 fn clear(data: &Path) -> Result<(), FileError> {
-    for file in [data.join(IDENTITY), data.join(HIGH)] {
+    for file in [data.join(IDENTITY), data.join(HIGH_WATER_MARK)] {
         files::remove(&file).map_err(FileError::new(&file, "removing"))?;
     }
     let unfinished = data.join(UNFINISHED);

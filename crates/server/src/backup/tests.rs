@@ -39,7 +39,7 @@ fn entries(log: Log, count: u64) -> Vec<Entry> {
 }
 
 /// Creates a store with this many events in each of two logs, and its snapshot.
-fn store(dir: &Path, count: u64) -> (FjallStore, Held) {
+fn store(dir: &Path, count: u64) -> (FjallStore, DiskSnapshot) {
     let mut store = FjallStore::open(dir).unwrap();
     for origin in [1, 2] {
         let entries = entries(Log::of(Origin::new(origin)), count);
@@ -47,10 +47,10 @@ fn store(dir: &Path, count: u64) -> (FjallStore, Held) {
     }
     let loaded = store.load().unwrap();
     let vector = Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
-    (store, Held { vector, holders: Vec::new(), uses_changes: false })
+    (store, DiskSnapshot { vector, holders: Vec::new(), uses_changes: false })
 }
 
-fn save(store: &FjallStore, held: &Held, out: &Path) -> Result<Summary, BackupError> {
+fn save(store: &FjallStore, held: &DiskSnapshot, out: &Path) -> Result<Summary, BackupError> {
     Destination::open(out)?.save(|to| {
         let mut done = Ok(());
         produce(&store.reader(), source(), held, |bytes| {
@@ -75,7 +75,7 @@ fn backup_contains_only_the_snapshot_at_its_start() {
     assert_eq!(summary.bytes, fs::metadata(&out).unwrap().len());
     assert_eq!(verify(&out).unwrap(), summary);
     let mut read = Vec::new();
-    file::scan(&out, |entries| {
+    format::scan(&out, |entries| {
         read.extend(entries.into_iter().map(|entry| (entry.log, entry.event.seq)));
         Ok(())
     })
@@ -91,10 +91,10 @@ fn backup_with_feature_changes_has_a_newer_magic() {
     let (store, held) = store(&dir.path().join("db"), 3);
     for (uses_changes, magic) in [(false, "chatty backup 1\n"), (true, "chatty backup 2\n")] {
         let out = dir.path().join("backup");
-        let held = Held { vector: held.vector.clone(), holders: Vec::new(), uses_changes };
+        let held = DiskSnapshot { vector: held.vector.clone(), holders: Vec::new(), uses_changes };
         let saved = save(&store, &held, &out).unwrap();
         assert!(std::fs::read(&out).unwrap().starts_with(magic.as_bytes()));
-        assert_eq!((file::verify(&out).unwrap(), saved.events), (saved.clone(), 6));
+        assert_eq!((format::verify(&out).unwrap(), saved.events), (saved.clone(), 6));
     }
 }
 
@@ -116,7 +116,7 @@ fn a_flipped_bit_or_a_missing_end_anywhere_is_refused() {
 
         fs::write(&bad, &whole[..at]).unwrap();
         let error = verify(&bad).expect_err(&format!("cut after {at} bytes"));
-        let fits = matches!(error, BackupError::CutOff { .. } | BackupError::NotABackup { .. });
+        let fits = matches!(error, BackupError::Truncated { .. } | BackupError::NotABackup { .. });
         assert!(fits, "{error}");
     }
     let mut longer = whole.clone();
@@ -137,7 +137,7 @@ fn failed_backup_does_not_replace_the_old_one() {
 
     // More than is there.
     let log = Log::of(Origin::new(1));
-    let more = Held { vector: Arc::new([(log, 6)].into_iter().collect()), ..held };
+    let more = DiskSnapshot { vector: Arc::new([(log, 6)].into_iter().collect()), ..held };
     let error = save(&store, &more, &out).unwrap_err();
 
     assert!(error.to_string().contains("event 6"), "{error}");
@@ -157,7 +157,7 @@ fn folder_as_destination_is_rejected_before_writing() {
 fn restore_with_another_clusters_folder_reissues_nothing() {
     let dir = TempDir::new().unwrap();
     let [here, there] = ["here", "there"].map(|name| {
-        let made = init::init(&dir.path().join(name), &init::Wanted::default()).unwrap();
+        let made = init::init(&dir.path().join(name), &init::ClusterSpec::default()).unwrap();
         made.layout.server(&Slot::new("s1").unwrap())
     });
     let (store, held) = store(&dir.path().join("db"), 3);
@@ -182,7 +182,7 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
 #[test]
 fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
     let dir = TempDir::new().unwrap();
-    let made = init::init(&dir.path().join("cluster"), &init::Wanted::default()).unwrap();
+    let made = init::init(&dir.path().join("cluster"), &init::ClusterSpec::default()).unwrap();
     let config = made.layout.server(&Slot::new("s1").unwrap()).config();
     let config = config::load(&config).unwrap();
     let Identity { cluster, slot, server, .. } = credentials::load(&config).unwrap().identity;
@@ -202,7 +202,7 @@ fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
 
     let error = restore(&config, &out, None).unwrap_err();
 
-    assert!(matches!(error, BackupError::NotNew { .. }), "{error}");
+    assert!(matches!(error, BackupError::IdentityNotNew { .. }), "{error}");
     assert!(high.exists());
 }
 
@@ -226,7 +226,7 @@ fn a_backup_to_a_named_pipe_is_streamed_and_verified() {
     let (store, held) = store(&dir.path().join("db"), 5);
     let pipe = dir.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
-    let through_pipe = |held: &Held| {
+    let through_pipe = |held: &DiskSnapshot| {
         let reading = std::thread::spawn({
             let pipe = pipe.clone();
             move || fs::read(pipe).unwrap()
@@ -240,6 +240,6 @@ fn a_backup_to_a_named_pipe_is_streamed_and_verified() {
     assert_eq!(verify_from(&pipe, &bytes[..]).unwrap(), saved.unwrap());
 
     let vector = Arc::new([(Log::of(Origin::new(1)), 6)].into_iter().collect());
-    let error = through_pipe(&Held { vector, ..held }).0.unwrap_err();
+    let error = through_pipe(&DiskSnapshot { vector, ..held }).0.unwrap_err();
     assert!(error.to_string().contains("event 6"), "{error}");
 }

@@ -189,9 +189,9 @@ fn web_guests_are_allowed_by_default_only_on_loopback() {
     };
     let behind_a_proxy = "address = \"https://one\"";
     let said = format!("{behind_a_proxy}\nguests = \"yes\"");
-    assert_eq!(["", &said].map(guests), [Guests::Welcome; 2]);
+    assert_eq!(["", &said].map(guests), [GuestPolicy::Allowed; 2]);
     let out = ["listen = \"0.0.0.0:443\"", behind_a_proxy, "trusted_proxies = [\"127.0.0.1\"]"];
-    assert_eq!(out.map(guests), [Guests::Refused; 3]);
+    assert_eq!(out.map(guests), [GuestPolicy::Refused; 3]);
 }
 
 #[test]

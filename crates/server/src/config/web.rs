@@ -5,9 +5,9 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use chatty_core::id::Slot;
-pub use chatty_core::io::Guests;
+pub use chatty_core::io::GuestPolicy;
 
-use super::keys::{Place, Section};
+use super::reader::{KeyLocation, Section};
 use super::{Config, ConfigError, Proxies};
 
 /// The keys of the section.
@@ -25,7 +25,7 @@ pub struct Web {
     /// The proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Proxies,
     /// Whether people without an account may join in the web app.
-    pub guests: Guests,
+    pub guests: GuestPolicy,
     /// The known web app origins of all servers, without duplicates and with this server's first.
     pub pages: Vec<String>,
     /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
@@ -36,7 +36,7 @@ impl Web {
     /// Returns the TCP addresses at which native clients reach a server that listens on `udp` and
     /// is listed as `known`. Omits those that clients try anyway: the port of `known`, and 443 on
     /// the same host.
-    pub(crate) fn over_tcp(&self, udp: SocketAddr, known: &str) -> Vec<String> {
+    pub(crate) fn tcp_addresses(&self, udp: SocketAddr, known: &str) -> Vec<String> {
         let (host, _) = known.rsplit_once(':').unwrap_or((known, ""));
         let reached = |listener: &SocketAddr| {
             let ip = listener.ip();
@@ -71,7 +71,7 @@ pub struct Certificate {
 }
 
 /// A `[[servers]]` entry, with the fields needed to find its web app.
-pub(super) struct Listed {
+pub(super) struct ListedServer {
     pub(super) is_me: bool,
     pub(super) addr: String,
     pub(super) page: Option<String>,
@@ -81,7 +81,7 @@ pub(super) struct Listed {
 pub(super) fn web(
     top: &mut Section<'_>,
     udp: SocketAddr,
-    listed: &[Listed],
+    listed: &[ListedServer],
 ) -> Result<Web, ConfigError> {
     let mut given = top.section("web", &KEYS)?;
     let example = "\"0.0.0.0:443\"";
@@ -89,38 +89,40 @@ pub(super) fn web(
         None if udp.ip().is_loopback() => vec![udp],
         None => Vec::new(),
         Some(given) => {
-            let address = |(text, at): (String, Place<'_>)| {
+            let address = |(text, at): (String, KeyLocation<'_>)| {
                 let address = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
                 address.ok_or_else(|| {
-                    at.wrong(format!("{text:?} is not address:port; use one as in [{example}]"))
+                    at.error(format!("{text:?} is not address:port; use one as in [{example}]"))
                 })
             };
             given.into_iter().map(address).collect::<Result<_, _>>()?
         }
     };
-    let address = match given.text_if_given("address", "https://chat.example.org")? {
+    let address = match given.optional_text("address", "https://chat.example.org")? {
         None => listed.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
-        Some((text, at)) => Some(page(&text).map_err(|what| at.wrong(what))?),
+        Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
     };
     let certificate = certificate(&mut given)?;
     let mut trusted_proxies = Proxies::default();
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
-        trusted_proxies.add(&text).map_err(|what| at.wrong(what))?;
+        trusted_proxies.add(&text).map_err(|what| at.error(what))?;
     }
     // Without TLS, only this machine can use the listener, unless there is a proxy.
     let is_out = !trusted_proxies.is_empty()
         || listen.iter().any(|address| !address.ip().is_loopback())
         || address.as_ref().is_some_and(|page| page.starts_with("https://"));
     // A publicly reachable web app refuses guests by default.
-    let guests = guests(&mut given, if is_out { Guests::Refused } else { Guests::Welcome })?;
+    let guests =
+        guests(&mut given, if is_out { GuestPolicy::Refused } else { GuestPolicy::Allowed })?;
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
     let served = own_page.clone().filter(|_| !listen.is_empty());
-    let address_of = |server: &Listed| if server.is_me { served.clone() } else { page_of(server) };
+    let address_of =
+        |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
     let addresses = listed.iter().map(address_of).collect();
     let mut pages: Vec<String> = Vec::new();
     let others = listed.iter().filter(|server| !server.is_me);
-    for page in own_page.into_iter().chain(others.filter_map(page_of)) {
+    for page in own_page.into_iter().chain(others.filter_map(web_address_of)) {
         if !pages.contains(&page) {
             pages.push(page);
         }
@@ -131,30 +133,33 @@ pub(super) fn web(
 /// The files of a certificate that browsers trust, if they are named.
 fn certificate(given: &mut Section<'_>) -> Result<Option<Certificate>, ConfigError> {
     let folder = given.file().parent().unwrap_or(Path::new("."));
-    if let Some((chain, _)) = given.text_if_given("certificate", "fullchain.pem")? {
+    if let Some((chain, _)) = given.optional_text("certificate", "fullchain.pem")? {
         let (key, _) = given.text("key", "privkey.pem")?;
         return Ok(Some(Certificate { chain: folder.join(chain), key: folder.join(key) }));
     }
-    match given.text_if_given("key", "privkey.pem")? {
+    match given.optional_text("key", "privkey.pem")? {
         None => Ok(None),
-        Some((_, at)) => Err(at.wrong(
+        Some((_, at)) => Err(at.error(
             "a key needs its certificate; add a line such as certificate = \"fullchain.pem\"",
         )),
     }
 }
 
 /// Reads a `guests` setting, with `unsaid` as the default.
-pub(super) fn guests(given: &mut Section<'_>, unsaid: Guests) -> Result<Guests, ConfigError> {
-    let Some((text, at)) = given.text_if_given("guests", "yes")? else { return Ok(unsaid) };
+pub(super) fn guests(
+    given: &mut Section<'_>,
+    unsaid: GuestPolicy,
+) -> Result<GuestPolicy, ConfigError> {
+    let Some((text, at)) = given.optional_text("guests", "yes")? else { return Ok(unsaid) };
     match text.to_lowercase().as_str() {
-        "yes" => Ok(Guests::Welcome),
-        "no" => Ok(Guests::Refused),
-        _ => Err(at.wrong(format!("{text:?} is not valid; use \"yes\" or \"no\""))),
+        "yes" => Ok(GuestPolicy::Allowed),
+        "no" => Ok(GuestPolicy::Refused),
+        _ => Err(at.error(format!("{text:?} is not valid; use \"yes\" or \"no\""))),
     }
 }
 
 /// Returns the web app origin of a listed server. On loopback it defaults to the server's address.
-fn page_of(server: &Listed) -> Option<String> {
+fn web_address_of(server: &ListedServer) -> Option<String> {
     let is_here = |addr: &str| addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback());
     let here = || is_here(&server.addr).then(|| format!("http://{}", server.addr));
     server.page.clone().or_else(here)
@@ -232,7 +237,7 @@ mod tests {
         let told = |udp: &str, known: &str, listen: &[&str]| {
             let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
             let web = Web { listen, ..Web::default() };
-            web.over_tcp(udp.parse().unwrap(), known).join(" ")
+            web.tcp_addresses(udp.parse().unwrap(), known).join(" ")
         };
         let (udp, known) = ("10.0.0.1:7400", "chat.example.org:7400");
         assert_eq!(told(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");

@@ -6,13 +6,13 @@
 //! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
 //! the first reply, until the end of the stream.
 
-mod ask;
+mod client;
 mod socket;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use ask::listens;
-pub use ask::{AskError, backup, drain, live_link, owner_link, reload, reset_link};
+pub(crate) use client::listen_address;
+pub use client::{ControlError, backup, drain, live_link, owner_link, reload, reset_link};
 pub(crate) use socket::Socket;
 
 /// An operator's command.
@@ -25,7 +25,7 @@ pub(crate) enum Command {
         limit_ms: u64,
         /// What to do on timeout.
         #[serde(default)]
-        otherwise: Otherwise,
+        otherwise: OnTimeout,
     },
     /// Reload the certificate files and the log level.
     Reload,
@@ -47,7 +47,7 @@ pub(crate) enum Command {
 /// What a server does when a drain times out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Otherwise {
+pub enum OnTimeout {
     /// It keeps running.
     #[default]
     Resume,

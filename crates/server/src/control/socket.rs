@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::net::UnixListener;
 
-use crate::files;
+use crate::system::files;
 
 /// In the data folder.
 const NAME: &str = "control.sock";

@@ -6,7 +6,7 @@
 use chatty_core::id::SessionId;
 use chatty_core::session::Item;
 
-use crate::encode::{TooLong, append};
+use crate::transport::encode::{TooLong, append};
 
 /// A bundle is full at this size, at which the hand-over cost per item is small.
 const FULL_BYTES: usize = 4 * 1024;
@@ -31,7 +31,7 @@ impl Bundle {
     }
 
     /// Whether the next item for these clients can be added.
-    pub(super) fn takes(&self, sessions: &[SessionId]) -> bool {
+    pub(super) fn accepts(&self, sessions: &[SessionId]) -> bool {
         self.sessions == sessions && self.bytes.len() < FULL_BYTES
     }
 
@@ -86,8 +86,8 @@ mod tests {
         bundle.add(&done(1), 10);
         bundle.add(&done(2), 5);
         assert_eq!((bundle.items, bundle.cost), (2, 15));
-        assert_eq!([bundle.takes(&all), bundle.takes(&all[..1])], [true, false]);
+        assert_eq!([bundle.accepts(&all), bundle.accepts(&all[..1])], [true, false]);
         bundle.add(&Item::Fact(Fact { number: 1, what: vec![0; FULL_BYTES] }), 0);
-        assert!(!bundle.takes(&all));
+        assert!(!bundle.accepts(&all));
     }
 }

@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use chatty_core::id::{PersistToken, ReadToken};
 use chatty_core::io::Input;
-use chatty_core::store::scrub::Piece;
+use chatty_core::store::scrub::ScrubStep;
 use chatty_core::store::{Batch, Query, Reader, Rows, Store, StoreError};
 
-use crate::inbox::{Doors, Event};
+use crate::runtime::inbox::{InboxEvent, InboxSender};
 use crate::store::guarded;
 
 const READERS: usize = 2;
@@ -24,7 +24,7 @@ const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// How often to check the free space while idle.
-const LOOK: Duration = Duration::from_secs(1);
+const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 type Write = (PersistToken, Arc<Batch>);
 type Read = (ReadToken, Query);
@@ -37,13 +37,13 @@ pub(super) struct Disk {
 }
 
 /// A disk thread is gone.
-pub(super) struct Gone;
+pub(super) struct ThreadGone;
 
 impl Disk {
     /// Starts the threads.
     pub(super) fn start<S: Store + Send + 'static>(
         store: S,
-        doors: &Doors,
+        doors: &InboxSender,
     ) -> std::io::Result<Self> {
         let (reads, to_read) = mpsc::channel();
         let to_read = Arc::new(Mutex::new(to_read));
@@ -62,13 +62,13 @@ impl Disk {
     }
 
     /// Queues a batch. `Persisted` follows once it is durable.
-    pub(super) fn write(&self, token: PersistToken, batch: Arc<Batch>) -> Result<(), Gone> {
-        self.writes.send((token, batch)).map_err(|_| Gone)
+    pub(super) fn write(&self, token: PersistToken, batch: Arc<Batch>) -> Result<(), ThreadGone> {
+        self.writes.send((token, batch)).map_err(|_| ThreadGone)
     }
 
     /// Queues a query. `ReadDone` follows.
-    pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), Gone> {
-        self.reads.send((token, query)).map_err(|_| Gone)
+    pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), ThreadGone> {
+        self.reads.send((token, query)).map_err(|_| ThreadGone)
     }
 
     /// Ends the threads and closes the database. What was handed over before is written.
@@ -85,45 +85,50 @@ fn lock<T>(what: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// The loop of a reader thread. `writing` is held from the start of a write until it is reported.
-fn read(reader: &impl Reader, jobs: &Mutex<Receiver<Read>>, writing: &Mutex<()>, doors: &Doors) {
+fn read(
+    reader: &impl Reader,
+    jobs: &Mutex<Receiver<Read>>,
+    writing: &Mutex<()>,
+    doors: &InboxSender,
+) {
     loop {
         let job = lock(jobs).recv();
         let Ok((token, query)) = job else { return };
         let rows = guarded("reading", || reader.read(&query)).unwrap_or_else(|error| {
             if let StoreError::Corrupt(why) = &error {
-                doors.tell(Event::Damaged(why.clone()));
+                doors.send(InboxEvent::Damaged(why.clone()));
             } else {
                 tracing::error!(%error, "reading failed");
             }
             Rows::Failed(error.to_string())
         });
-        if let Rows::Scrubbed(Piece { miscount: Some(_), .. }) = &rows {
+        if let Rows::Scrubbed(ScrubStep { mismatch: Some(_), .. }) = &rows {
             // A write becomes visible before its commit returns, sometimes long before. If this
             // result were reported first, the new messages would be mistaken for damage.
             drop(lock(writing));
         }
-        doors.tell(Event::Input(Input::ReadDone(token, rows)));
+        doors.send(InboxEvent::Input(Input::ReadDone(token, rows)));
     }
 }
 
 /// Whether the disk had free space at the last report.
-struct Room(bool);
+struct FreeSpace(bool);
 
-impl Room {
-    fn look(&mut self, store: &impl Store, doors: &Doors) {
-        let room = store.room();
+impl FreeSpace {
+    fn check(&mut self, store: &impl Store, doors: &InboxSender) {
+        let room = store.check_space();
         if room.is_ok() != self.0 {
             self.0 = room.is_ok();
-            doors.tell(Event::Input(Input::Room(room)));
+            doors.send(InboxEvent::Input(Input::DiskSpace(room)));
         }
     }
 }
 
-fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doors: &Doors) {
-    let mut room = Room(true);
+fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doors: &InboxSender) {
+    let mut room = FreeSpace(true);
     loop {
-        room.look(&store, doors);
-        let (token, batch) = match jobs.recv_timeout(LOOK) {
+        room.check(&store, doors);
+        let (token, batch) = match jobs.recv_timeout(SPACE_CHECK_INTERVAL) {
             Ok(job) => job,
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => return,
@@ -134,26 +139,26 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doo
             let held = lock(writing);
             match guarded("writing", || store.commit(&batch)) {
                 Ok(done) => {
-                    doors.tell(Event::Input(Input::Persisted(token, done)));
+                    doors.send(InboxEvent::Input(Input::Persisted(token, done)));
                     break;
                 }
                 Err(StoreError::Io(why)) => {
                     drop(held);
                     if why != told {
                         told.clone_from(&why);
-                        doors.tell(Event::Input(Input::PersistFailed(token, why)));
+                        doors.send(InboxEvent::Input(Input::PersistFailed(token, why)));
                     }
-                    room.look(&store, doors);
+                    room.check(&store, doors);
                     thread::sleep(wait);
                     wait = (wait * 2).min(RETRY_MAX);
                 }
                 Err(StoreError::Corrupt(why)) => {
                     drop(store);
-                    doors.tell(Event::WriterEnded(why));
+                    doors.send(InboxEvent::WriterEnded(why));
                     return;
                 }
                 Err(unusable @ StoreError::Unusable(_)) => {
-                    doors.tell(Event::Fatal(unusable.to_string()));
+                    doors.send(InboxEvent::Fatal(unusable.to_string()));
                     return;
                 }
             }
@@ -164,12 +169,12 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doo
 #[cfg(test)]
 mod tests {
     use chatty_core::id::RoomId;
-    use chatty_core::store::scrub::{At, Miscount, RoomAt};
-    use chatty_core::store::{Committed, Loaded};
+    use chatty_core::store::scrub::{ChecksumMismatch, RoomPosition, ScrubPosition};
+    use chatty_core::store::{Committed, LoadedState};
     use chatty_core::time::Key;
 
     use super::*;
-    use crate::inbox::{Inbox, inbox};
+    use crate::runtime::inbox::{Inbox, inbox};
 
     /// A store that signals when a write starts, and finishes it on command.
     struct Slow(Sender<()>, Receiver<()>);
@@ -181,8 +186,8 @@ mod tests {
     impl Store for Slow {
         type Reader = Miscounting;
 
-        fn load(&mut self) -> Result<Loaded, StoreError> {
-            Ok(Loaded::default())
+        fn load(&mut self) -> Result<LoadedState, StoreError> {
+            Ok(LoadedState::default())
         }
 
         fn commit(&mut self, _: &Batch) -> Result<Committed, StoreError> {
@@ -199,15 +204,16 @@ mod tests {
     impl Reader for Miscounting {
         fn read(&self, query: &Query) -> Result<Rows, StoreError> {
             let Query::Scrub { .. } = query else { return Ok(Rows::Events(Vec::new())) };
-            let miscount = Miscount { room: RoomId::new(1), last: Key::MIN, why: String::new() };
-            Ok(Rows::Scrubbed(Piece { miscount: Some(miscount), ..Piece::default() }))
+            let miscount =
+                ChecksumMismatch { room: RoomId::new(1), last: Key::MIN, why: String::new() };
+            Ok(Rows::Scrubbed(ScrubStep { mismatch: Some(miscount), ..ScrubStep::default() }))
         }
     }
 
     async fn next(inbox: &mut Inbox) -> String {
         match inbox.next().await.0 {
-            Event::Input(Input::Persisted(..)) => "written".into(),
-            Event::Input(Input::ReadDone(token, _)) => format!("read {}", token.0),
+            InboxEvent::Input(Input::Persisted(..)) => "written".into(),
+            InboxEvent::Input(Input::ReadDone(token, _)) => format!("read {}", token.0),
             _ => "something else".into(),
         }
     }
@@ -220,7 +226,7 @@ mod tests {
         assert!(disk.write(PersistToken(1), Arc::default()).is_ok());
         begins.recv().unwrap();
 
-        let at = At::Room(RoomAt::begin(RoomId::new(1)));
+        let at = ScrubPosition::Room(RoomPosition::start_of(RoomId::new(1)));
         let scrub = Query::Scrub { at, within: Arc::default(), rooms: Arc::default() };
         assert!(disk.read(ReadToken(0), scrub).is_ok());
         // Other reads do not wait for the write.

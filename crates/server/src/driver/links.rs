@@ -8,17 +8,17 @@ use chatty_core::time::Time;
 use chatty_core::wire::frame::Ping;
 
 use super::Driver;
-use crate::close::{self, DONE, DUPLICATE, DUPLICATE_DISK, Lost, REFUSED};
-use crate::inbox::Ready;
-use crate::links::{Admission, duplicate};
+use crate::links::{Admission, duplicate_message};
+use crate::runtime::inbox::PendingLink;
+use crate::transport::close::{self, CloseReason, DONE, DUPLICATE, DUPLICATE_DISK, REFUSED};
 
 /// A link that closes sooner than this is logged once, however often that repeats.
-const BRIEF: Duration = Duration::from_secs(10);
+const SHORT_LIVED: Duration = Duration::from_secs(10);
 
 impl Driver {
     /// Handles a peer connection that has sent its hello. The old link stays until the new one is
     /// known to be valid.
-    pub(super) fn on_link_ready(&mut self, ready: Ready) {
+    pub(super) fn on_link_ready(&mut self, ready: PendingLink) {
         let peer = &ready.peer;
         if let Err(why) = self.replica.admits(peer) {
             let line = format!("refused {} ({}): {why}", peer.slot, peer.server);
@@ -44,17 +44,19 @@ impl Driver {
         let Some(copy) = self.contests.answered(old, Time::from_micros(pong.sent_micros)) else {
             return;
         };
-        let why = duplicate(old, &copy.peer);
+        let why = duplicate_message(old, &copy.peer);
         close::close(&copy.connection, DUPLICATE_DISK, &why);
         self.log(Severity::Error, format!("{why} It is at {}.", copy.connection.remote_address()));
     }
 
-    pub(super) fn link(&mut self, ready: Ready) {
-        let Admission::Link(link, peer, old) = self.links.admit(ready, &self.doors) else { return };
+    pub(super) fn link(&mut self, ready: PendingLink) {
+        let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
+            return;
+        };
         if let Some(old) = old {
             self.handle(Input::LinkDown(old));
         }
-        if self.brief.get(&peer.slot) != Some(&peer.origin) {
+        if self.short_lived.get(&peer.slot) != Some(&peer.origin) {
             tracing::info!(
                 peer = %peer.slot, disk = %peer.server, run = %peer.origin, link = link.0, "linked"
             );
@@ -62,7 +64,7 @@ impl Driver {
         self.handle(Input::LinkUp(link, peer));
     }
 
-    pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &Lost) {
+    pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &CloseReason) {
         // A link that was closed locally is already removed, and the replica knows.
         if let Some((peer, _)) = self.links.peer(link) {
             let slot = peer.slot.clone();
@@ -70,10 +72,10 @@ impl Driver {
                 let line = format!("{} refused this server: {}", peer.slot, lost.why);
                 self.log(Severity::Error, line);
             }
-            self.tell_end(link, "lost", &lost.why);
+            self.log_link_end(link, "lost", &lost.why);
             if lost.code == Some(DUPLICATE) {
                 // The link was replaced, so log its replacement.
-                self.brief.remove(&slot);
+                self.short_lived.remove(&slot);
             }
             self.links.close(link, DONE, "");
             self.handle(Input::LinkDown(link));
@@ -82,15 +84,15 @@ impl Driver {
 
     /// Logs why a link closed. A link that keeps opening and closing, for example to a fenced
     /// server, is logged only once.
-    pub(super) fn tell_end(&mut self, link: LinkId, how: &str, why: &str) {
+    pub(super) fn log_link_end(&mut self, link: LinkId, how: &str, why: &str) {
         let Some((peer, age)) = self.links.peer(link) else { return };
         let (slot, run) = (peer.slot.clone(), peer.origin);
-        if age > BRIEF {
-            self.brief.remove(&slot);
+        if age > SHORT_LIVED {
+            self.short_lived.remove(&slot);
             tracing::info!(peer = %slot, link = link.0, "link {how}: {why}");
         } else {
             self.log(Severity::Info, format!("link to {slot} {how}: {why}"));
-            self.brief.insert(slot, run);
+            self.short_lived.insert(slot, run);
         }
     }
 }

@@ -7,9 +7,9 @@
 
 mod bundle;
 mod disk;
-mod doing;
+mod activity;
 mod links;
-mod pace;
+mod pacing;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -24,18 +24,18 @@ use chatty_core::wire::frame::Frame as CoreFrame;
 
 use tokio::sync::watch;
 
-use crate::close::{DONE, REFUSED};
-use crate::encode::{TooLong, encode};
-use crate::inbox::{Ask, Doors, Event, Held, Inbox};
-use crate::links::{Contests, Links};
-use crate::passwords::Passwords;
-use crate::queue::{Frame, Hold, Queue};
-use crate::wall::unix_ms;
-use crate::watchdog::{Doing, Pulse, TURN};
+use crate::links::{DuplicateChecks, Links};
+use crate::runtime::inbox::{DiskSnapshot, Inbox, InboxEvent, InboxSender, ReplicaRequest};
+use crate::runtime::passwords::PasswordWorker;
+use crate::runtime::watchdog::{Activity, BEAT_INTERVAL, Heartbeat};
+use crate::system::wall_clock::unix_ms;
+use crate::transport::close::{DONE, REFUSED};
+use crate::transport::encode::{TooLong, encode};
+use crate::transport::send_queue::{EncodedFrame, Hold, SendQueue};
+use activity::{input_activity, output_activity};
 use bundle::Bundle;
 use disk::Disk;
-use doing::{doing_input, doing_output};
-use pace::Pace;
+use pacing::Pacer;
 
 /// The maximum bytes of input per tick.
 const TICK_BYTES: usize = 64 * 1024;
@@ -46,9 +46,9 @@ const STOP_LIMIT: Duration = Duration::from_millis(1000);
 /// The part of that time for writing and acknowledging earlier sends.
 const ACK_LIMIT: Duration = Duration::from_millis(250);
 /// The same log message from the replica is logged at most once in this interval.
-const SAME_LINE: Duration = Duration::from_secs(60);
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The maximum number of messages remembered for that.
-const LINES: usize = 64;
+const LOGGED_MAX: usize = 64;
 
 /// The monotonic and wall clocks, in the replica's types.
 #[derive(Clone, Copy, Debug)]
@@ -80,27 +80,27 @@ pub(crate) struct Driver {
     replica: Replica,
     clock: Clock,
     disk: Disk,
-    passwords: Passwords,
+    passwords: PasswordWorker,
     links: Links,
     /// The disk health that this server announces in its hellos.
-    standing: watch::Sender<Standing>,
-    contests: Contests,
-    sessions: BTreeMap<SessionId, Arc<Queue>>,
-    pace: Pace,
+    health: watch::Sender<Standing>,
+    contests: DuplicateChecks,
+    sessions: BTreeMap<SessionId, Arc<SendQueue>>,
+    pace: Pacer,
     /// Items being batched, until the next item has other recipients.
     bundle: Bundle,
     /// Sessions whose output is held back for batching, ordered by deadline.
     held: VecDeque<(Instant, SessionId)>,
-    doors: Doors,
+    sender: InboxSender,
     inbox: Inbox,
     writing: Writing,
     stage: Stage,
     /// When to close the sessions that have not left after a drain redirected them.
     hand_over_at: Option<Instant>,
-    pulse: Pulse,
-    lines: BTreeMap<String, Instant>,
+    heartbeat: Heartbeat,
+    recent_logs: BTreeMap<String, Instant>,
     /// Runs whose last link was short-lived.
-    brief: BTreeMap<Slot, Origin>,
+    short_lived: BTreeMap<Slot, Origin>,
     /// The database damage that was found, if any.
     damage: Option<String>,
     /// Whether a stop was requested.
@@ -109,7 +109,7 @@ pub(crate) struct Driver {
 
 /// Why a run ended before it was told to stop.
 #[derive(Debug)]
-pub(crate) enum Ended {
+pub(crate) enum DriverError {
     /// The database is damaged and must be repaired before the next run.
     Damaged(String),
     /// Damage was found while stopping, so there is no restart.
@@ -120,7 +120,7 @@ pub(crate) enum Ended {
 
 /// How much of the pending input a tick consumed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Taken {
+enum InboxDrained {
     All,
     Some,
 }
@@ -146,31 +146,31 @@ impl Driver {
         clock: Clock,
         store: S,
         (links, standing): (Links, watch::Sender<Standing>),
-        (doors, inbox): (Doors, Inbox),
-        pulse: Pulse,
+        (doors, inbox): (InboxSender, Inbox),
+        pulse: Heartbeat,
     ) -> std::io::Result<Self> {
         let disk = Disk::start(store, &doors)?;
-        let passwords = Passwords::start(&doors)?;
+        let passwords = PasswordWorker::start(&doors)?;
         Ok(Self {
             replica,
             clock,
             disk,
             passwords,
             links,
-            standing,
-            contests: Contests::default(),
+            health: standing,
+            contests: DuplicateChecks::default(),
             sessions: BTreeMap::new(),
-            pace: Pace::start(Instant::now()),
+            pace: Pacer::start(Instant::now()),
             bundle: Bundle::default(),
             held: VecDeque::new(),
-            doors,
+            sender: doors,
             inbox,
             writing: Writing::No,
             stage: Stage::Running,
             hand_over_at: None,
-            pulse,
-            lines: BTreeMap::new(),
-            brief: BTreeMap::new(),
+            heartbeat: pulse,
+            recent_logs: BTreeMap::new(),
+            short_lived: BTreeMap::new(),
             damage: None,
             asked_to_stop: false,
         })
@@ -180,27 +180,27 @@ impl Driver {
     ///
     /// # Errors
     /// Why it cannot go on.
-    pub(crate) async fn run(mut self) -> Result<(), Ended> {
+    pub(crate) async fn run(mut self) -> Result<(), DriverError> {
         let mut next_tick = Instant::now();
         loop {
-            self.pulse.turn();
-            self.pulse.doing(Doing::Waiting);
+            self.heartbeat.beat();
+            self.heartbeat.set_activity(Activity::Waiting);
             if next_tick > Instant::now() {
                 tokio::time::sleep_until(next_tick.into()).await;
             }
-            let due = self.due();
+            let due = self.next_wakeup();
             let first = tokio::select! { biased;
                 event = self.inbox.next() => Some(event),
                 () = tokio::time::sleep_until(due) => None,
             };
             let began = Instant::now();
             next_tick = match self.tick(first) {
-                Taken::All => began + self.pace.gap(),
-                Taken::Some => began,
+                InboxDrained::All => began + self.pace.gap(),
+                InboxDrained::Some => began,
             };
             match std::mem::replace(&mut self.stage, Stage::Running) {
                 Stage::Running => {}
-                Stage::Failed(why) => return Err(Ended::Failed(why)),
+                Stage::Failed(why) => return Err(DriverError::Failed(why)),
                 Stage::Stopping(since) => {
                     self.stage = Stage::Stopping(since);
                     let done = self.sessions.is_empty() && self.writing == Writing::No;
@@ -215,14 +215,14 @@ impl Driver {
             self.disk.stop();
         }
         match self.damage {
-            Some(why) if self.asked_to_stop => Err(Ended::DamagedAtEnd(why)),
-            Some(why) => Err(Ended::Damaged(why)),
+            Some(why) if self.asked_to_stop => Err(DriverError::DamagedAtEnd(why)),
+            Some(why) => Err(DriverError::Damaged(why)),
             None => Ok(()),
         }
     }
 
     /// Returns the next deadline. It is never far off, so that the watchdog sees the loop running.
-    fn due(&self) -> tokio::time::Instant {
+    fn next_wakeup(&self) -> tokio::time::Instant {
         let due = self.replica.next_deadline().map(|time| self.clock.instant(time));
         let stop = match self.stage {
             Stage::Stopping(since) if since.elapsed() < ACK_LIMIT => {
@@ -234,46 +234,46 @@ impl Driver {
         let contest = self.contests.next_deadline(&self.links).map(Into::into);
         let hand_over = self.hand_over_at.map(Into::into);
         let held = self.held.front().map(|(until, _)| (*until).into());
-        let turn = tokio::time::Instant::now() + TURN;
+        let turn = tokio::time::Instant::now() + BEAT_INTERVAL;
         [due, stop, contest, hand_over, held].into_iter().flatten().fold(turn, Ord::min)
     }
 
-    fn tick(&mut self, first: Option<(Event, usize)>) -> Taken {
+    fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
         let began = Instant::now();
         let mut left = TICK_BYTES;
         let mut next = first;
-        let mut taken = Taken::All;
+        let mut taken = InboxDrained::All;
         while let Some((event, bytes)) = next.take() {
             self.on_event(event);
             left = left.saturating_sub(bytes);
             if left > 0 && began.elapsed() < TICK_TIME {
                 next = self.inbox.next_ready();
             } else {
-                taken = Taken::Some;
+                taken = InboxDrained::Some;
             }
         }
-        while let Some(ready) = self.contests.won(&self.links) {
+        while let Some(ready) = self.contests.take_accepted(&self.links) {
             self.link(ready);
         }
         let now = self.clock.now();
         if self.replica.next_deadline().is_some_and(|due| due <= now.time) {
-            self.pulse.doing(Doing::Timeout);
+            self.heartbeat.set_activity(Activity::Timeout);
             self.replica.handle_timeout(now);
         }
-        self.pulse.doing(Doing::Flush);
+        self.heartbeat.set_activity(Activity::Flush);
         self.replica.flush(now);
         while let Some(output) = self.replica.poll_output() {
-            self.pulse.doing(doing_output(&output));
+            self.heartbeat.set_activity(output_activity(&output));
             self.on_output(output);
         }
         self.deliver();
         let now = Instant::now();
-        self.pace.count(now);
-        self.ring(now);
+        self.pace.end_tick(now);
+        self.release_held(now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(|queue| queue.finish());
         }
-        self.tell_standing();
+        self.publish_health();
         if let Stage::Stopping(since) = self.stage
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {
@@ -284,10 +284,10 @@ impl Driver {
     }
 
     /// Releases output that has been held back long enough.
-    fn ring(&mut self, now: Instant) {
+    fn release_held(&mut self, now: Instant) {
         while let Some((_, session)) = self.held.pop_front_if(|(until, _)| *until <= now) {
             if let Some(queue) = self.sessions.get(&session) {
-                queue.ring();
+                queue.release();
             }
         }
     }
@@ -296,7 +296,7 @@ impl Driver {
     /// with what follows.
     fn deliver(&mut self) {
         let Bundle { sessions, items, bytes, cost } = std::mem::take(&mut self.bundle);
-        let frames = Frame { bytes: bytes.into(), cost };
+        let frames = EncodedFrame { bytes: bytes.into(), cost };
         let hold = self.pace.hold();
         for id in sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
@@ -312,22 +312,22 @@ impl Driver {
     /// Publishes the disk health for future hellos. Peers use the value from the hello that opened
     /// their link. A rollback that one peer detected must reach all of them, so the links are
     /// reopened.
-    fn tell_standing(&mut self) {
-        let standing = self.replica.broadcast().standing();
-        if self.standing.send_replace(standing) == standing || standing != Standing::RolledBack {
+    fn publish_health(&mut self) {
+        let standing = self.replica.broadcast().disk_health();
+        if self.health.send_replace(standing) == standing || standing != Standing::RolledBack {
             return;
         }
         for link in self.links.ids() {
             let why = "this server's disk was rolled back: reconnecting to announce it";
-            self.tell_end(link, "closed", why);
+            self.log_link_end(link, "closed", why);
             self.links.close(link, DONE, why);
             self.handle(Input::LinkDown(link));
         }
     }
 
-    fn on_event(&mut self, event: Event) {
+    fn on_event(&mut self, event: InboxEvent) {
         match event {
-            Event::Input(input) => {
+            InboxEvent::Input(input) => {
                 if matches!(input, Input::Request(..) | Input::Frame(..)) {
                     self.pace.add(1);
                 }
@@ -339,32 +339,32 @@ impl Driver {
                 }
                 self.handle(input);
             }
-            Event::LinkReady(ready) => self.on_link_ready(*ready),
-            Event::LinkLost(link, lost) => self.on_link_lost(link, &lost),
-            Event::SessionUp(id, queue, came) => {
+            InboxEvent::LinkReady(ready) => self.on_link_ready(*ready),
+            InboxEvent::LinkLost(link, lost) => self.on_link_lost(link, &lost),
+            InboxEvent::SessionUp(id, queue, came) => {
                 self.sessions.insert(id, queue);
                 self.handle(Input::SessionUp(id));
-                self.handle(Input::Came(id, came));
+                self.handle(Input::ClientSource(id, came));
             }
-            Event::Hint(address) => {
+            InboxEvent::Hint(address) => {
                 if let Some(link) = self.links.at(address) {
                     self.handle(Input::Hint(link));
                 }
             }
-            Event::Ask(ask) => self.on_ask(ask),
-            Event::Stop => {
+            InboxEvent::Request(ask) => self.on_request(ask),
+            InboxEvent::Stop => {
                 self.asked_to_stop = true;
                 if let Stage::Running = self.stage {
                     tracing::info!("stopping");
                     self.stop();
                 }
             }
-            Event::Damaged(why) => self.on_damage(why),
-            Event::WriterEnded(why) => {
+            InboxEvent::Damaged(why) => self.on_damage(why),
+            InboxEvent::WriterEnded(why) => {
                 self.writing = Writing::No;
                 self.on_damage(why);
             }
-            Event::Fatal(why) => self.stage = Stage::Failed(why),
+            InboxEvent::Fatal(why) => self.stage = Stage::Failed(why),
         }
     }
 
@@ -384,41 +384,43 @@ impl Driver {
         }
     }
 
-    fn on_ask(&mut self, ask: Ask) {
-        self.pulse.doing(Doing::Operator);
+    fn on_request(&mut self, ask: ReplicaRequest) {
+        self.heartbeat.set_activity(Activity::Operator);
         match ask {
-            Ask::Drain => {
+            ReplicaRequest::Drain => {
                 self.handle(Input::Drain);
                 self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
             }
             // The requester may be gone.
-            Ask::Drained(answer) => drop(answer.send(self.replica.drain())),
-            Ask::Resume => {
+            ReplicaRequest::DrainStatus(answer) => drop(answer.send(self.replica.drain())),
+            ReplicaRequest::Resume => {
                 self.hand_over_at = None;
                 self.handle(Input::Resume);
             }
-            Ask::Held(answer) => drop(answer.send(Held {
+            ReplicaRequest::Snapshot(answer) => drop(answer.send(DiskSnapshot {
                 vector: self.replica.durable().clone(),
                 holders: self.replica.broadcast().holders().cloned().collect(),
                 uses_changes: self.replica.uses_changes(),
             })),
-            Ask::State(answer) => drop(answer.send(self.replica.state())),
-            Ask::ResetLink(nick, answer) => {
+            ReplicaRequest::State(answer) => drop(answer.send(self.replica.state())),
+            ReplicaRequest::ResetLink(nick, answer) => {
                 drop(answer.send(self.replica.reset_link(self.clock.now(), &nick)));
             }
-            Ask::Time(answer) => drop(answer.send(self.replica.time_ms(self.clock.now()))),
-            Ask::Owner(answer) => drop(answer.send(self.replica.owner())),
-            Ask::WebAddress(answer) => {
+            ReplicaRequest::Time(answer) => {
+                let _ = answer.send(self.replica.time_ms(self.clock.now()));
+            }
+            ReplicaRequest::Owner(answer) => drop(answer.send(self.replica.owner())),
+            ReplicaRequest::WebAddress(answer) => {
                 drop(answer.send(self.replica.web_address().map(str::to_owned)));
             }
-            Ask::PreviewLink(secret, answer) => {
+            ReplicaRequest::PreviewLink(secret, answer) => {
                 drop(answer.send(self.replica.preview_link(self.clock.now(), &secret)));
             }
         }
     }
 
     fn handle(&mut self, input: Input) {
-        self.pulse.doing(doing_input(&input));
+        self.heartbeat.set_activity(input_activity(&input));
         self.replica.handle(self.clock.now(), input);
     }
 
@@ -427,19 +429,19 @@ impl Driver {
             Output::Send { links, class, frame, cost } => match encode(&*frame) {
                 Ok(bytes) => {
                     for link in links {
-                        self.links.send(link, class, Frame { bytes: bytes.clone(), cost });
+                        self.links.send(link, class, EncodedFrame { bytes: bytes.clone(), cost });
                     }
                 }
                 Err(TooLong(bytes)) => {
                     tracing::error!(bytes, "a frame to other servers is too large to send");
                     for link in links {
-                        self.doors.tell(Event::Input(Input::Wrote(link, class, cost)));
+                        self.sender.send(InboxEvent::Input(Input::Wrote(link, class, cost)));
                     }
                 }
             },
             Output::DropQueue(link, class) => self.links.drop_queue(link, class),
             Output::Close(link, why) => {
-                self.tell_end(link, "closed", &why);
+                self.log_link_end(link, "closed", &why);
                 self.links.close(link, REFUSED, &why);
             }
             Output::Persist(token, batch) => {
@@ -456,9 +458,9 @@ impl Driver {
                     self.fail("the disk reader threads exited");
                 }
             }
-            Output::Password(token, work) => self.passwords.look_at(token, work),
+            Output::Password(token, work) => self.passwords.submit(token, work),
             Output::Deliver { sessions, item, cost } => {
-                if !self.bundle.takes(&sessions) {
+                if !self.bundle.accepts(&sessions) {
                     self.deliver();
                     self.bundle = Bundle::to(sessions);
                 }
@@ -473,7 +475,7 @@ impl Driver {
             Output::DropSession(id) => {
                 self.deliver();
                 if let Some(queue) = self.sessions.get(&id) {
-                    queue.cut();
+                    queue.abort();
                 }
             }
             Output::Damaged(why) => self.on_damage(why),
@@ -489,8 +491,8 @@ impl Driver {
 
     /// Logs a message, suppressing repeats so that retries do not flood the log.
     fn log(&mut self, severity: Severity, line: String) {
-        self.lines.retain(|_, at| at.elapsed() < SAME_LINE);
-        if self.lines.contains_key(&line) {
+        self.recent_logs.retain(|_, at| at.elapsed() < LOG_INTERVAL);
+        if self.recent_logs.contains_key(&line) {
             return;
         }
         match severity {
@@ -498,8 +500,8 @@ impl Driver {
             Severity::Warn => tracing::warn!("{line}"),
             Severity::Error => tracing::error!("{line}"),
         }
-        if self.lines.len() < LINES {
-            self.lines.insert(line, Instant::now());
+        if self.recent_logs.len() < LOGGED_MAX {
+            self.recent_logs.insert(line, Instant::now());
         }
     }
 }

@@ -2,8 +2,8 @@
 //! are two transports: QUIC, and TCP for browsers and for native clients on networks that block
 //! UDP.
 
-mod addresses;
-mod pieces;
+mod address_limit;
+mod chunks;
 pub(crate) mod quic;
 mod sessions;
 pub(crate) mod web;

@@ -3,26 +3,26 @@
 
 use std::time::Duration;
 
-use chatty_net::endpoint::crowd;
+use chatty_net::endpoint::shrink_send_window;
 use chatty_net::{Connection, FrameWriter};
 
-use super::sessions::{Session, Sessions, Terms};
-use crate::close::{self, DONE, PROTOCOL};
+use super::sessions::{Session, SessionOptions, Sessions};
+use crate::transport::close::{self, DONE, PROTOCOL};
 
 /// Time to open the stream after connecting.
 const OPEN_LIMIT: Duration = Duration::from_secs(10);
 /// From one address, clients beyond this many get smaller send buffers.
-const ROOMY: usize = 256;
+const FULL_WINDOW_CLIENTS: usize = 256;
 
 /// Serves a client until its connection ends.
 pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
     let from = connection.remote_address().ip();
-    let place = match sessions.place(from) {
+    let place = match sessions.acquire(from) {
         Ok(place) => place,
         Err(full) => return close::close(&connection, full.code, &full.why),
     };
-    if place.here.nth > ROOMY {
-        crowd(&connection);
+    if place.address.nth > FULL_WINDOW_CLIENTS {
+        shrink_send_window(&connection);
     }
     let opened = tokio::time::timeout(OPEN_LIMIT, connection.accept_bi()).await;
     let (to, stream) = match opened {
@@ -30,8 +30,9 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
         Ok(Err(_)) => return,
         Err(_) => return close::close(&connection, PROTOCOL, "no stream was opened"),
     };
-    let terms = Terms { came: sessions.by_program(Some(from)), ..Terms::default() };
-    let Some(session) = sessions.begin(terms).await else { return };
+    let terms =
+        SessionOptions { source: sessions.native_source(Some(from)), ..SessionOptions::default() };
+    let Some(session) = sessions.open(terms).await else { return };
     tokio::spawn(write(session.clone(), FrameWriter::new(to), connection.clone()));
     let ended = session.read(stream, terms).await;
     close::close(&connection, ended.code, &ended.why);
@@ -41,7 +42,7 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
 /// Writes items until the connection ends or the session is closed, and then closes it.
 async fn write(session: Session, mut to: FrameWriter, connection: Connection) {
     let all = async {
-        session.queue.write(&mut to, |cost| session.left(cost)).await;
+        session.queue.write(&mut to, |cost| session.on_sent(cost)).await;
         let mut stream = to.into_stream();
         // If it is closed already, there is nothing to wait for.
         if stream.finish().is_ok() {
@@ -50,7 +51,7 @@ async fn write(session: Session, mut to: FrameWriter, connection: Connection) {
     };
     tokio::select! {
         () = all => {}
-        () = session.is_over() => {}
+        () = session.wait_closed() => {}
         _ = connection.closed() => {}
     }
     close::close(&connection, DONE, "the session is closed");

@@ -47,7 +47,7 @@ impl Layout {
     }
 
     /// A marker that exists until the owner link has been printed.
-    pub(super) fn untold(&self) -> PathBuf {
+    pub(super) fn owner_link_pending(&self) -> PathBuf {
         self.authority_dir().join("owner.untold")
     }
 
@@ -96,7 +96,7 @@ impl ServerLayout {
     }
 
     /// Where the certificate and the key of an earlier generation are kept.
-    pub(super) fn aside(&self, former: Generation) -> (PathBuf, PathBuf) {
+    pub(super) fn previous_pair(&self, former: Generation) -> (PathBuf, PathBuf) {
         let file = |kind| self.dir.join(format!("server.{former}.{kind}"));
         (file("pem"), file("key"))
     }

@@ -12,10 +12,10 @@
 //! A second call repairs what is missing and changes nothing else, after an interruption too.
 //! `cluster.toml` is the record of what was issued, so it is written before the certificates.
 
-mod foreign;
+mod leftovers;
 mod layout;
-mod next;
-mod pair;
+mod next_steps;
+mod key_pair;
 mod plan;
 mod record;
 
@@ -26,26 +26,26 @@ use std::time::Duration;
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
 use chatty_core::session::ServerAddr;
-use chatty_core::types::link::main_web_address;
+use chatty_core::types::secret_link::main_web_address;
 use chatty_net::CredentialsError;
 use chatty_net::pki::{Authority, Fingerprint, Identity, PkiError};
 
 use crate::config::{self, ConfigError};
-use crate::credentials::{identity_of, parse_token_key, token_key_text};
-use crate::files::{self, FileError, Readable};
-use crate::owner_link::{self, Ownership};
-use crate::random::{self, NoRandomness};
-use crate::say::tell;
+use crate::identity::credentials::{identity_of, parse_token_key, token_key_text};
+use crate::identity::owner_link::{self, OwnerLinks};
+use crate::system::console::print_err;
+use crate::system::files::{self, FileError, Readable};
+use crate::system::random::{self, NoRandomness};
 
 pub use layout::{Layout, ServerLayout};
-pub use next::next;
-pub(crate) use next::quoted;
-pub use plan::Wanted;
+pub use next_steps::next_steps;
+pub(crate) use next_steps::quoted;
+pub use plan::ClusterSpec;
 pub(crate) use plan::{PORT, SERVERS, Setup};
 use record::{Record, SlotRecord};
 
 /// The contents of the marker that exists until the owner link has been printed.
-const UNTOLD: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
+const PENDING_MARKER: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
                       or `up` prints it, and deletes this file.\n";
 
 /// Why a cluster was not made or changed.
@@ -65,7 +65,7 @@ pub enum InitError {
     },
     /// The requested servers or settings are invalid.
     #[error("{0}")]
-    Wanted(String),
+    InvalidRequest(String),
     /// The folder holds a part of another cluster.
     #[error(
         "{} belongs to a cluster whose authority is missing: restore {} or use another folder",
@@ -136,7 +136,7 @@ pub enum InitError {
          {name}",
         file.display()
     )]
-    OtherSlot {
+    OtherServerName {
         /// The file.
         file: PathBuf,
         /// The name in the certificate.
@@ -191,16 +191,18 @@ impl Cluster {
 
     /// Prints the owner link of a new cluster, once. If that is interrupted or fails, the next call
     /// prints it. Prints nothing if the cluster's token key is missing.
-    pub(crate) fn tell_owner_link(&self, person: &mut impl Write) {
-        let untold = self.layout.untold();
+    pub(crate) fn print_owner_link(&self, person: &mut impl Write) {
+        let untold = self.layout.owner_link_pending();
         if !untold.exists() {
             return;
         }
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
         let Some((_, key)) = parse_token_key(&text) else { return };
-        let made = Ownership { url: Some(self.url()), cluster: self.id, key }.link();
+        let made = OwnerLinks { url: Some(self.url()), cluster: self.id, key }.link();
         let Ok(link) = made else { return };
-        if write!(person, "\n{}", owner_link::told(&link, self.web_address().as_deref())).is_ok() {
+        if write!(person, "\n{}", owner_link::instructions(&link, self.web_address().as_deref()))
+            .is_ok()
+        {
             // If the marker stays, the next call prints another link, which is harmless.
             let _ = files::remove(&untold);
         }
@@ -211,12 +213,16 @@ impl Cluster {
 ///
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
-pub fn init(dir: &Path, wanted: &Wanted) -> Result<Cluster, InitError> {
+pub fn init(dir: &Path, wanted: &ClusterSpec) -> Result<Cluster, InitError> {
     init_with(dir, wanted, Setup::default())
 }
 
 /// The same as [`init`], with another [`Setup`].
-pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Cluster, InitError> {
+pub(crate) fn init_with(
+    dir: &Path,
+    wanted: &ClusterSpec,
+    setup: Setup,
+) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
     let (authority, record) = match Record::load(&layout)? {
         Some(record) => {
@@ -226,12 +232,12 @@ pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Clu
         }
         None => {
             let servers = wanted.servers()?;
-            foreign::check(&layout)?;
-            files::make_folder(&layout.authority_dir(), Readable::ByOwner)?;
+            leftovers::check(&layout)?;
+            files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
             let authority = make_authority(&layout)?;
             let record = Record::new(authority.cluster(), &servers)?;
             // Write this before the record, which marks the cluster as existing.
-            files::write(&layout.untold(), UNTOLD, Readable::ByOwner)?;
+            files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
             record.save(&layout)?;
             (authority, record)
         }
@@ -254,9 +260,9 @@ pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Clu
 /// See [`InitError`].
 pub fn open(dir: &Path) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
-    let client = record::Client::load(&layout)?
+    let client = record::ClientFile::load(&layout)?
         .ok_or_else(|| InitError::NoCluster { dir: dir.to_owned() })?;
-    let record::Client { cluster: id, authority, servers } = client;
+    let record::ClientFile { cluster: id, authority, servers } = client;
     Ok(Cluster { layout, servers, authority, id })
 }
 
@@ -278,8 +284,8 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     // Save the record first, so that a generation is never issued twice.
     record.save(&layout)?;
     let identity = identity(&record, &slot);
-    pair::issue(&layout, &authority, &identity)?;
-    pair::save_copy(&layout, &identity.slot)?;
+    key_pair::issue(&layout, &authority, &identity)?;
+    key_pair::save_copy(&layout, &identity.slot)?;
     Ok(identity)
 }
 
@@ -301,17 +307,21 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     for slot in record.slots.iter().filter(wanted) {
         let server = layout.server(&slot.name);
         let file = server.cert();
-        if !pair::restore_copy(&layout, &slot.name)? {
+        if !key_pair::restore_copy(&layout, &slot.name)? {
             return Err(InitError::NoCertificate { file, name: slot.name.clone() });
         }
         let old = files::read(&file)?;
         let (identity, _) = identity_of(&old)
             .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
         if identity.slot != slot.name {
-            return Err(InitError::OtherSlot { file, of: identity.slot, name: slot.name.clone() });
+            return Err(InitError::OtherServerName {
+                file,
+                of: identity.slot,
+                name: slot.name.clone(),
+            });
         }
-        pair::renew(&server, &authority, &identity, &old, validity)?;
-        pair::save_copy(&layout, &slot.name)?;
+        key_pair::renew(&server, &authority, &identity, &old, validity)?;
+        key_pair::save_copy(&layout, &slot.name)?;
         renewed.push(identity);
     }
     Ok(renewed)
@@ -362,8 +372,8 @@ fn make_server(
     setup: Setup,
 ) -> Result<(), InitError> {
     let server = layout.server(&slot.name);
-    files::make_folder(&server.dir, Readable::ByOwner)?;
-    files::make_folder(&server.data(), Readable::ByOwner)?;
+    files::create_folder(&server.dir, Readable::ByOwner)?;
+    files::create_folder(&server.data(), Readable::ByOwner)?;
     if !server.config().exists() {
         let text = config::template(&slot.name, plan::listen(&slot.addr), &record.servers());
         files::write(&server.config(), &setup.configure(text), Readable::ByAll)?;
@@ -376,22 +386,22 @@ fn make_server(
         files::write(&server.token_key(), &key, Readable::ByOwner)?;
     }
     let newest = identity(record, slot);
-    let is_new = layout.untold().exists();
+    let is_new = layout.owner_link_pending().exists();
     let is_local = slot.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
     let needs_key = is_new || (setup.starts_here && is_local);
-    let note = if !needs_key && pair::is_key_elsewhere(&server, &newest)? {
-        Some(pair::leave_key_elsewhere(layout, &slot.name)?)
+    let note = if !needs_key && key_pair::is_key_elsewhere(&server, &newest)? {
+        Some(key_pair::leave_key_elsewhere(layout, &slot.name)?)
     } else {
         let old_key = files::read(&server.key()).ok();
-        let note = pair::mend(layout, authority, &newest)?;
+        let note = key_pair::repair(layout, authority, &newest)?;
         let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
-        note.or_else(|| is_replaced.then(|| pair::new_key_note(&server, &slot.name)))
+        note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &slot.name)))
     };
     if let Some(note) = note {
         // Printed here because `up` also creates clusters through this function.
-        tell(note);
+        print_err(note);
     }
-    pair::save_copy(layout, &slot.name)
+    key_pair::save_copy(layout, &slot.name)
 }
 
 fn identity(record: &Record, slot: &SlotRecord) -> Identity {
@@ -407,7 +417,7 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
     if layout.client().exists() {
         return Ok(());
     }
-    let client = record::Client {
+    let client = record::ClientFile {
         cluster: record.cluster,
         authority: authority.fingerprint(),
         servers: record.servers(),
@@ -416,11 +426,16 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
 }
 
 /// The generation of a server's first certificate.
-const FIRST: Generation = 0;
+const FIRST_GENERATION: Generation = 0;
 
 impl SlotRecord {
     fn first(name: Slot, addr: String) -> Result<Self, NoRandomness> {
-        Ok(Self { name, addr, generation: FIRST, server: ServerId::new(random::bits128()?) })
+        Ok(Self {
+            name,
+            addr,
+            generation: FIRST_GENERATION,
+            server: ServerId::new(random::bits128()?),
+        })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
-use chatty_core::io::Guests;
+use chatty_core::io::GuestPolicy;
 use chatty_core::session::ServerAddr;
 
 use super::{InitError, Layout};
@@ -16,7 +16,7 @@ pub(crate) const PORT: u16 = 7400;
 
 /// The requested cluster. Omitted values match any existing cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Wanted {
+pub struct ClusterSpec {
     /// The number of local servers, on consecutive ports.
     pub count: Option<u16>,
     /// The first of these ports.
@@ -25,7 +25,7 @@ pub struct Wanted {
     pub named: Vec<(String, String)>,
 }
 
-impl Wanted {
+impl ClusterSpec {
     /// The servers of a new cluster.
     pub(super) fn servers(&self) -> Result<Vec<ServerAddr>, InitError> {
         let raw = if self.named.is_empty() {
@@ -35,7 +35,7 @@ impl Wanted {
                 let what = format!(
                     "{count} ports starting at {base} are out of range; choose another base port"
                 );
-                return Err(InitError::Wanted(what));
+                return Err(InitError::InvalidRequest(what));
             }
             let addr = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)).to_string();
             let server = |n| RawServer { name: format!("s{}", n + 1), addr: addr(base + n) };
@@ -47,7 +47,7 @@ impl Wanted {
             };
             self.named.iter().map(named).collect()
         };
-        config::servers(&raw).map_err(|wrong| InitError::Wanted(wrong.what))
+        config::servers(&raw).map_err(|wrong| InitError::InvalidRequest(wrong.what))
     }
 
     /// Checks that an existing cluster matches the request.
@@ -85,7 +85,7 @@ impl Wanted {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Setup {
     /// Whether people without an invitation may join, both with programs and in the web app.
-    pub(crate) guests: Option<Guests>,
+    pub(crate) guests: Option<GuestPolicy>,
     /// Whether the servers are about to be started from this folder, so that each needs its private key here.
     pub(crate) starts_here: bool,
 }
@@ -95,7 +95,7 @@ impl Setup {
     pub(super) fn configure(self, template: String) -> String {
         let Some(guests) = self.guests else { return template };
         let line = guests_line(guests);
-        [Guests::Welcome, Guests::Refused].into_iter().fold(template, |text, default| {
+        [GuestPolicy::Allowed, GuestPolicy::Refused].into_iter().fold(template, |text, default| {
             text.replace(&format!("\n# {}\n", guests_line(default)), &format!("\n{line}\n"))
         })
     }
@@ -111,7 +111,7 @@ impl Setup {
         for file in files.filter(|file| file.exists()) {
             let config = config::load(&file)?;
             if [config.guests, config.web.guests] != [guests; 2] {
-                return Err(InitError::Wanted(format!(
+                return Err(InitError::InvalidRequest(format!(
                     "--guests only applies to a new cluster. To change this one, set {} at the top of {} and in \
                      its [web] section, do the same for the other servers, and restart them",
                     guests_line(guests),
@@ -123,10 +123,10 @@ impl Setup {
     }
 }
 
-const fn guests_line(guests: Guests) -> &'static str {
+const fn guests_line(guests: GuestPolicy) -> &'static str {
     match guests {
-        Guests::Welcome => "guests = \"yes\"",
-        Guests::Refused => "guests = \"no\"",
+        GuestPolicy::Allowed => "guests = \"yes\"",
+        GuestPolicy::Refused => "guests = \"no\"",
     }
 }
 

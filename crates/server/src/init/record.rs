@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{InitError, Layout};
 use crate::config::{self, ConfigError, RawServer};
-use crate::files::{self, FileError, Readable};
-use crate::random::NoRandomness;
+use crate::system::files::{self, FileError, Readable};
+use crate::system::random::NoRandomness;
 
 /// Which certificates were issued.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ impl Record {
     /// The record of a cluster, if there is one.
     pub(super) fn load(layout: &Layout) -> Result<Option<Self>, InitError> {
         let file = layout.record();
-        if !files::is_there(&file)? {
+        if !files::exists(&file)? {
             return Ok(None);
         }
         Ok(Some(config::from_toml(&file, &files::read(&file)?)?))
@@ -71,7 +71,7 @@ impl Record {
 }
 
 /// The contents of `client.toml`.
-pub(super) struct Client {
+pub(super) struct ClientFile {
     pub(super) cluster: ClusterId,
     pub(super) authority: Fingerprint,
     pub(super) servers: Vec<ServerAddr>,
@@ -85,10 +85,10 @@ struct RawClient {
     servers: Vec<RawServer>,
 }
 
-impl Client {
+impl ClientFile {
     pub(super) fn load(layout: &Layout) -> Result<Option<Self>, InitError> {
         let file = layout.client();
-        if !files::is_there(&file)? {
+        if !files::exists(&file)? {
             return Ok(None);
         }
         let raw: RawClient = config::from_toml(&file, &files::read(&file)?)?;

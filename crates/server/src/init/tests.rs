@@ -6,13 +6,13 @@ use tempfile::TempDir;
 
 use super::*;
 
-fn three() -> Wanted {
-    Wanted { count: Some(3), base_port: Some(7600), ..Wanted::default() }
+fn three() -> ClusterSpec {
+    ClusterSpec { count: Some(3), base_port: Some(7600), ..ClusterSpec::default() }
 }
 
-fn named(servers: &[(&str, &str)]) -> Wanted {
+fn named(servers: &[(&str, &str)]) -> ClusterSpec {
     let named = servers.iter().map(|(n, a)| (n.to_string(), a.to_string())).collect();
-    Wanted { named, ..Wanted::default() }
+    ClusterSpec { named, ..ClusterSpec::default() }
 }
 
 /// Every file under a folder with what it holds.
@@ -41,7 +41,7 @@ fn unreadable_cluster_is_not_treated_as_missing() {
     for folder in [dir.path(), &mine] {
         std::os::unix::fs::chown(folder, Some(65534), Some(65534)).unwrap();
     }
-    let error = crate::file_owner::as_owner_of(&mine, || open(&theirs).unwrap_err());
+    let error = crate::system::file_owner::as_owner_of(&mine, || open(&theirs).unwrap_err());
     assert!(error.to_string().contains("theirs belongs to root"), "{error}");
 }
 
@@ -53,7 +53,7 @@ fn a_second_call_changes_nothing() {
     let before = contents(dir.path());
 
     let again = init(dir.path(), &three()).unwrap();
-    init(dir.path(), &Wanted::default()).unwrap();
+    init(dir.path(), &ClusterSpec::default()).unwrap();
 
     assert_eq!(contents(dir.path()), before);
     assert_eq!(again.url(), first.url());
@@ -72,12 +72,12 @@ fn owner_link_is_printed_once_and_survives_an_interrupted_call() {
     let cluster = init(dir.path(), &three()).unwrap();
 
     // Like a closed pipe.
-    cluster.tell_owner_link(&mut std::io::Cursor::new([0_u8; 0]));
+    cluster.print_owner_link(&mut std::io::Cursor::new([0_u8; 0]));
     let mut told = Vec::new();
-    cluster.tell_owner_link(&mut told);
+    cluster.print_owner_link(&mut told);
     let once = String::from_utf8(told.clone()).unwrap();
     assert!(once.starts_with("\nWhoever opens this link first owns the cluster."), "{once}");
-    cluster.tell_owner_link(&mut told);
+    cluster.print_owner_link(&mut told);
     assert_eq!(told, once.as_bytes());
 }
 
@@ -92,7 +92,7 @@ fn missing_files_are_recreated_with_the_same_identity() {
 
     for file in [s2.key(), s2.token_key(), s2.config(), Layout::of(dir.path()).client()] {
         fs::remove_file(&file).unwrap();
-        init(dir.path(), &Wanted::default()).unwrap();
+        init(dir.path(), &ClusterSpec::default()).unwrap();
         assert!(file == s2.key() || before[&file] == fs::read_to_string(&file).unwrap());
     }
     assert_eq!(identity(&s2.cert()), held);
@@ -116,9 +116,9 @@ fn another_cluster_in_the_same_folder_is_refused_with_the_reason() {
     init(dir.path(), &three()).unwrap();
     let before = contents(dir.path());
     let others = [
-        (Wanted { count: Some(5), ..Wanted::default() }, "not 5 servers"),
+        (ClusterSpec { count: Some(5), ..ClusterSpec::default() }, "not 5 servers"),
         (
-            Wanted { base_port: Some(9000), ..Wanted::default() },
+            ClusterSpec { base_port: Some(9000), ..ClusterSpec::default() },
             "not servers starting at port 9000",
         ),
         (named(&[("s1", "10.0.0.1:7400")]), "not 1 server (s1 at 10.0.0.1:7400)"),
@@ -136,15 +136,15 @@ fn invalid_servers_are_refused_before_anything_is_created() {
     let dir = TempDir::new().unwrap();
     let inside = dir.path().join("new");
     let wanted = [
-        Wanted { count: Some(0), ..Wanted::default() },
-        Wanted { count: Some(65), ..Wanted::default() },
-        Wanted { base_port: Some(65_535), ..Wanted::default() },
+        ClusterSpec { count: Some(0), ..ClusterSpec::default() },
+        ClusterSpec { count: Some(65), ..ClusterSpec::default() },
+        ClusterSpec { base_port: Some(65_535), ..ClusterSpec::default() },
         named(&[("s1", "a:1"), ("s1", "b:1")]),
         named(&[("s1", "nowhere")]),
         named(&[("S 1", "a:1")]),
     ];
     for wanted in wanted {
-        assert!(matches!(init(&inside, &wanted), Err(InitError::Wanted(_))), "{wanted:?}");
+        assert!(matches!(init(&inside, &wanted), Err(InitError::InvalidRequest(_))), "{wanted:?}");
     }
     assert!(!inside.exists());
 }
@@ -173,7 +173,7 @@ fn reissue_increments_the_generation() {
     let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
     let pem = fs::read_to_string(s2.cert()).unwrap();
     assert_eq!(identity_of(&pem).unwrap().0, second);
-    init(dir.path(), &Wanted::default()).unwrap();
+    init(dir.path(), &ClusterSpec::default()).unwrap();
     assert_eq!(fs::read_to_string(s2.cert()).unwrap(), pem, "init keeps the newest");
 
     let error = reissue(dir.path(), "s9").unwrap_err().to_string();
@@ -227,20 +227,20 @@ fn leftovers_of_another_cluster_are_reported_before_anything_is_created() {
 
 #[test]
 fn the_guest_setting_of_a_new_cluster_covers_programs_and_the_web_app() {
-    use chatty_core::io::Guests;
+    use chatty_core::io::GuestPolicy;
 
     let dir = TempDir::new().unwrap();
     let set_up = |guests| init_with(dir.path(), &three(), Setup { guests, starts_here: true });
-    let cluster = set_up(Some(Guests::Refused)).unwrap();
+    let cluster = set_up(Some(GuestPolicy::Refused)).unwrap();
     for server in &cluster.servers {
         let config = config::load(&cluster.layout.server(&server.name).config()).unwrap();
-        assert_eq!([config.guests, config.web.guests], [Guests::Refused; 2]);
+        assert_eq!([config.guests, config.web.guests], [GuestPolicy::Refused; 2]);
     }
     let before = contents(dir.path());
 
-    set_up(Some(Guests::Refused)).unwrap();
+    set_up(Some(GuestPolicy::Refused)).unwrap();
     set_up(None).unwrap();
-    let error = set_up(Some(Guests::Welcome)).unwrap_err().to_string();
+    let error = set_up(Some(GuestPolicy::Allowed)).unwrap_err().to_string();
 
     assert!(error.contains("set guests = \"yes\" at the top of"), "{error}");
     assert_eq!(contents(dir.path()), before);

@@ -8,20 +8,20 @@ use std::time::{Duration, Instant};
 use chatty_core::id::Slot;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
-use chatty_net::endpoint::{canonical, reaches};
+use chatty_net::endpoint::{can_reach, canonical};
 use chatty_net::{Connection, ConnectionError, Endpoint, Identity};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::JoinSet;
 
 use super::{Greeter, Linked};
-use crate::close;
+use crate::transport::close;
 
 /// The initial delay between dials. It doubles after each failure.
 const BACKOFF_MIN: Duration = Duration::from_millis(200);
 /// The maximum delay. Up to half is subtracted at random, so that servers do not retry in lockstep.
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
 /// A link that lasts this long resets the backoff.
-const GOOD: Duration = Duration::from_secs(10);
+const STABLE_AFTER: Duration = Duration::from_secs(10);
 /// A handshake may take this long.
 const LIMIT: Duration = Duration::from_secs(4);
 /// The most dials at the same time.
@@ -31,14 +31,14 @@ const ADDRESSES_MAX: usize = 4;
 
 /// Why a server is dialled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Why {
+enum DialReason {
     NotLinked,
     /// It is linked, but must see our new certificate.
     NewCertificate,
 }
 
-enum Next {
-    Dial(Why),
+enum DialStep {
+    Dial(DialReason),
     /// Our connection ended.
     Closed(ConnectionError),
     Stop,
@@ -62,7 +62,7 @@ pub(crate) fn dial_all(
             to: to.clone(),
             greeter: greeter.clone(),
             linked: gate.linked.clone(),
-            bell,
+            redial: bell,
             parallel: parallel.clone(),
             rng: Rng::new(rng.bits()),
         };
@@ -77,7 +77,7 @@ struct Dialler {
     to: ServerAddr,
     greeter: Greeter,
     linked: watch::Receiver<Linked>,
-    bell: Arc<Notify>,
+    redial: Arc<Notify>,
     parallel: Arc<Semaphore>,
     rng: Rng,
 }
@@ -95,24 +95,24 @@ impl Dialler {
         // The first dial is at once.
         loop {
             let next = tokio::select! { biased;
-                why = closed(open.as_ref()) => Next::Closed(why),
+                why = closed(open.as_ref()) => DialStep::Closed(why),
                 linked = self.linked.wait_for(|l| *l == Linked::No), if open.is_none() => {
-                    linked.map_or(Next::Stop, |_| Next::Dial(Why::NotLinked))
+                    linked.map_or(DialStep::Stop, |_| DialStep::Dial(DialReason::NotLinked))
                 }
-                () = self.bell.notified() => Next::Dial(Why::NewCertificate),
+                () = self.redial.notified() => DialStep::Dial(DialReason::NewCertificate),
             };
             let why = match next {
-                Next::Dial(why) => why,
-                Next::Stop => return,
-                Next::Closed(why) => {
+                DialStep::Dial(why) => why,
+                DialStep::Stop => return,
+                DialStep::Closed(why) => {
                     open = None;
-                    if began.elapsed() > GOOD {
+                    if began.elapsed() > STABLE_AFTER {
                         wait = BACKOFF_MIN;
                         told.clear();
                     } else if let ConnectionError::ApplicationClosed(_) = why {
-                        self.tell(&mut told, close::reason(&why));
+                        self.log_once(&mut told, close::reason(&why));
                     }
-                    self.rest(&mut wait, &mut told).await;
+                    self.back_off(&mut wait, &mut told).await;
                     continue;
                 }
             };
@@ -122,11 +122,11 @@ impl Dialler {
                     known = Some(connection.remote_address());
                     open = Some(connection);
                 }
-                (Err(error), Why::NotLinked) => {
-                    self.tell(&mut told, error);
-                    self.rest(&mut wait, &mut told).await;
+                (Err(error), DialReason::NotLinked) => {
+                    self.log_once(&mut told, error);
+                    self.back_off(&mut wait, &mut told).await;
                 }
-                (Err(error), Why::NewCertificate) => tracing::warn!(
+                (Err(error), DialReason::NewCertificate) => tracing::warn!(
                     peer = %self.to.name,
                     "could not reconnect with the new certificate; keeping the existing link: {error}"
                 ),
@@ -134,7 +134,7 @@ impl Dialler {
         }
     }
 
-    async fn rest(&mut self, wait: &mut Duration, told: &mut String) {
+    async fn back_off(&mut self, wait: &mut Duration, told: &mut String) {
         tokio::time::sleep(self.jittered(*wait)).await;
         *wait = (*wait * 2).min(BACKOFF_MAX);
         if self.is_linked() {
@@ -148,16 +148,16 @@ impl Dialler {
     }
 
     /// Logs a reason once rather than on every dial.
-    fn tell(&self, told: &mut String, why: String) {
+    fn log_once(&self, told: &mut String, why: String) {
         if *told != why && !self.is_linked() {
             tracing::info!(peer = %self.to.name, addr = self.to.addr, "not linked: {why}");
             *told = why;
         }
     }
 
-    async fn dial(&self, why: Why, known: Option<SocketAddr>) -> Result<Connection, String> {
+    async fn dial(&self, why: DialReason, known: Option<SocketAddr>) -> Result<Connection, String> {
         let _turn = self.parallel.acquire().await.map_err(|_| "stopping")?;
-        let needless = || why == Why::NotLinked && self.is_linked();
+        let needless = || why == DialReason::NotLinked && self.is_linked();
         if needless() {
             return Err("linked meanwhile".into());
         }
@@ -229,7 +229,7 @@ fn in_order(
 ) -> Vec<SocketAddr> {
     let known = known.map(canonical);
     let is_known = |address: &SocketAddr| known == Some(canonical(*address));
-    let is_near = |a: &SocketAddr| local.is_none_or(|local| reaches(local.ip(), a.ip()));
+    let is_near = |a: &SocketAddr| local.is_none_or(|local| can_reach(local.ip(), a.ip()));
     found.sort_by_key(|address| (!is_known(address), !is_near(address)));
     // A name may appear in `/etc/hosts` more than once.
     let mut seen = Vec::new();

@@ -10,10 +10,10 @@
 //! same name; an older one is refused before it changes anything. Another run with the same server
 //! ID waits until the old run is known to be dead ([`duplicate_run`]).
 
-mod common;
-mod contest;
+mod config_check;
+mod duplicate_run;
 mod dial;
-mod greet;
+mod handshake;
 mod streams;
 
 use std::collections::BTreeMap;
@@ -29,14 +29,14 @@ use chatty_net::endpoint::canonical;
 use chatty_net::{Connection, Identity};
 use tokio::sync::watch;
 
-pub(crate) use contest::{Contests, duplicate};
 pub(crate) use dial::dial_all;
-pub(crate) use greet::{GreetError, Greeter};
+pub(crate) use duplicate_run::{DuplicateChecks, duplicate_message};
+pub(crate) use handshake::{GreetError, Greeter};
 
-use crate::close::{self, DUPLICATE};
-use crate::inbox::{Doors, Ready};
-use crate::queue::{Frame, Queue};
-use greet::Gate;
+use crate::runtime::inbox::{InboxSender, PendingLink};
+use crate::transport::close::{self, DUPLICATE};
+use crate::transport::send_queue::{EncodedFrame, SendQueue};
+use handshake::Gate;
 
 /// Two connections within this time were dialled at the same moment.
 const RACE: Duration = Duration::from_secs(2);
@@ -44,13 +44,13 @@ const RACE: Duration = Duration::from_secs(2);
 /// Whether a server is linked; diallers wait for it to change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Linked {
-    Yes(Made),
+    Yes(LinkInfo),
     No,
 }
 
 /// How a link was established.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Made {
+pub(crate) struct LinkInfo {
     id: LinkId,
     /// The run at the other end.
     run: Origin,
@@ -58,7 +58,7 @@ pub(crate) struct Made {
     since: Instant,
 }
 
-impl Made {
+impl LinkInfo {
     /// Whether the link stays although there is another connection to that run: both were dialled at the same moment,
     /// and this one by the server with the smaller id.
     fn stays(&self, run: Origin, dialled_by: ServerId, smaller: ServerId) -> bool {
@@ -77,9 +77,9 @@ pub(crate) struct Links {
 
 struct Link {
     peer: Peer,
-    made: Made,
+    info: LinkInfo,
     connection: Connection,
-    queues: [Arc<Queue>; 4],
+    queues: [Arc<SendQueue>; 4],
 }
 
 /// The outcome for a new connection.
@@ -125,7 +125,7 @@ impl Links {
     }
 
     /// Takes a connection as the link to its server, or closes it.
-    pub(crate) fn admit(&mut self, ready: Ready, doors: &Doors) -> Admission {
+    pub(crate) fn admit(&mut self, ready: PendingLink, doors: &InboxSender) -> Admission {
         // The other side chose another connection while this one waited. That one is handled next.
         if ready.connection.close_reason().is_some() {
             return Admission::Refused;
@@ -144,25 +144,25 @@ impl Links {
         }
         self.last += 1;
         let id = LinkId(self.last);
-        let Ready { peer, dialled_by, connection, ours, theirs } = ready;
+        let PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs } = ready;
         let queues = streams::start(id, &connection, ours, theirs, doors);
-        let made = Made { id, run: peer.origin, dialled_by, since: Instant::now() };
-        self.tell(&peer.slot, Linked::Yes(made));
-        self.live.insert(id, Link { peer: peer.clone(), made, connection, queues });
+        let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now() };
+        self.publish(&peer.slot, Linked::Yes(made));
+        self.live.insert(id, Link { peer: peer.clone(), info: made, connection, queues });
         Admission::Link(id, peer, old)
     }
 
-    fn stays(&self, link: &Link, new: &Ready) -> bool {
-        link.made.stays(new.peer.origin, new.dialled_by, self.me.min(link.peer.server))
+    fn stays(&self, link: &Link, new: &PendingLink) -> bool {
+        link.info.stays(new.peer.origin, new.dialled_by, self.me.min(link.peer.server))
     }
 
     /// Who is at the other end and for how long, if the link is there.
     pub(crate) fn peer(&self, link: LinkId) -> Option<(&Peer, Duration)> {
-        self.live.get(&link).map(|link| (&link.peer, link.made.since.elapsed()))
+        self.live.get(&link).map(|link| (&link.peer, link.info.since.elapsed()))
     }
 
     /// Queues a frame.
-    pub(crate) fn send(&self, link: LinkId, class: Class, frame: Frame) {
+    pub(crate) fn send(&self, link: LinkId, class: Class, frame: EncodedFrame) {
         if let Some(link) = self.live.get(&link) {
             class.of(link.queues.each_ref()).push(frame);
         }
@@ -179,7 +179,7 @@ impl Links {
     pub(crate) fn close(&mut self, link: LinkId, code: u32, why: &str) {
         if let Some(link) = self.live.remove(&link) {
             close::close(&link.connection, code, why);
-            self.tell(&link.peer.slot, Linked::No);
+            self.publish(&link.peer.slot, Linked::No);
         }
     }
 
@@ -189,7 +189,7 @@ impl Links {
         self.live.iter().find(|(_, link)| at(link)).map(|(id, _)| *id)
     }
 
-    fn tell(&self, slot: &Slot, state: Linked) {
+    fn publish(&self, slot: &Slot, state: Linked) {
         if let Some(linked) = self.linked.get(slot) {
             linked.send_replace(state);
         }
@@ -216,7 +216,7 @@ mod tests {
     #[test]
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
         let (small, large, run) = (ServerId::new(1), ServerId::new(2), Origin::new(7));
-        let link = |dialled_by| Made { id: LinkId(1), run, dialled_by, since: Instant::now() };
+        let link = |dialled_by| LinkInfo { id: LinkId(1), run, dialled_by, since: Instant::now() };
         assert!(link(small).stays(run, large, small));
         assert!(!link(large).stays(run, small, small));
         assert!(!link(small).stays(run, small, small), "it dials again: it has no link");

@@ -11,9 +11,9 @@ use chatty_net::link::LinkStreams;
 use chatty_net::{Connection, FrameReader, RecvStream};
 use tokio::task::JoinSet;
 
-use crate::close::{self, Lost, PROTOCOL};
-use crate::inbox::{Doors, Event, Streams};
-use crate::queue::Queue;
+use crate::runtime::inbox::{InboxEvent, InboxSender, Streams};
+use crate::transport::close::{self, CloseReason, PROTOCOL};
+use crate::transport::send_queue::SendQueue;
 
 /// Starts the tasks, which end with the connection. The loss of the link is reported after all its
 /// input.
@@ -22,13 +22,13 @@ pub(super) fn start(
     connection: &Connection,
     ours: LinkStreams,
     theirs: Streams,
-    doors: &Doors,
-) -> [Arc<Queue>; 4] {
-    let queues: [Arc<Queue>; 4] = Default::default();
+    doors: &InboxSender,
+) -> [Arc<SendQueue>; 4] {
+    let queues: [Arc<SendQueue>; 4] = Default::default();
     for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
         let (queue, doors, connection) = (queue.clone(), doors.clone(), connection.clone());
         tokio::spawn(async move {
-            let left = |cost| doors.tell(Event::Input(Input::Wrote(id, class, cost)));
+            let left = |cost| doors.send(InboxEvent::Input(Input::Wrote(id, class, cost)));
             tokio::select! {
                 () = queue.write(&mut writer, left) => {}
                 _ = connection.closed() => {}
@@ -44,13 +44,18 @@ pub(super) fn start(
         let why = connection.closed().await;
         while readers.join_next().await.is_some() {}
         // If the task is gone, nobody needs to know.
-        let _ = doors.pass(Event::LinkLost(id, Lost::of(&why)), 0).await;
+        let _ = doors.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&why)), 0).await;
     });
     queues
 }
 
 /// Reads one stream to its end.
-async fn read(id: LinkId, mut from: FrameReader<RecvStream>, connection: Connection, doors: Doors) {
+async fn read(
+    id: LinkId,
+    mut from: FrameReader<RecvStream>,
+    connection: Connection,
+    doors: InboxSender,
+) {
     loop {
         let raw = match from.next().await {
             Ok(Some(raw)) => raw,
@@ -60,7 +65,11 @@ async fn read(id: LinkId, mut from: FrameReader<RecvStream>, connection: Connect
         let bytes = raw.body.len();
         match Frame::decode(raw.kind, &raw.body) {
             Ok(frame) => {
-                if doors.pass(Event::Input(Input::Frame(id, frame)), bytes).await.is_err() {
+                if doors
+                    .send_bounded(InboxEvent::Input(Input::Frame(id, frame)), bytes)
+                    .await
+                    .is_err()
+                {
                     return;
                 }
             }

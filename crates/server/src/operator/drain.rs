@@ -4,76 +4,76 @@
 
 use std::time::{Duration, Instant};
 
-use chatty_core::replica::Drain;
+use chatty_core::replica::DrainStatus;
 
-use super::{Link, ask};
-use crate::control::{Otherwise, Reply};
-use crate::inbox::{Ask, Doors, Event};
+use super::{ControlConnection, request};
+use crate::control::{OnTimeout, Reply};
+use crate::runtime::inbox::{InboxEvent, InboxSender, ReplicaRequest};
 
 /// How often the progress is checked.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Cancels the drain on drop, unless it has finished.
-struct Draining<'a>(Option<&'a Doors>);
+struct Draining<'a>(Option<&'a InboxSender>);
 
 impl Drop for Draining<'_> {
     fn drop(&mut self) {
         if let Some(doors) = self.0 {
             tracing::warn!("drain cancelled: accepting clients again");
-            doors.tell(Event::Ask(Ask::Resume));
+            doors.send(InboxEvent::Request(ReplicaRequest::Resume));
         }
     }
 }
 
 /// Drains the server, reporting progress to the operator.
 pub(super) async fn drain(
-    link: &mut Link,
-    doors: &Doors,
+    link: &mut ControlConnection,
+    doors: &InboxSender,
     limit: Duration,
-    otherwise: Otherwise,
+    otherwise: OnTimeout,
 ) -> std::io::Result<()> {
     let began = Instant::now();
     tracing::info!("draining");
-    doors.tell(Event::Ask(Ask::Drain));
+    doors.send(InboxEvent::Request(ReplicaRequest::Drain));
     let mut draining = Draining(Some(doors));
     let mut told = String::new();
     loop {
-        let Some(state) = ask(doors, Ask::Drained).await else {
-            return link.say(&Reply::Error("the server is stopping".into())).await;
+        let Some(state) = request(doors, ReplicaRequest::DrainStatus).await else {
+            return link.reply(&Reply::Error("the server is stopping".into())).await;
         };
         if state.is_done() {
             draining.0 = None;
-            doors.tell(Event::Stop);
-            return link.say(&Reply::Done(empty(&state))).await;
+            doors.send(InboxEvent::Stop);
+            return link.reply(&Reply::Done(describe_done(&state))).await;
         }
-        let left = waits_for(&state);
+        let left = describe_pending(&state);
         if began.elapsed() >= limit {
             let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
-            if otherwise == Otherwise::Stop {
+            if otherwise == OnTimeout::Stop {
                 draining.0 = None;
                 tracing::warn!("{what}; stopping anyway");
-                doors.tell(Event::Stop);
-                return link.say(&Reply::Done(what)).await;
+                doors.send(InboxEvent::Stop);
+                return link.reply(&Reply::Done(what)).await;
             }
             drop(draining);
             let why = format!(
                 "{what}; the server keeps running and accepts clients again (--force stops it anyway)"
             );
-            return link.say(&Reply::Error(why)).await;
+            return link.reply(&Reply::Error(why)).await;
         }
         if left != told {
-            link.say(&Reply::Progress(left.clone())).await?;
+            link.reply(&Reply::Progress(left.clone())).await?;
             tracing::info!("draining: {left}");
             told = left;
         }
         tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            () = link.gone() => return Ok(()),
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
+            () = link.closed() => return Ok(()),
         }
     }
 }
 
-fn waits_for(state: &Drain) -> String {
+fn describe_pending(state: &DrainStatus) -> String {
     let mut parts = Vec::new();
     match state.sessions {
         0 => {}
@@ -86,19 +86,19 @@ fn waits_for(state: &Drain) -> String {
     }
     if state.not_replicated > 0 {
         let events = state.not_replicated;
-        let away = away(state);
+        let away = describe_unreachable(state);
         parts
             .push(format!("{events} {} not stored by a majority of voters yet{away}", are(events)));
     }
     parts.join(", ")
 }
 
-fn empty(state: &Drain) -> String {
+fn describe_done(state: &DrainStatus) -> String {
     let all = "no clients are left, and all its data is stored by a majority of voters and by every linked server";
-    format!("{all}{}", away(state))
+    format!("{all}{}", describe_unreachable(state))
 }
 
-fn away(state: &Drain) -> String {
+fn describe_unreachable(state: &DrainStatus) -> String {
     if state.unreachable.is_empty() {
         return String::new();
     }
@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn pending_work_is_described() {
         let slot = |name: &str| Slot::new(name).unwrap();
-        let state = Drain {
+        let state = DrainStatus {
             sessions: 2,
             missing: vec![(slot("s2"), 7)],
             not_replicated: 1,
@@ -122,10 +122,10 @@ mod tests {
         };
         assert!(!state.is_done());
         assert_eq!(
-            waits_for(&state),
+            describe_pending(&state),
             "2 clients are still connected, 7 events are not on the disk of s2 yet, 1 event is not stored by \
              a majority of voters yet (not linked: s3)"
         );
-        assert!(empty(&state).ends_with("every linked server (not linked: s3)"));
+        assert!(describe_done(&state).ends_with("every linked server (not linked: s3)"));
     }
 }

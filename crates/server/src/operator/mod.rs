@@ -13,12 +13,12 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio::task::JoinSet;
 
 use crate::backup;
-use crate::certificate::Renewer;
 use crate::control::{Command, Reply, Socket};
 use crate::gateway::web;
-use crate::inbox::{Ask, Doors, Event};
-use crate::owner_link::{self, Ownership};
-use crate::reread::reread;
+use crate::identity::certificate::CertificateReloader;
+use crate::identity::owner_link::{self, OwnerLinks};
+use crate::runtime::inbox::{InboxEvent, InboxSender, ReplicaRequest};
+use crate::runtime::reload::reload_all;
 use crate::store::FjallReader;
 
 /// The most commands carried out at the same time.
@@ -30,17 +30,17 @@ const COMMAND_LIMIT: Duration = Duration::from_secs(10);
 
 /// What the commands need access to.
 #[derive(Clone)]
-pub(crate) struct Door {
-    pub(crate) doors: Doors,
-    pub(crate) renewer: Renewer,
+pub(crate) struct OperatorContext {
+    pub(crate) inbox: InboxSender,
+    pub(crate) reloader: CertificateReloader,
     pub(crate) reader: FjallReader,
     pub(crate) source: backup::Source,
-    pub(crate) page: web::Door,
-    pub(crate) ownership: Ownership,
+    pub(crate) web: web::WebGateway,
+    pub(crate) ownership: OwnerLinks,
 }
 
 /// Takes commands until the task is aborted.
-pub(crate) async fn serve(socket: Socket, door: Door) {
+pub(crate) async fn serve(socket: Socket, door: OperatorContext) {
     let room = Arc::new(Semaphore::new(CONNECTIONS));
     // Dropped with this task, and all commands with it.
     let mut commands = JoinSet::new();
@@ -49,14 +49,14 @@ pub(crate) async fn serve(socket: Socket, door: Door) {
         while commands.try_join_next().is_some() {}
         let (door, place) = (door.clone(), room.clone().try_acquire_owned());
         commands.spawn(async move {
-            let mut link = Link::new(stream);
+            let mut link = ControlConnection::new(stream);
             let done = match place {
                 Ok(_place) => command(&mut link, &door).await,
                 Err(_) => {
                     let why = format!(
                         "{CONNECTIONS} commands are already running; wait for one to finish"
                     );
-                    link.say(&Reply::Error(why)).await
+                    link.reply(&Reply::Error(why)).await
                 }
             };
             if let Err(error) = done {
@@ -78,11 +78,11 @@ async fn accept(listener: &UnixListener) -> Option<UnixStream> {
     }
 }
 
-async fn command(link: &mut Link, door: &Door) -> std::io::Result<()> {
+async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::io::Result<()> {
     let line = match tokio::time::timeout(COMMAND_LIMIT, link.line()).await {
         Ok(Ok(line)) => line,
         Ok(Err(error)) => return Err(error),
-        Err(_) => return link.say(&Reply::Error("timed out waiting for a command".into())).await,
+        Err(_) => return link.reply(&Reply::Error("timed out waiting for a command".into())).await,
     };
     let command = match serde_json::from_str::<Command>(&line) {
         Ok(command) => command,
@@ -90,32 +90,36 @@ async fn command(link: &mut Link, door: &Door) -> std::io::Result<()> {
             let why = format!(
                 "invalid command ({error}); is this chatty-server a different version from the running one?"
             );
-            return link.say(&Reply::Error(why)).await;
+            return link.reply(&Reply::Error(why)).await;
         }
     };
     match command {
         Command::Drain { limit_ms, otherwise } => {
-            drain::drain(link, &door.doors, Duration::from_millis(limit_ms), otherwise).await
+            drain::drain(link, &door.inbox, Duration::from_millis(limit_ms), otherwise).await
         }
         Command::Reload => {
-            let reply = match reread(&door.renewer).await {
+            let reply = match reload_all(&door.reloader).await {
                 Ok(what) => Reply::Done(what),
                 Err(why) => Reply::Error(why),
             };
-            link.say(&reply).await
+            link.reply(&reply).await
         }
-        Command::Where => link.say(&Reply::Done(door.renewer.config().listen.to_string())).await,
+        Command::Where => link.reply(&Reply::Done(door.reloader.config().listen.to_string())).await,
         Command::Backup => send_backup(link, door).await,
         Command::Live => {
-            link.say(&door.page.live_link().map_or_else(Reply::Error, Reply::Done)).await
+            link.reply(&door.web.live_link().map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Owner => send_owner_link(link, door).await,
         Command::Reset { nick } => send_reset_link(link, door, nick).await,
     }
 }
 
-async fn send_reset_link(link: &mut Link, door: &Door, nick: String) -> std::io::Result<()> {
-    let reply = match ask(&door.doors, |answer| Ask::ResetLink(nick, answer)).await {
+async fn send_reset_link(
+    link: &mut ControlConnection,
+    door: &OperatorContext,
+    nick: String,
+) -> std::io::Result<()> {
+    let reply = match request(&door.inbox, |answer| ReplicaRequest::ResetLink(nick, answer)).await {
         Some(Ok(made)) => {
             tracing::info!(nick = made.name, "created a password reset link");
             Reply::Done(made.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
@@ -123,38 +127,41 @@ async fn send_reset_link(link: &mut Link, door: &Door, nick: String) -> std::io:
         Some(Err(why)) => Reply::Error(why),
         None => Reply::Error("the server is stopping".into()),
     };
-    link.say(&reply).await
+    link.reply(&reply).await
 }
 
-async fn send_owner_link(link: &mut Link, door: &Door) -> std::io::Result<()> {
-    if let Some(Some(owner)) = ask(&door.doors, Ask::Owner).await {
+async fn send_owner_link(
+    link: &mut ControlConnection,
+    door: &OperatorContext,
+) -> std::io::Result<()> {
+    if let Some(Some(owner)) = request(&door.inbox, ReplicaRequest::Owner).await {
         let what = format!("{owner} owns this cluster until somebody opens the link");
-        link.say(&Reply::Progress(what)).await?;
+        link.reply(&Reply::Progress(what)).await?;
     }
-    let Some(now_ms) = ask(&door.doors, Ask::Time).await else {
-        return link.say(&Reply::Error("the server is stopping".into())).await;
+    let Some(now_ms) = request(&door.inbox, ReplicaRequest::Time).await else {
+        return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     let reply = match door.ownership.link_at(now_ms) {
         Ok(made) => {
-            let address = ask(&door.doors, Ask::WebAddress).await.flatten();
+            let address = request(&door.inbox, ReplicaRequest::WebAddress).await.flatten();
             if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))
             {
                 let how = format!("Open this link in a browser: {}", web.reveal());
-                link.say(&Reply::Progress(how)).await?;
+                link.reply(&Reply::Progress(how)).await?;
             }
             Reply::Done(made.reveal().to_owned())
         }
         Err(error) => Reply::Error(error.to_string()),
     };
     tracing::info!("created an owner link");
-    link.say(&reply).await
+    link.reply(&reply).await
 }
 
-async fn send_backup(link: &mut Link, door: &Door) -> std::io::Result<()> {
-    let Some(held) = ask(&door.doors, Ask::Held).await else {
-        return link.say(&Reply::Error("the server is stopping".into())).await;
+async fn send_backup(link: &mut ControlConnection, door: &OperatorContext) -> std::io::Result<()> {
+    let Some(held) = request(&door.inbox, ReplicaRequest::Snapshot).await else {
+        return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
-    link.say(&Reply::Bytes).await?;
+    link.reply(&Reply::Bytes).await?;
     tracing::info!(logs = held.vector.len(), "backup started");
     let mut pieces = backup::read(door.reader.clone(), door.source.clone(), held);
     while let Some(piece) = pieces.recv().await {
@@ -166,18 +173,21 @@ async fn send_backup(link: &mut Link, door: &Door) -> std::io::Result<()> {
 }
 
 /// Asks the replica's task; `None` if it is gone.
-async fn ask<T>(doors: &Doors, what: impl FnOnce(oneshot::Sender<T>) -> Ask) -> Option<T> {
+async fn request<T>(
+    doors: &InboxSender,
+    what: impl FnOnce(oneshot::Sender<T>) -> ReplicaRequest,
+) -> Option<T> {
     let (answer, answered) = oneshot::channel();
-    doors.tell(Event::Ask(what(answer)));
+    doors.send(InboxEvent::Request(what(answer)));
     answered.await.ok()
 }
 
 /// A command's connection.
-struct Link {
+struct ControlConnection {
     stream: BufReader<UnixStream>,
 }
 
-impl Link {
+impl ControlConnection {
     fn new(stream: UnixStream) -> Self {
         Self { stream: BufReader::new(stream) }
     }
@@ -188,14 +198,14 @@ impl Link {
         Ok(line)
     }
 
-    async fn say(&mut self, reply: &Reply) -> std::io::Result<()> {
+    async fn reply(&mut self, reply: &Reply) -> std::io::Result<()> {
         let mut line = serde_json::to_vec(reply)?;
         line.push(b'\n');
         self.stream.write_all(&line).await
     }
 
     /// Waits until the operator disconnects.
-    async fn gone(&mut self) {
+    async fn closed(&mut self) {
         let mut rest = [0; 64];
         while matches!(self.stream.read(&mut rest).await, Ok(1..)) {}
     }

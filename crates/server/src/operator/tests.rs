@@ -3,7 +3,7 @@ use super::*;
 /// Returns the reply to a command line.
 async fn answer(line: &[u8]) -> String {
     let (ours, theirs) = UnixStream::pair().unwrap();
-    let mut link = Link::new(ours);
+    let mut link = ControlConnection::new(ours);
     let (mut to, line) = (BufReader::new(theirs), line.to_owned());
     let asking = tokio::spawn(async move {
         to.write_all(&line).await.unwrap();
@@ -16,7 +16,7 @@ async fn answer(line: &[u8]) -> String {
         Ok(command) => Reply::Done(format!("{command:?}")),
         Err(error) => Reply::Error(error.to_string()),
     };
-    link.say(&reply).await.unwrap();
+    link.reply(&reply).await.unwrap();
     asking.await.unwrap()
 }
 

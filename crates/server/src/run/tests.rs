@@ -14,13 +14,13 @@ use chatty_net::{Connection, FrameReader, FrameWriter, RecvStream, Trust};
 use tempfile::TempDir;
 
 use super::*;
-use crate::close;
-use crate::init::{self, Cluster, Wanted};
+use crate::init::{self, Cluster, ClusterSpec};
+use crate::transport::close;
 use ports::Ports;
 
 const LIMIT: Duration = Duration::from_secs(20);
 
-struct Made {
+struct TestCluster {
     _dir: TempDir,
     ports: Ports,
     cluster: Cluster,
@@ -28,24 +28,24 @@ struct Made {
 
 /// Creates a cluster whose ports stay reserved while its servers are down. An ephemeral port could
 /// be taken by another process in the meantime.
-fn make(count: u16) -> Made {
+fn make(count: u16) -> TestCluster {
     let (dir, ports) = (TempDir::new().unwrap(), Ports::take());
     let address = |n: u16| format!("127.0.0.1:{}", ports.base() + n);
     let named = (0..count).map(|n| (format!("s{}", n + 1), address(n))).collect();
-    let wanted = Wanted { named, ..Wanted::default() };
+    let wanted = ClusterSpec { named, ..ClusterSpec::default() };
     let cluster = init::init(dir.path(), &wanted).unwrap();
-    Made { _dir: dir, ports, cluster }
+    TestCluster { _dir: dir, ports, cluster }
 }
 
-impl Made {
+impl TestCluster {
     fn config(&self, name: &str) -> PathBuf {
         self.cluster.layout.server(&Slot::new(name).unwrap()).config()
     }
 
     /// Starts a server once the port of its last run is free. Closed connections hold the port
     /// while they drain.
-    async fn start(&self, name: &str) -> Running {
-        let start = || Running::start(config::load(&self.config(name)).unwrap());
+    async fn start(&self, name: &str) -> RunningServer {
+        let start = || RunningServer::start(config::load(&self.config(name)).unwrap());
         tokio::time::timeout(LIMIT, async {
             loop {
                 match start() {
@@ -60,7 +60,7 @@ impl Made {
         .expect("the port is free in time")
     }
 
-    async fn start_all(&self) -> Vec<Running> {
+    async fn start_all(&self) -> Vec<RunningServer> {
         let mut servers = Vec::new();
         for server in &self.cluster.servers {
             servers.push(self.start(server.name.as_str()).await);
@@ -131,7 +131,7 @@ struct Client {
 }
 
 impl Client {
-    async fn ask(&mut self, request: Request) {
+    async fn request(&mut self, request: Request) {
         let mut body = Vec::new();
         request.encode_body(&mut body);
         self.to.push(request.kind(), |to| to.extend_from_slice(&body)).unwrap();
@@ -139,20 +139,20 @@ impl Client {
     }
 
     async fn attach(&mut self, nick: &str) {
-        self.ask(attach(nick)).await;
+        self.request(attach(nick)).await;
     }
 
     async fn open(&mut self, room: &str) {
-        self.ask(open(room)).await;
+        self.request(open(room)).await;
     }
 
-    async fn say(&mut self, room: &str, text: &str) {
+    async fn post(&mut self, room: &str, text: &str) {
         let mid = Mid::at(Clock::start().now().wall_ms, random::bits128().unwrap());
-        self.say_as(room, text, mid, 2).await;
+        self.post_as(room, text, mid, 2).await;
     }
 
-    async fn say_as(&mut self, room: &str, text: &str, mid: Mid, request: u64) {
-        self.ask(send(room, text, mid, request)).await;
+    async fn post_as(&mut self, room: &str, text: &str, mid: Mid, request: u64) {
+        self.request(send(room, text, mid, request)).await;
     }
 
     /// Returns the response to a send: the message's key, or the refusal.
@@ -193,8 +193,8 @@ fn text_of(item: Item) -> Option<String> {
     }
 }
 
-async fn stop(server: Running) {
-    server.doors.tell(Event::Stop);
+async fn stop(server: RunningServer) {
+    server.inbox.send(InboxEvent::Stop);
     tokio::time::timeout(Duration::from_secs(2), server.finish()).await.expect("quickly").unwrap();
 }
 
@@ -206,7 +206,7 @@ async fn message_replicates_and_survives_a_restart() {
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
 
-    ann.say("lobby", "good morning").await;
+    ann.post("lobby", "good morning").await;
 
     let sent = ann.find(|item| if let Item::Sent(sent) = item { Some(sent) } else { None }).await;
     assert_eq!(sent.level, Level::Replicated);
@@ -234,7 +234,7 @@ async fn stopping_server_redirects_its_clients() {
     let made = make(2);
     let (s1, s2) = (made.start("s1").await, made.start("s2").await);
     let mut ann = made.attach("s1").await;
-    s1.doors.tell(Event::Stop);
+    s1.inbox.send(InboxEvent::Stop);
     let moving = ann.find(|item| if let Item::Leaving(to) = item { Some(to) } else { None }).await;
     assert_eq!(moving.servers.len(), 1);
     assert_eq!(moving.servers[0].name.as_str(), "s2");
@@ -259,7 +259,7 @@ async fn protocol_violation_closes_the_session_with_a_reason() {
 
     let mut modern = made.attach("s1").await;
     modern.to.push(200, |to| to.extend_from_slice(b"of a newer version")).unwrap();
-    modern.say("lobby", "still here").await;
+    modern.post("lobby", "still here").await;
     modern.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     stop(server).await;
 }
@@ -278,7 +278,7 @@ async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
 
     let mut n = 1;
     let refused = loop {
-        ann.say_as("lobby", &format!("text {n}"), mid(n), n).await;
+        ann.post_as("lobby", &format!("text {n}"), mid(n), n).await;
         match ann.answer_to(n).await {
             Ok(_) => n += 1,
             Err(refused) => break refused,
@@ -287,20 +287,20 @@ async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
     assert_eq!(refused.code, Code::Busy);
     // After the retry delay there is capacity again, but the refused message must go first.
     tokio::time::sleep(Duration::from_millis(refused.retry_ms.into())).await;
-    ann.say_as("lobby", "behind it", mid(n + 1), 100).await;
+    ann.post_as("lobby", "behind it", mid(n + 1), 100).await;
     let behind = ann.answer_to(100).await.unwrap_err();
     assert_eq!(behind.code, Code::Busy, "{behind:?}");
     assert!(behind.reason.contains("an earlier message of yours"), "{behind:?}");
-    let first = patiently(&mut ann, &format!("text {n}"), mid(n), 1000).await;
-    let second = patiently(&mut ann, "behind it", mid(n + 1), 2000).await;
+    let first = post_until_accepted(&mut ann, &format!("text {n}"), mid(n), 1000).await;
+    let second = post_until_accepted(&mut ann, "behind it", mid(n + 1), 2000).await;
     assert!(first < second);
     stop(server).await;
 }
 
 /// Retries a message until it is accepted.
-async fn patiently(client: &mut Client, text: &str, mid: Mid, from: u64) -> Key {
+async fn post_until_accepted(client: &mut Client, text: &str, mid: Mid, from: u64) -> Key {
     for request in from..from + 100 {
-        client.say_as("lobby", text, mid, request).await;
+        client.post_as("lobby", text, mid, request).await;
         match client.answer_to(request).await {
             Ok(key) => return key,
             Err(refused) => {
@@ -315,7 +315,7 @@ async fn patiently(client: &mut Client, text: &str, mid: Mid, from: u64) -> Key 
 async fn a_second_process_on_the_same_data_is_refused() {
     let made = make(1);
     let server = made.start("s1").await;
-    let error = Running::start(config::load(&made.config("s1")).unwrap()).err().unwrap();
+    let error = RunningServer::start(config::load(&made.config("s1")).unwrap()).err().unwrap();
     assert!(error.to_string().contains("another process uses this data folder"), "{error}");
     stop(server).await;
     stop(made.start("s1").await).await;
@@ -349,13 +349,13 @@ fn shutdown_does_not_wait_for_a_stuck_dns_lookup() {
         answer.recv()
     });
     begun.recv().unwrap();
-    end(runtime);
+    shut_down(runtime);
 }
 
 mod cloned;
 mod floods;
-mod newer;
+mod newer_peer;
 #[path = "../../../../tests/src/ports.rs"]
 mod ports;
-mod slow;
+mod slow_disk;
 mod web;

@@ -18,7 +18,7 @@ use chatty_core::vector::Vector;
 use tempfile::TempDir;
 
 use super::tables::Tables;
-use super::{Begun, FjallStore, begin, note_damage, open_to_read, with_tables};
+use super::{FjallStore, OpenedStore, note_damage, open_for_run, open_to_read, with_tables};
 
 const LOGS: u128 = 3;
 const ROOMS: u64 = 4;
@@ -69,7 +69,7 @@ fn batches(events: u64) -> Vec<Batch> {
 
 /// A closed database of so many events in `folder/db`.
 pub(super) fn filled(folder: &Path, events: u64) -> Vec<Entry> {
-    let mut store = begin(&folder.join("db"), Origin::new(99), 0).unwrap().store;
+    let mut store = open_for_run(&folder.join("db"), Origin::new(99), 0).unwrap().store;
     let batches = batches(events);
     for batch in &batches {
         store.commit(batch).unwrap();
@@ -126,7 +126,7 @@ fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
     while let Some(here) = at {
         let query = Query::Scrub { at: here, within: within.clone(), rooms: rooms.clone() };
         match catch_unwind(AssertUnwindSafe(|| reader.read(&query))) {
-            Ok(Ok(Rows::Scrubbed(piece))) => match piece.wrong() {
+            Ok(Ok(Rows::Scrubbed(piece))) => match piece.problem() {
                 Some(why) => return Some(why.into()),
                 None => at = piece.next,
             },
@@ -139,10 +139,10 @@ fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
 }
 
 /// Opens a folder as a server does, scrubbing and repairing it until it is clean.
-fn started(folder: &Path) -> Begun {
+fn started(folder: &Path) -> OpenedStore {
     let db = folder.join("db");
     for _ in 0..3 {
-        let begun = begin(&db, Origin::new(100), 0).unwrap();
+        let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
         let within = Arc::new(begun.loaded.logs.iter().map(|l| (l.log, l.upto)).collect());
         match scrubbed(&begun.store, &within) {
             None => return begun,
@@ -157,7 +157,7 @@ fn started(folder: &Path) -> Begun {
 
 /// Asserts that the store holds a prefix of what was written, and is marked lossy if it is
 /// incomplete. Returns whether something was lost.
-fn assert_honest(begun: &Begun, written: &[Entry], what: &str) -> bool {
+fn assert_honest(begun: &OpenedStore, written: &[Entry], what: &str) -> bool {
     let mut short = false;
     for n in 0..LOGS {
         let all: Vec<&Entry> = written.iter().filter(|entry| entry.log == log(n)).collect();
@@ -169,14 +169,14 @@ fn assert_honest(begun: &Begun, written: &[Entry], what: &str) -> bool {
         }
         short |= upto < all.len() as u64;
     }
-    let lossy = begun.loaded.standing == Standing::Lossy;
+    let lossy = begun.loaded.disk_health == Standing::Lossy;
     assert!(lossy || !short, "{what}: events are missing and the disk does not say so");
     short
 }
 
 /// Fetches the lost events again, and asserts that all rooms are as before.
-fn fetched_again(begun: Begun, written: &[Entry], what: &str) {
-    let Begun { mut store, loaded, .. } = begun;
+fn fetched_again(begun: OpenedStore, written: &[Entry], what: &str) {
+    let OpenedStore { mut store, loaded, .. } = begun;
     let held: BTreeMap<Log, u64> = loaded.logs.iter().map(|held| (held.log, held.upto)).collect();
     let is_held =
         |entry: &&Entry| held.get(&entry.log).is_some_and(|upto| entry.event.seq <= *upto);
@@ -198,7 +198,7 @@ fn fetched_again(begun: Begun, written: &[Entry], what: &str) {
 /// Corrupts each file of a database (a large one in four places), each time in a fresh copy.
 /// Asserts that valid data is kept and the rest can be fetched again. `strike` receives the file,
 /// its written length and the attempt number, and describes what it did.
-fn strike_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
+fn corrupt_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), EVENTS_WITH_TABLES);
     let whole = folder.path().join("db");
@@ -231,9 +231,9 @@ fn interrupted_repair_is_repeated() {
     // As after a crash between quarantining and creating the new database.
     fs::rename(&db, db.with_extension("damaged")).unwrap();
     fs::create_dir(db.with_extension("new")).unwrap();
-    let begun = begin(&db, Origin::new(100), 0).unwrap();
+    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
     assert!(!assert_honest(&begun, &written, "all of it could be proved"));
-    assert_eq!(begun.loaded.standing, Standing::Lossy);
+    assert_eq!(begun.loaded.disk_health, Standing::Lossy);
     assert_eq!(begun.prev.map(|(run, _)| run), None, "the run before wrote nothing");
 }
 
@@ -244,10 +244,10 @@ fn writes_of_clients_are_refused_in_the_reserve_and_all_in_its_last_quarter() {
     let free = store.free().unwrap();
     let [first, second, third] = &batches(300)[..] else { unreachable!() };
     let mut store = store.with_reserve(0);
-    assert_eq!(store.room(), Ok(()));
+    assert_eq!(store.check_space(), Ok(()));
     store.commit(first).unwrap();
     let mut store = store.with_reserve(free.saturating_mul(2));
-    assert!(store.room().unwrap_err().contains("the disk is full"));
+    assert!(store.check_space().unwrap_err().contains("the disk is full"));
     store.commit(second).unwrap();
     let mut store = store.with_reserve(free.saturating_mul(8));
     let refused = store.commit(third).unwrap_err();
@@ -343,7 +343,7 @@ fn journal_is_cut_before_an_oversized_row() {
     let db = folder.path().join("db");
     let path = db.join("0.jnl");
     let sound = fs::read(&path).unwrap();
-    super::journal::check(&db).unwrap();
+    super::integrity::journal::check(&db).unwrap();
     assert_eq!(fs::read(&path).unwrap(), sound, "a sound one is left alone");
 
     // The first row of the last batch comes after the previous batch's end and its own start
@@ -359,7 +359,7 @@ fn journal_is_cut_before_an_oversized_row() {
         content[row + 2] = compression;
         content[length] = 0x7f;
         fs::write(&path, &content).unwrap();
-        super::journal::check(&db).unwrap();
+        super::integrity::journal::check(&db).unwrap();
         assert_eq!(fs::read(&path).unwrap(), sound[..batch]);
     }
     let begun = started(folder.path());
@@ -375,13 +375,13 @@ fn keys_of_the_wrong_length_neither_stall_a_repair_nor_hide_a_log() {
     let db = folder.path().join("db");
     {
         let tables = Tables::open(&db, 0).unwrap();
-        let behind = [&super::rows::event_key(log(0), u64::MAX)[..], &[1]].concat();
+        let behind = [&super::encoding::event_key(log(0), u64::MAX)[..], &[1]].concat();
         for key in [vec![0], behind] {
             tables.log.insert(key, b"x").unwrap();
         }
         // Only the rows themselves say which logs there are.
         for n in 0..LOGS {
-            tables.meta.remove(super::rows::log_key(log(n))).unwrap();
+            tables.meta.remove(super::encoding::log_key(log(n))).unwrap();
         }
         tables.db.persist(fjall::PersistMode::SyncAll).unwrap();
     }
@@ -399,7 +399,7 @@ fn events_lost_from_the_journal_are_refetched_despite_flushed_tables() {
     let journal = folder.path().join("db/0.jnl");
     let cut = written_bytes(&journal) / 2;
     fs::File::options().write(true).open(&journal).unwrap().set_len(cut).unwrap();
-    let begun = begin(&folder.path().join("db"), Origin::new(100), 0).unwrap();
+    let begun = open_for_run(&folder.path().join("db"), Origin::new(100), 0).unwrap();
     assert!(assert_honest(&begun, &written, "half a journal"));
     fetched_again(begun, &written, "half a journal");
 }
@@ -419,8 +419,8 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     fs::write(db.join("1.jnl"), newer).unwrap();
     let struck = copied(folder.path());
 
-    let begun = begin(&db, Origin::new(100), 0).unwrap();
-    assert_eq!(begun.loaded.standing, Standing::Sound, "both are whole");
+    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
+    assert_eq!(begun.loaded.disk_health, Standing::Sound, "both are whole");
     assert!(!assert_honest(&begun, &written, "two journals"));
 
     // A missing page, an invalid end marker, and an unknown row kind.
@@ -433,7 +433,7 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
         let mut content = older.to_vec();
         content[at..][..bytes.len()].copy_from_slice(bytes);
         fs::write(again.path().join("db/0.jnl"), content).unwrap();
-        let begun = begin(&again.path().join("db"), Origin::new(100), 0).unwrap();
+        let begun = open_for_run(&again.path().join("db"), Origin::new(100), 0).unwrap();
         assert!(assert_honest(&begun, &written, &what));
         fetched_again(begun, &written, &what);
     }
@@ -441,8 +441,8 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     fs::write(struck.path().join("db/2.jnl"), [0; 10_000]).unwrap();
     let torn = [newer, &newer[..newer.len() / 2], &[0; 10_000]].concat();
     fs::write(struck.path().join("db/1.jnl"), torn).unwrap();
-    let begun = begin(&struck.path().join("db"), Origin::new(100), 0).unwrap();
-    assert_eq!(begun.loaded.standing, Standing::Sound, "a torn end");
+    let begun = open_for_run(&struck.path().join("db"), Origin::new(100), 0).unwrap();
+    assert_eq!(begun.loaded.disk_health, Standing::Sound, "a torn end");
     assert!(!assert_honest(&begun, &written, "a torn end"));
 }
 
@@ -465,7 +465,7 @@ fn index_rows_of_lost_events_are_dropped_with_them() {
         to.db.persist(fjall::PersistMode::SyncAll).unwrap();
     }
     fs::copy(db.with_extension("high"), short.path().join("db.high")).unwrap();
-    let begun = begin(&short.path().join("db"), Origin::new(100), 0).unwrap();
+    let begun = open_for_run(&short.path().join("db"), Origin::new(100), 0).unwrap();
     assert!(assert_honest(&begun, &written, "100 lost"));
     let held = Arc::new(begun.loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
     assert_eq!(scrubbed(&begun.store, &held), None);
@@ -493,7 +493,7 @@ fn read_only_open_creates_nothing_and_does_not_block_a_repair() {
     let Err(StoreError::Corrupt(why)) = open_to_read(&db) else { panic!("it was opened") };
     assert!(why.contains("start the server"), "{why}");
     assert!(!db.exists(), "a database was made");
-    let begun = begin(&db, Origin::new(100), 0).unwrap();
+    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
     assert!(!assert_honest(&begun, &written, "all of it could be proved"));
 }
 
@@ -502,7 +502,7 @@ mod long {
 
     #[test]
     fn any_flipped_bit_is_detected_and_only_valid_data_is_kept() {
-        strike_each(11, |file, bytes, _, rng| {
+        corrupt_each(11, |file, bytes, _, rng| {
             if bytes == 0 {
                 return None;
             }
@@ -516,7 +516,7 @@ mod long {
 
     #[test]
     fn any_truncated_or_torn_file_is_detected_and_only_valid_data_is_kept() {
-        strike_each(12, |file, bytes, nth, rng| {
+        corrupt_each(12, |file, bytes, nth, rng| {
             let at = rng.below(bytes + 1);
             if nth % 2 == 0 {
                 fs::File::options().write(true).open(file).unwrap().set_len(at).unwrap();

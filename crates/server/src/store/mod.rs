@@ -11,18 +11,13 @@
 //! - `integrity`: detecting damage and torn writes before opening
 //! - `repair`: quarantining, rebuilding and salvaging a damaged database
 
-mod aside;
-mod begin;
-mod contents;
-mod high;
-mod journal;
-mod mend;
-mod newest;
-mod rest;
-mod row;
-mod rows;
+pub(crate) mod repair;
+mod startup;
+pub(crate) mod integrity;
+mod recent_ids;
+mod decode_row;
+mod encoding;
 mod tables;
-mod version;
 mod view;
 mod writes;
 
@@ -34,58 +29,58 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use chatty_core::id::{Log, Origin};
 use chatty_core::store::{
-    Batch, Committed, Entry, Loaded, LoadedLog, Query, Reader, Row, Rows, SlotHolder, Store,
+    Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, Reader, Row, Rows, Store,
     StoreError, answer, plan,
 };
 use chatty_core::wire::frame::SERVER_MINOR;
 use fjall::{PersistMode, Readable};
 
-pub use aside::{settle, unsettled};
-pub use begin::{Begun, begin, check_readable, open_to_read};
-pub use mend::note_damage;
-pub use rest::rest_of;
-pub use row::{Found, Table, read_row};
+pub use decode_row::{DecodedRow, Table, read_row};
+pub use repair::quarantine::{mark_recovered, unrecovered};
+pub use repair::rebuild::note_damage;
+pub use repair::salvage::salvage_events;
+pub use startup::{OpenedStore, check_readable, open_for_run, open_to_read};
 
-use crate::files;
+use crate::system::files;
 
-use high::High;
-use newest::Newest;
-use rows::{
-    FORMAT, read_disk, read_log, read_register, read_register_key, read_slot, read_standing,
+use encoding::{
+    FORMAT, read_disk, read_health, read_log, read_register, read_register_key, read_slot,
     read_sum, read_time, slot_key, slot_value, tag,
 };
+use integrity::high_water::HighWaterMark;
+use recent_ids::RecentIds;
 use tables::{Tables, store_error};
-use view::Frozen;
+use view::SnapshotView;
 use writes::Writes;
 
 /// The open database, or nothing while it cannot be opened again after a failed write.
 type Shared = Arc<RwLock<Option<Tables>>>;
 
 /// Replicated events are still written until the free space falls to the reserve divided by this.
-const LEAST: u64 = 4;
+const RESERVE_DIVISOR: u64 = 4;
 
 /// A store in a folder.
 pub struct FjallStore {
     folder: PathBuf,
-    /// See [`Self::open_in_turn`].
-    turn: usize,
+    /// See [`Self::open_staggered`].
+    stagger: usize,
     shared: Shared,
     heads: BTreeMap<Log, LoadedLog>,
-    health: Health,
-    high: High,
-    newest: RefCell<Newest>,
+    write_state: WriteState,
+    high_water: HighWaterMark,
+    recent_ids: RefCell<RecentIds>,
     /// The bytes to keep free on the volume.
     reserve: u64,
     /// Whether the database was reopened after a failed compaction, with no write since.
-    tried_again: bool,
+    reopened: bool,
 }
 
 /// Whether the database takes writes.
-enum Health {
-    Sound,
+enum WriteState {
+    Healthy,
     /// A write ran out of space, so the database must be reopened. The write may still be there in
     /// full, because the rest of it is written when the database closes.
-    Full(Option<Unsure>),
+    Full(Option<PendingWrite>),
     /// The disk did not confirm a write. The kernel may have dropped what it could not write, so
     /// that another attempt would succeed without it.
     Unconfirmed(String),
@@ -93,7 +88,7 @@ enum Health {
 
 /// A write that may or may not have reached the disk.
 #[derive(Clone)]
-struct Unsure {
+struct PendingWrite {
     /// The heads of the logs after this write.
     heads: BTreeMap<Log, LoadedLog>,
     /// What it writes.
@@ -101,7 +96,7 @@ struct Unsure {
     done: Committed,
 }
 
-impl Unsure {
+impl PendingWrite {
     /// Whether these are the batch's events.
     fn is_of(&self, batch: &Batch) -> bool {
         let is_here = |e: &Entry| {
@@ -127,18 +122,18 @@ impl FjallStore {
     /// # Errors
     /// The folder cannot be used, or what is in it is damaged or of another format.
     pub fn open(folder: &Path) -> Result<Self, StoreError> {
-        Self::open_in_turn(folder, 0)
+        Self::open_staggered(folder, 0)
     }
 
     /// Like [`Self::open`], for one of several replicas. Each `turn` compacts at different times.
     ///
     /// # Errors
     /// As for [`Self::open`].
-    pub fn open_in_turn(folder: &Path, turn: usize) -> Result<Self, StoreError> {
-        version::check(folder)?;
-        journal::check(folder)?;
-        let (store, before) = Self::open_as_it_is(folder, turn)?;
-        let events = events_of(&store.heads);
+    pub fn open_staggered(folder: &Path, turn: usize) -> Result<Self, StoreError> {
+        integrity::manifest::check(folder)?;
+        integrity::journal::check(folder)?;
+        let (store, before) = Self::open_unchecked(folder, turn)?;
+        let events = event_count(&store.heads);
         match before.filter(|before| *before > events) {
             Some(before) => {
                 Err(StoreError::Corrupt(format!("it has {events} events, but had {before} before")))
@@ -149,15 +144,15 @@ impl FjallStore {
 
     /// Opens the database without checking for lost events. Also returns the previous event count,
     /// if known.
-    fn open_as_it_is(folder: &Path, turn: usize) -> Result<(Self, Option<u64>), StoreError> {
+    fn open_unchecked(folder: &Path, turn: usize) -> Result<(Self, Option<u64>), StoreError> {
         let tables = Tables::open(folder, turn)?;
         let heads = read_heads(&tables)?;
         check_heads(&tables, &heads)?;
-        let newest = Newest::after(Frozen::now(&tables).newest_mid_ms()?).into();
-        let (high, before) = High::open(folder)?;
+        let newest = RecentIds::after(SnapshotView::now(&tables).newest_mid_ms()?).into();
+        let (high, before) = HighWaterMark::open(folder)?;
         // New entries in a folder are durable only once the folder is synced, and the database does
         // not do that for its keyspaces.
-        let keyspaces = folder.join(version::KEYSPACES);
+        let keyspaces = folder.join(integrity::manifest::KEYSPACES);
         let folders = [Some(keyspaces.as_path()), Some(folder), folder.parent()];
         let mut folders = folders.into_iter().flatten();
         folders
@@ -165,14 +160,14 @@ impl FjallStore {
             .map_err(|error| StoreError::Io(error.to_string()))?;
         let store = Self {
             folder: folder.to_owned(),
-            turn,
+            stagger: turn,
             shared: Arc::new(RwLock::new(Some(tables))),
             heads,
-            health: Health::Sound,
-            high,
-            newest,
+            write_state: WriteState::Healthy,
+            high_water: high,
+            recent_ids: newest,
             reserve: 0,
-            tried_again: false,
+            reopened: false,
         };
         Ok((store, before))
     }
@@ -207,8 +202,8 @@ impl FjallStore {
     }
 
     /// Checks that there is space for any write at all.
-    fn check_room(&self) -> Result<(), StoreError> {
-        self.check_free(self.reserve / LEAST).map_err(StoreError::Io)
+    fn check_minimum_space(&self) -> Result<(), StoreError> {
+        self.check_free(self.reserve / RESERVE_DIVISOR).map_err(StoreError::Io)
     }
 
     /// Durably records the start of a run. Returns the latest earlier run that wrote events here
@@ -230,7 +225,7 @@ impl FjallStore {
                 Some(held) => Some((run, held.upto)),
                 None => prev,
             });
-            let row = chatty_core::types::written(&(run, prev, SERVER_MINOR));
+            let row = chatty_core::types::to_bytes(&(run, prev, SERVER_MINOR));
             put_run(tables, &row)?;
             Ok(prev)
         })
@@ -243,11 +238,11 @@ impl FjallStore {
 
     /// Reopens the database after a write ran out of space. Returns the write if it turns out to be
     /// stored.
-    fn reopen(&mut self, unsure: Option<Unsure>) -> Result<Option<Unsure>, StoreError> {
+    fn reopen(&mut self, unsure: Option<PendingWrite>) -> Result<Option<PendingWrite>, StoreError> {
         let mut shared = self.shared.write().unwrap_or_else(PoisonError::into_inner);
         *shared = None;
-        journal::check(&self.folder)?;
-        let tables = Tables::open(&self.folder, self.turn)?;
+        integrity::journal::check(&self.folder)?;
+        let tables = Tables::open(&self.folder, self.stagger)?;
         // The data just read came from the page cache, so sync it.
         tables.db.persist(PersistMode::SyncAll).map_err(store_error)?;
         let found = read_heads(&tables)?;
@@ -263,40 +258,40 @@ impl FjallStore {
         };
         self.heads = found;
         *shared = Some(tables);
-        self.health = Health::Sound;
+        self.write_state = WriteState::Healthy;
         Ok(arrived)
     }
 
-    fn has_room(&self) -> bool {
+    fn has_space(&self) -> bool {
         const TIDY_BYTES: u64 = 64 * 1024 * 1024;
         self.free().is_some_and(|free| free > self.reserve.max(TIDY_BYTES))
     }
 
     /// What a failed commit means for the next one.
-    fn failed(&mut self, error: fjall::Error, unsure: Unsure) -> StoreError {
+    fn failed(&mut self, error: fjall::Error, unsure: PendingWrite) -> StoreError {
         use std::io::ErrorKind::{QuotaExceeded, StorageFull};
-        self.health = match &error {
+        self.write_state = match &error {
             fjall::Error::Io(error) if matches!(error.kind(), StorageFull | QuotaExceeded) => {
-                Health::Full(Some(unsure))
+                WriteState::Full(Some(unsure))
             }
             // A thread in the background failed, perhaps long ago, and this write was not begun. If it fails again at
             // once although there is room, the reason was damage and not a lack of room.
-            fjall::Error::Poisoned if self.tried_again && self.has_room() => {
+            fjall::Error::Poisoned if self.reopened && self.has_space() => {
                 return StoreError::Corrupt("database compaction keeps failing".into());
             }
             fjall::Error::Poisoned => {
-                self.tried_again = true;
-                Health::Full(None)
+                self.reopened = true;
+                WriteState::Full(None)
             }
-            error => Health::Unconfirmed(error.to_string()),
+            error => WriteState::Unconfirmed(error.to_string()),
         };
-        match &self.health {
-            Health::Unconfirmed(why) => unconfirmed(why),
-            Health::Sound | Health::Full(_) => store_error(error),
+        match &self.write_state {
+            WriteState::Unconfirmed(why) => unconfirmed(why),
+            WriteState::Healthy | WriteState::Full(_) => store_error(error),
         }
     }
 
-    fn write(&mut self, unsure: Unsure) -> Result<Committed, StoreError> {
+    fn write(&mut self, unsure: PendingWrite) -> Result<Committed, StoreError> {
         let written = with_tables(&self.shared, |tables| {
             let mut writes = Writes::new(tables, unsure.rows.len() + unsure.heads.len());
             for row in &unsure.rows {
@@ -309,8 +304,8 @@ impl FjallStore {
             return Err(self.failed(error, unsure));
         }
         self.heads.extend(unsure.heads);
-        self.tried_again = false;
-        let _ = self.high.set(events_of(&self.heads));
+        self.reopened = false;
+        let _ = self.high_water.set(event_count(&self.heads));
         Ok(unsure.done)
     }
 
@@ -348,7 +343,7 @@ fn notes_versions(row: &[u8]) -> bool {
 fn forget_versions(tables: &Tables) -> Result<(), StoreError> {
     let mut batch = tables.db.batch();
     for holder in meta_rows(tables, tag::SLOT, read_slot) {
-        let holder = SlotHolder { minor: None, ..holder? };
+        let holder = NameHolder { minor: None, ..holder? };
         batch.insert(&tables.meta, slot_key(&holder.slot), slot_value(&holder));
     }
     batch.commit().map_err(store_error)
@@ -362,10 +357,12 @@ fn read_run(row: &[u8]) -> Result<RunRow, StoreError> {
 impl Store for FjallStore {
     type Reader = FjallReader;
 
-    fn load(&mut self) -> Result<Loaded, StoreError> {
+    fn load(&mut self) -> Result<LoadedState, StoreError> {
         with_tables(&self.shared, |tables| {
-            let mut loaded =
-                Loaded { logs: self.heads.values().copied().collect(), ..Loaded::default() };
+            let mut loaded = LoadedState {
+                logs: self.heads.values().copied().collect(),
+                ..LoadedState::default()
+            };
             for row in tables.db.snapshot().iter(&tables.reg) {
                 let (key, value) = row.into_inner().map_err(store_error)?;
                 let key = read_register_key(&key)?;
@@ -375,8 +372,8 @@ impl Store for FjallStore {
             loaded.sums = meta_rows(tables, tag::SUM, read_sum).collect::<Result<_, _>>()?;
             loaded.disks = meta_rows(tables, tag::DISK, read_disk).collect::<Result<_, _>>()?;
             loaded.slots = meta_rows(tables, tag::SLOT, read_slot).collect::<Result<_, _>>()?;
-            if let Some(row) = tables.meta.get(tag::STANDING).map_err(store_error)? {
-                loaded.standing = read_standing(&row)?;
+            if let Some(row) = tables.meta.get(tag::HEALTH).map_err(store_error)? {
+                loaded.disk_health = read_health(&row)?;
             }
             let time = tables.meta.get(tag::TIME).map_err(store_error)?;
             loaded.time = time.as_deref().map(read_time).transpose()?;
@@ -385,11 +382,11 @@ impl Store for FjallStore {
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
-        match &self.health {
-            Health::Sound => {}
-            Health::Unconfirmed(why) => return Err(unconfirmed(why)),
-            Health::Full(unsure) => {
-                self.check_room()?;
+        match &self.write_state {
+            WriteState::Healthy => {}
+            WriteState::Unconfirmed(why) => return Err(unconfirmed(why)),
+            WriteState::Full(unsure) => {
+                self.check_minimum_space()?;
                 if let Some(arrived) = self.reopen(unsure.clone())?
                     && arrived.is_of(batch)
                 {
@@ -398,15 +395,15 @@ impl Store for FjallStore {
                 }
             }
         }
-        self.check_room()?;
+        self.check_minimum_space()?;
         let heads = self.heads_after(batch)?;
         let (rows, done) = with_tables(&self.shared, |tables| {
-            plan(&Frozen::for_writing(tables, &self.newest), batch)
+            plan(&SnapshotView::for_writing(tables, &self.recent_ids), batch)
         })?;
-        self.write(Unsure { heads, rows, done })
+        self.write(PendingWrite { heads, rows, done })
     }
 
-    fn room(&self) -> Result<(), String> {
+    fn check_space(&self) -> Result<(), String> {
         self.check_free(self.reserve)
     }
 
@@ -430,7 +427,7 @@ pub struct FjallReader {
 
 impl Reader for FjallReader {
     fn read(&self, query: &Query) -> Result<Rows, StoreError> {
-        with_tables(&self.shared, |tables| answer(&Frozen::now(tables), query))
+        with_tables(&self.shared, |tables| answer(&SnapshotView::now(tables), query))
     }
 }
 
@@ -467,7 +464,7 @@ fn put_run(tables: &Tables, row: &[u8]) -> Result<(), StoreError> {
 }
 
 /// Events of all logs.
-fn events_of(heads: &BTreeMap<Log, LoadedLog>) -> u64 {
+fn event_count(heads: &BTreeMap<Log, LoadedLog>) -> u64 {
     heads.values().fold(0, |sum, head| sum.saturating_add(head.upto))
 }
 
@@ -478,8 +475,8 @@ fn read_heads(tables: &Tables) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
 /// Checks that each log is as long as its head says. When the database drops the end of a broken
 /// journal, it keeps the tables flushed meanwhile, so only some of a message's rows may survive.
 fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), StoreError> {
-    let view = Frozen::now(tables);
-    for log in mend::logs(tables) {
+    let view = SnapshotView::now(tables);
+    for log in repair::rebuild::logs(tables) {
         let (last, upto) = (view.last_of(log)?, heads.get(&log).map_or(0, |head| head.upto));
         if last != upto {
             let why = format!("log {log} has {last} events, but its head says {upto}");

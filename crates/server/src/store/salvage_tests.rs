@@ -14,22 +14,22 @@ use tempfile::TempDir;
 
 use super::damage_tests::{BATCH, batch_ends, filled, filled_more, log};
 use super::{
-    Begun, FjallStore, Tables, begin, note_damage, rest_of, settle, store_error, tag, unsettled,
-    with_tables,
+    FjallStore, OpenedStore, Tables, mark_recovered, note_damage, open_for_run, salvage_events,
+    store_error, tag, unrecovered, with_tables,
 };
 
 const JOURNAL: &str = "db/0.jnl";
 
-fn start(folder: &Path) -> Begun {
-    begin(&folder.join("db"), Origin::new(100), 0).unwrap()
+fn start(folder: &Path) -> OpenedStore {
+    open_for_run(&folder.join("db"), Origin::new(100), 0).unwrap()
 }
 
-fn held(begun: &Begun) -> u64 {
+fn held(begun: &OpenedStore) -> u64 {
     begun.loaded.logs.iter().map(|log| log.upto).sum()
 }
 
 /// Overwrites bytes of the journal.
-fn strike(folder: &Path, at: usize, with: &[u8]) {
+fn corrupt_journal(folder: &Path, at: usize, with: &[u8]) {
     let path = folder.join(JOURNAL);
     let mut content = fs::read(&path).unwrap();
     content[at..at + with.len()].copy_from_slice(with);
@@ -38,10 +38,10 @@ fn strike(folder: &Path, at: usize, with: &[u8]) {
 
 /// Rewrites the events that only the quarantined database has into this run's log, and returns
 /// their number.
-fn said_again(begun: &mut Begun, aside: &Path) -> u64 {
+fn rewrite_salvaged(begun: &mut OpenedStore, aside: &Path) -> u64 {
     let anew = Log::of(Origin::new(100));
     let (reader, mut seq, mut chain) = (begun.store.reader(), 0, 0);
-    let said = rest_of(aside, &reader, |events| {
+    let said = salvage_events(aside, &reader, |events| {
         let entries = events.into_iter().map(|event| {
             seq += 1;
             // It keeps its wall time but gets a new position in the order.
@@ -65,11 +65,15 @@ fn torn_write_loses_only_itself() {
         // Its start, middle or end did not reach the disk, and it was not counted either.
         let third = (end - before).div_ceil(3);
         let from = before + third * lost;
-        strike(folder.path(), from, &vec![0; third.min(end - from)]);
+        corrupt_journal(folder.path(), from, &vec![0; third.min(end - from)]);
         fs::remove_file(folder.path().join("db.high")).unwrap();
         let begun = start(folder.path());
-        assert_eq!((held(&begun), begun.loaded.standing), (2 * BATCH, Standing::Sound), "{lost}");
-        assert_eq!(unsettled(&folder.path().join("db")), [] as [&Path; 0]);
+        assert_eq!(
+            (held(&begun), begun.loaded.disk_health),
+            (2 * BATCH, Standing::Sound),
+            "{lost}"
+        );
+        assert_eq!(unrecovered(&folder.path().join("db")), [] as [&Path; 0]);
     }
 }
 
@@ -81,12 +85,16 @@ fn damaged_batch_loses_only_its_events_and_later_ones_are_salvaged() {
         filled(folder.path(), 4 * BATCH);
         let ends = batch_ends(&fs::read(folder.path().join(JOURNAL)).unwrap());
         let second = ends[ends.len() - 4];
-        strike(folder.path(), second + at, &[0xff]);
+        corrupt_journal(folder.path(), second + at, &[0xff]);
         let mut begun = start(folder.path());
-        assert_eq!((held(&begun), begun.loaded.standing), (BATCH, Standing::Lossy));
-        let aside = unsettled(&folder.path().join("db")).pop().unwrap();
-        assert_eq!(said_again(&mut begun, &aside), 2 * BATCH, "byte {at}");
-        assert_eq!(rest_of(&aside, &begun.store.reader(), |_| {}), Ok(0), "all of it is there");
+        assert_eq!((held(&begun), begun.loaded.disk_health), (BATCH, Standing::Lossy));
+        let aside = unrecovered(&folder.path().join("db")).pop().unwrap();
+        assert_eq!(rewrite_salvaged(&mut begun, &aside), 2 * BATCH, "byte {at}");
+        assert_eq!(
+            salvage_events(&aside, &begun.store.reader(), |_| {}),
+            Ok(0),
+            "all of it is there"
+        );
     }
 }
 
@@ -95,18 +103,18 @@ fn only_the_winning_register_write_is_salvaged() {
     let folder = TempDir::new().unwrap();
     filled(folder.path(), BATCH);
     // After the damage, a user joins a room and leaves it much later.
-    let mut log = Talk::of(50, 1_000_000);
+    let mut log = LogWriter::of(50, 1_000_000);
     {
         let mut store = start(folder.path()).store;
-        log.say(&mut store, Body::Topic(Topic { nick: "ann".into(), text: "damaged".into() }));
-        log.say(&mut store, Body::Join(Join { nick: "ann".into() }));
+        log.append(&mut store, Body::Topic(Topic { nick: "ann".into(), text: "damaged".into() }));
+        log.append(&mut store, Body::Join(Join { nick: "ann".into() }));
         for nth in 0..600 {
-            log.say(&mut store, Body::Msg(Msg { nick: "ann".into(), text: nth.to_string() }));
+            log.append(&mut store, Body::Msg(Msg { nick: "ann".into(), text: nth.to_string() }));
         }
-        log.say(&mut store, Body::Leave(Leave { nick: "ann".into() }));
+        log.append(&mut store, Body::Leave(Leave { nick: "ann".into() }));
     }
     let (mut begun, aside) = start_damaged(folder.path());
-    assert_eq!(said_again(&mut begun, &aside), 601);
+    assert_eq!(rewrite_salvaged(&mut begun, &aside), 601);
     let member = RegisterKey::Member(RoomId::new(77), AccountId::new(7));
     let registers = begun.store.load().unwrap().registers;
     let state = registers.into_iter().find(|(key, _)| *key == member).map(|(_, state)| state);
@@ -115,24 +123,24 @@ fn only_the_winning_register_write_is_salvaged() {
 
 /// Corrupts the event that contains "damaged" and opens the store. Also returns the quarantined
 /// database.
-fn start_damaged(folder: &Path) -> (Begun, PathBuf) {
+fn start_damaged(folder: &Path) -> (OpenedStore, PathBuf) {
     let journal = fs::read(folder.join(JOURNAL)).unwrap();
     let at = journal.windows(7).position(|bytes| bytes == b"damaged").unwrap();
-    strike(folder, at, b"x");
-    (start(folder), unsettled(&folder.join("db")).pop().unwrap())
+    corrupt_journal(folder, at, b"x");
+    (start(folder), unrecovered(&folder.join("db")).pop().unwrap())
 }
 
-fn made() -> Body {
+fn room_created() -> Body {
     Body::RoomCreate(RoomCreate { name: "lobby".into() })
 }
 
 /// Sets up a room that was created after the damage.
-fn made_behind_damage(folder: &Path) -> (Begun, PathBuf) {
+fn room_created_after_damage(folder: &Path) -> (OpenedStore, PathBuf) {
     filled(folder, BATCH);
-    let mut log = Talk::of(50, 1_000_000);
+    let mut log = LogWriter::of(50, 1_000_000);
     let mut store = start(folder).store;
-    log.say(&mut store, Body::Topic(Topic { nick: "ann".into(), text: "damaged".into() }));
-    log.say(&mut store, made());
+    log.append(&mut store, Body::Topic(Topic { nick: "ann".into(), text: "damaged".into() }));
+    log.append(&mut store, room_created());
     drop(store);
     start_damaged(folder)
 }
@@ -140,33 +148,33 @@ fn made_behind_damage(folder: &Path) -> (Begun, PathBuf) {
 #[test]
 fn room_creation_is_salvaged_once() {
     let folder = TempDir::new().unwrap();
-    let (mut begun, aside) = made_behind_damage(folder.path());
-    assert_eq!(said_again(&mut begun, &aside), 1);
-    assert_eq!(rest_of(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    let (mut begun, aside) = room_created_after_damage(folder.path());
+    assert_eq!(rewrite_salvaged(&mut begun, &aside), 1);
+    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
 }
 
 #[test]
 fn room_creation_is_not_salvaged_if_the_room_was_recreated() {
     let folder = TempDir::new().unwrap();
-    let (mut begun, aside) = made_behind_damage(folder.path());
-    Talk::of(51, 2_000_000).say(&mut begun.store, made());
-    assert_eq!(rest_of(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    let (mut begun, aside) = room_created_after_damage(folder.path());
+    LogWriter::of(51, 2_000_000).append(&mut begun.store, room_created());
+    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
 }
 
 /// Writes the events of one log from a start time, each in its own commit.
-struct Talk {
+struct LogWriter {
     log: Log,
     from_ms: u64,
     seq: u64,
     chain: u64,
 }
 
-impl Talk {
+impl LogWriter {
     const fn of(origin: u128, from_ms: u64) -> Self {
         Self { log: Log::of(Origin::new(origin)), from_ms, seq: 0, chain: 0 }
     }
 
-    fn say(&mut self, store: &mut FjallStore, body: Body) {
+    fn append(&mut self, store: &mut FjallStore, body: Body) {
         self.seq += 1;
         let event = Event {
             seq: self.seq,
@@ -195,11 +203,11 @@ fn quarantined_database_is_kept_until_it_is_recovered() {
     };
     mend();
     mend();
-    let asides = unsettled(&db);
+    let asides = unrecovered(&db);
     assert_eq!(asides, [db.with_extension("damaged"), db.with_extension("damaged-2")]);
-    settle(&asides[0]).unwrap();
+    mark_recovered(&asides[0]).unwrap();
     mend();
-    assert_eq!(unsettled(&db), [db.with_extension("damaged-2"), db.with_extension("damaged-3")]);
+    assert_eq!(unrecovered(&db), [db.with_extension("damaged-2"), db.with_extension("damaged-3")]);
     assert!(!asides[0].exists());
 }
 
@@ -218,7 +226,7 @@ fn a_database_of_another_version_is_refused_by_name_and_left_as_it_is() {
             fs::write(&file, content).unwrap();
         }
     }
-    let refused = begin(&db, Origin::new(100), 0).map(|_| ()).unwrap_err();
+    let refused = open_for_run(&db, Origin::new(100), 0).map(|_| ()).unwrap_err();
     assert!(matches!(refused, StoreError::Unusable(_)), "{refused}");
     assert!(refused.to_string().contains("format 4"), "{refused}");
     assert!(db.join("version").exists() && !db.with_extension("damaged").exists());
@@ -236,9 +244,9 @@ fn a_damaged_database_of_a_later_release_waits_for_that_one() {
     drop(store);
     note_damage(&db, "a test").unwrap();
     for _ in 0..2 {
-        let refused = begin(&db, Origin::new(100), 0).map(|_| ()).unwrap_err();
+        let refused = open_for_run(&db, Origin::new(100), 0).map(|_| ()).unwrap_err();
         assert!(matches!(refused, StoreError::Unusable(_)), "{refused}");
-        assert_eq!((unsettled(&db), db.exists()), (vec![db.with_extension("damaged")], false));
+        assert_eq!((unrecovered(&db), db.exists()), (vec![db.with_extension("damaged")], false));
     }
 }
 
@@ -254,8 +262,8 @@ fn events_after_an_unreadable_table_block_are_salvaged() {
     note_damage(&folder.path().join("db"), "a test").unwrap();
     let mut begun = start(folder.path());
     let kept = held(&begun);
-    let aside = unsettled(&folder.path().join("db")).pop().unwrap();
-    let said = said_again(&mut begun, &aside);
+    let aside = unrecovered(&folder.path().join("db")).pop().unwrap();
+    let said = rewrite_salvaged(&mut begun, &aside);
     let lost = all - kept - said;
     assert!(said > 0 && (1..=100).contains(&lost), "{kept} kept, {said} said again, {lost} lost");
     assert!(begun.loaded.logs.iter().all(|held| held.log != log(9)), "no other logs");

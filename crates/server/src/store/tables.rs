@@ -10,8 +10,8 @@ use chatty_core::wire::frame::SERVER_MINOR;
 use fjall::compaction::Leveled;
 use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions};
 
-use super::rows::{FORMAT, FORMAT_BEFORE, tag};
-use super::{contents, version};
+use super::encoding::{FORMAT, FORMAT_BEFORE, tag};
+use super::{integrity::manifest, integrity::toc};
 
 /// Cached blocks. Little, since the kernel caches the files too.
 const CACHE_BYTES: u64 = 8 * MIB;
@@ -32,7 +32,7 @@ const FIRST_LEVEL_TABLES: u8 = 8;
 /// The memtable sizes of neighbouring servers in the configuration differ by one part in this many.
 /// All servers hold the same messages, so with equal sizes they would compact at the same time and
 /// delay messages that need a majority. A database keeps the sizes that it was created with.
-const TURNS: u64 = 4;
+const STAGGER_STEPS: u64 = 4;
 const MIB: u64 = 1024 * 1024;
 
 /// The error of a write after a database thread failed.
@@ -59,10 +59,10 @@ impl Tables {
     /// Opens or creates the database in this folder. Its journals must already be checked. `turn`
     /// is the server's index among the replicas.
     pub(super) fn open(folder: &Path, turn: usize) -> Result<Self, StoreError> {
-        contents::check(folder)?;
-        version::check(folder)?;
+        toc::check(folder)?;
+        manifest::check(folder)?;
         let db = open_database(folder)?;
-        let parts = TURNS + u64::try_from(turn).unwrap_or(0) % TURNS;
+        let parts = STAGGER_STEPS + u64::try_from(turn).unwrap_or(0) % STAGGER_STEPS;
         // Full memtables are written out: they bound the memory, together about 30 MiB under load.
         let open = |name, memtable_mib: u64| {
             let compaction = Leveled::default()
@@ -70,7 +70,7 @@ impl Tables {
                 .with_l0_threshold(FIRST_LEVEL_TABLES);
             let options = || {
                 KeyspaceCreateOptions::default()
-                    .max_memtable_size(memtable_mib * MIB * parts / TURNS)
+                    .max_memtable_size(memtable_mib * MIB * parts / STAGGER_STEPS)
                     .compaction_strategy(Arc::new(compaction))
             };
             db.keyspace(name, options).map_err(store_error)

@@ -3,14 +3,14 @@
 
 use std::fs;
 
-use chatty_core::chat::features::LATER;
+use chatty_core::chat::features::FUTURE_FEATURE;
 use chatty_core::event::{Change, Event, Identity, Join, Merge, Msg, Topic};
 use chatty_core::id::{AccountId, Mid, RoomId, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::session::Line;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Rows, SavedTime, SlotHolder, Tidy};
+use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::vector::Vector;
 use proptest::prelude::*;
@@ -100,11 +100,11 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         // Small message IDs are from the first millisecond, below any retention cutoff.
         floors: Arc::new([(RoomId::new(0), 1)].into()),
         sweep: draft.slot.map(|_| None),
-        tidy: draft.slot.map(|(slot, _)| Tidy {
+        compact: draft.slot.map(|(slot, _)| Compaction {
             after: None,
             replicated: Arc::new((1..4).map(|n| (log(n), u64::from(slot) * 4)).collect()),
         }),
-        standing: draft
+        disk_health: draft
             .slot
             .map(|(slot, _)| [Standing::Lossy, Standing::Sound][usize::from(slot % 2)]),
         time: draft.slot.map(|(slot, _)| SavedTime { agreed_ms: slot.into(), stamped_ms: 1 << 40 }),
@@ -112,10 +112,10 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
     drafts.iter().map(batch).collect()
 }
 
-fn holder(slot: u8, server: u128) -> SlotHolder {
+fn holder(slot: u8, server: u128) -> NameHolder {
     let slot = Slot::new(format!("s{slot}")).unwrap();
     let minor = server.is_multiple_of(2).then_some(3);
-    SlotHolder { slot, server: ServerId::new(server), generation: 4, minor }
+    NameHolder { slot, server: ServerId::new(server), generation: 4, minor }
 }
 
 fn queries() -> Vec<Query> {
@@ -209,7 +209,7 @@ proptest! {
 }
 
 /// Returns the keys that a client with this cursor receives from logs 1 and 2.
-fn told(store: &FjallStore, cursor: &[(u128, u64)]) -> Vec<Key> {
+fn delivered_since(store: &FjallStore, cursor: &[(u128, u64)]) -> Vec<Key> {
     let cursor: Vector = cursor.iter().map(|(n, upto)| (log(*n), *upto)).collect();
     let within = Arc::new([(log(1), 1), (log(2), 1)].into_iter().collect());
     let rooms = [RoomId::new(0)].into();
@@ -235,9 +235,13 @@ fn client_does_not_get_a_message_it_has_under_another_key() {
             store.commit(&batch).unwrap();
         }
         let first = Key { hlc: Hlc::from_bits(1), origin: Origin::new(1), seq: 1 };
-        assert_eq!(told(&store, &[]), [first], "once, in its place");
-        assert_eq!(told(&store, &[(2, 1)]), [], "it saw the second and forgot which it was");
-        assert_eq!(told(&store, &[(1, 1)]), [], "it saw the first");
+        assert_eq!(delivered_since(&store, &[]), [first], "once, in its place");
+        assert_eq!(
+            delivered_since(&store, &[(2, 1)]),
+            [],
+            "it saw the second and forgot which it was"
+        );
+        assert_eq!(delivered_since(&store, &[(1, 1)]), [], "it saw the first");
     }
 }
 
@@ -335,7 +339,7 @@ fn unparsable_row_has_a_descriptive_error() {
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
     store.commit(&some_batches(1)[0]).unwrap();
     with_tables(&store.shared, |tables| {
-        tables.log.insert(rows::event_key(log(1), 1), b"rubbish").map_err(store_error)
+        tables.log.insert(encoding::event_key(log(1), 1), b"rubbish").map_err(store_error)
     })
     .unwrap();
     let query = Query::Events { log: log(1), from: 1, to: 2, bytes_max: 9999 };
@@ -358,16 +362,20 @@ fn a_database_with_a_row_for_each_event_is_read_and_then_kept_from_older_version
         with_tables(&store.shared, |tables| Ok(tables.meta.get(tag::FORMAT).unwrap())).unwrap()
     };
     let before = |tables: &Tables| {
-        tables.meta.insert(tag::FORMAT, rows::FORMAT_BEFORE.to_be_bytes()).map_err(store_error)
+        tables.meta.insert(tag::FORMAT, encoding::FORMAT_BEFORE.to_be_bytes()).map_err(store_error)
     };
     with_tables(&store.shared, before).unwrap();
     drop(store);
     let mut store = open();
     assert_same(&mut store, &memory);
     let looked_at = format(&store);
-    assert_eq!(looked_at.as_deref(), Some(&rows::FORMAT_BEFORE.to_be_bytes()[..]), "no run began");
+    assert_eq!(
+        looked_at.as_deref(),
+        Some(&encoding::FORMAT_BEFORE.to_be_bytes()[..]),
+        "no run began"
+    );
     store.begin_run(Origin::new(1)).unwrap();
-    assert_eq!(format(&store).as_deref(), Some(&rows::FORMAT.to_be_bytes()[..]));
+    assert_eq!(format(&store).as_deref(), Some(&encoding::FORMAT.to_be_bytes()[..]));
 }
 
 #[test]
@@ -381,7 +389,7 @@ fn first_feature_change_raises_the_format_permanently() {
     let mut store = open();
     store.commit(&some_batches(1)[0]).unwrap();
     store.begin_run(Origin::new(1)).unwrap();
-    assert_eq!(format(&store), rows::FORMAT.to_be_bytes(), "one may go back");
+    assert_eq!(format(&store), encoding::FORMAT.to_be_bytes(), "one may go back");
 
     let (nick, value) = ("ann".into(), vec![1]);
     let change = Change { nick, feature: 1, about: 2, merge: Merge::Last, value };
@@ -413,7 +421,7 @@ fn data_that_a_feature_of_a_later_release_has_changed_is_not_opened() {
     let mut store = open().unwrap();
     let (key, by) = (Key { hlc: Hlc::at_ms(9), origin: Origin::new(1), seq: 1 }, AccountId::new(2));
     let value = Register::Feature { key, merge: Merge::Last, value: vec![1], by };
-    for features in [&[LATER, 1][..], &[2]] {
+    for features in [&[FUTURE_FEATURE, 1][..], &[2]] {
         let write = |tables: &Tables| {
             let mut writes = Writes::new(tables, features.len());
             for feature in features {
@@ -456,7 +464,7 @@ fn a_run_names_the_newest_run_before_it_that_wrote_events() {
 /// Writes 9 MiB of messages: more than the memtable of the logs holds on the first server, and less
 /// than on the second.
 fn filled(folder: &Path, turn: usize) -> FjallStore {
-    let mut store = FjallStore::open_in_turn(folder, turn).unwrap();
+    let mut store = FjallStore::open_staggered(folder, turn).unwrap();
     for mut batch in some_batches(290) {
         for entry in &mut batch.entries {
             let event = Arc::make_mut(&mut entry.event);
@@ -505,9 +513,9 @@ fn compaction_runs_at_a_lower_priority() {
 }
 
 /// An empty failed write.
-fn unsure() -> Unsure {
-    let done = Committed { outcomes: Vec::new(), sums: Vec::new(), swept: None, tidied: None };
-    Unsure { heads: BTreeMap::new(), rows: Vec::new(), done }
+fn pending_write() -> PendingWrite {
+    let done = Committed { outcomes: Vec::new(), sums: Vec::new(), swept: None, compacted: None };
+    PendingWrite { heads: BTreeMap::new(), rows: Vec::new(), done }
 }
 
 #[test]
@@ -519,12 +527,12 @@ fn after_an_fsync_that_failed_nothing_more_is_written_before_the_next_run() {
     store.commit(&batches[0]).unwrap();
     store.commit(&batches[1]).unwrap();
     let lost = std::io::Error::from_raw_os_error(5);
-    let told = store.failed(fjall::Error::Io(lost), unsure());
+    let told = store.failed(fjall::Error::Io(lost), pending_write());
     assert!(matches!(&told, StoreError::Unusable(why) if why.contains("check the disk")), "{told}");
     assert!(matches!(store.commit(&batches[2]), Err(StoreError::Unusable(_))));
     drop(store);
 
-    let mut begun = begin(&db, Origin::new(9), 0).unwrap();
+    let mut begun = open_for_run(&db, Origin::new(9), 0).unwrap();
     assert_eq!(begun.loaded.logs.iter().map(|log| log.upto).sum::<u64>(), 4);
     begun.store.commit(&batches[2]).unwrap();
 }
@@ -533,7 +541,7 @@ fn after_an_fsync_that_failed_nothing_more_is_written_before_the_next_run() {
 fn repeated_compaction_failure_is_damage_only_with_free_space() {
     let folder = TempDir::new().unwrap();
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
-    let fail = |store: &mut FjallStore| store.failed(fjall::Error::Poisoned, unsure());
+    let fail = |store: &mut FjallStore| store.failed(fjall::Error::Poisoned, pending_write());
     assert!(matches!(fail(&mut store), StoreError::Io(_)), "once it may have lacked room");
     store.reserve = u64::MAX;
     assert!(matches!(fail(&mut store), StoreError::Io(_)), "there is no room");

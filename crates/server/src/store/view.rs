@@ -8,35 +8,35 @@ use std::ops::Bound;
 use chatty_core::event::Identity;
 use chatty_core::id::{Log, RoomId, Slot};
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, SlotHolder, StoreError, Sum, View};
+use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, View};
 use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
-use super::newest::Newest;
-use super::rows::{
-    CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, place_key, read_chunk,
-    read_identity, read_key, read_place, read_register, read_register_key, read_slot, read_sum,
-    register_key, slot_key, sum_key,
+use super::encoding::{
+    CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
+    read_chunk, read_identity, read_key, read_position, read_register, read_register_key,
+    read_slot, read_sum, register_key, slot_key, sum_key,
 };
+use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
 
 /// The database as it was at one moment.
-pub(super) struct Frozen<'a> {
+pub(super) struct SnapshotView<'a> {
     tables: &'a Tables,
     at: Snapshot,
     /// Only set for the writer, which alone knows everything that was written.
-    newest: Option<&'a RefCell<Newest>>,
+    recent_ids: Option<&'a RefCell<RecentIds>>,
 }
 
-impl<'a> Frozen<'a> {
+impl<'a> SnapshotView<'a> {
     /// Takes a snapshot.
     pub(super) fn now(tables: &'a Tables) -> Self {
-        Self { tables, at: tables.db.snapshot(), newest: None }
+        Self { tables, at: tables.db.snapshot(), recent_ids: None }
     }
 
     /// Takes a snapshot for the writer, which is about to write the identities that it looks up.
-    pub(super) fn for_writing(tables: &'a Tables, newest: &'a RefCell<Newest>) -> Self {
-        Self { newest: Some(newest), ..Self::now(tables) }
+    pub(super) fn for_writing(tables: &'a Tables, newest: &'a RefCell<RecentIds>) -> Self {
+        Self { recent_ids: Some(newest), ..Self::now(tables) }
     }
 
     /// The time of the newest message id there is, in unix milliseconds; 0: there is none.
@@ -72,7 +72,7 @@ impl<'a> Frozen<'a> {
     }
 }
 
-impl View for Frozen<'_> {
+impl View for SnapshotView<'_> {
     type Error = StoreError;
 
     fn events(
@@ -117,21 +117,21 @@ impl View for Frozen<'_> {
         Ok(entries)
     }
 
-    fn places(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
-        let range = place_key(room, Key::MIN)..place_key(room, below);
+    fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
+        let range = position_key(room, Key::MIN)..position_key(room, below);
         let newest_first = self.at.range(&self.tables.tl, range).rev().take(limit);
-        newest_first.map(|row| read_place(&row.key().map_err(store_error)?)).collect()
+        newest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
     }
 
-    fn places_above(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
-        let from = Bound::Excluded(place_key(room, above));
-        let to = Bound::Included(place_key(room, Key::MAX));
+    fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
+        let from = Bound::Excluded(position_key(room, above));
+        let to = Bound::Included(position_key(room, Key::MAX));
         let oldest_first = self.at.range(&self.tables.tl, (from, to)).take(limit);
-        oldest_first.map(|row| read_place(&row.key().map_err(store_error)?)).collect()
+        oldest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
     }
 
     fn keys(&self, identity: &Identity) -> Result<Vec<Key>, StoreError> {
-        if self.newest.is_some_and(|newest| newest.borrow_mut().is_new(identity)) {
+        if self.recent_ids.is_some_and(|newest| newest.borrow_mut().is_new(identity)) {
             return Ok(Vec::new());
         }
         let Some(value) = self.get(&self.tables.mid, identity_key(identity))? else {
@@ -165,7 +165,7 @@ impl View for Frozen<'_> {
         value.map(|value| read_register(key, &value)).transpose()
     }
 
-    fn lost(
+    fn superseded(
         &self,
         after: Option<Key>,
         limit: usize,
@@ -180,14 +180,16 @@ impl View for Frozen<'_> {
         .collect()
     }
 
-    fn sum(&self, room: RoomId) -> Result<Sum, StoreError> {
+    fn sum(&self, room: RoomId) -> Result<RoomChecksum, StoreError> {
         let key = sum_key(room);
-        let Some(value) = self.get(&self.tables.meta, key)? else { return Ok(Sum::default()) };
+        let Some(value) = self.get(&self.tables.meta, key)? else {
+            return Ok(RoomChecksum::default());
+        };
         let bad = || StoreError::Corrupt(format!("the sum of room {room} does not parse"));
         read_sum(&key, &value).map(|(_, sum)| sum).ok_or_else(bad)
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, StoreError> {
+    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, StoreError> {
         let key = slot_key(slot);
         let Some(value) = self.get(&self.tables.meta, &key)? else { return Ok(None) };
         let bad =

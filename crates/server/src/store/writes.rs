@@ -11,13 +11,13 @@ use chatty_core::store::register::RegisterKey;
 use chatty_core::store::{Entry, LoadedLog, Row, StoreError};
 use fjall::{Keyspace, OwnedWriteBatch, PersistMode, Readable};
 
-use super::rows::{
-    Chunk, disk_key, disk_prefix, event_key, format_with, identity_key, key_bytes, log_key,
-    log_value, place_key, register_key, register_value, slot_key, slot_value, standing_value,
-    sum_key, sum_value, tag, time_value,
+use super::encoding::{
+    Chunk, disk_key, disk_prefix, event_key, format_with, health_value, identity_key, key_bytes,
+    log_key, log_value, position_key, register_key, register_value, slot_key, slot_value, sum_key,
+    sum_value, tag, time_value,
 };
 use super::tables::{Tables, store_error};
-use super::view::Frozen;
+use super::view::SnapshotView;
 
 /// What is to be written. Each key is in it only once.
 pub(super) struct Writes<'a> {
@@ -31,7 +31,7 @@ pub(super) struct Writes<'a> {
     /// Identities of messages and their keys.
     mids: Vec<([u8; 48], Vec<u8>)>,
     /// Timeline positions to add or remove.
-    places: BTreeMap<[u8; 48], Change>,
+    positions: BTreeMap<[u8; 48], Change>,
     /// Rows of `meta`; `None` deletes the row.
     meta: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
@@ -51,7 +51,7 @@ impl<'a> Writes<'a> {
             changed: BTreeMap::new(),
             once,
             mids: Vec::new(),
-            places: BTreeMap::new(),
+            positions: BTreeMap::new(),
             meta: BTreeMap::new(),
         }
     }
@@ -65,11 +65,11 @@ impl<'a> Writes<'a> {
             Row::ForgetKey(identity) => {
                 self.once.remove(&tables.mid, identity_key(identity));
             }
-            Row::Place(room, key) => {
-                self.places.insert(place_key(*room, *key), Change::Put);
+            Row::AddToTimeline(room, key) => {
+                self.positions.insert(position_key(*room, *key), Change::Put);
             }
-            Row::Unplace(room, key) => {
-                self.places.insert(place_key(*room, *key), Change::Remove);
+            Row::RemoveFromTimeline(room, key) => {
+                self.positions.insert(position_key(*room, *key), Change::Remove);
             }
             Row::Keys(identity, keys) => {
                 let keys: Vec<u8> = keys.iter().flat_map(|key| key_bytes(*key)).collect();
@@ -81,18 +81,20 @@ impl<'a> Writes<'a> {
                     self.raise_format(format_with(*feature))?;
                 }
             }
-            Row::Lost(key, register) => {
+            Row::Superseded(key, register) => {
                 self.once.insert(&tables.lost, key_bytes(*key), register_key(register));
             }
-            Row::ForgetLost(key) => self.once.remove(&tables.lost, key_bytes(*key)),
-            Row::Sum(room, sum) => self.put(sum_key(*room).to_vec(), sum_value(*sum).to_vec()),
+            Row::ForgetSuperseded(key) => self.once.remove(&tables.lost, key_bytes(*key)),
+            Row::RoomChecksum(room, sum) => {
+                self.put(sum_key(*room).to_vec(), sum_value(*sum).to_vec())
+            }
             Row::Disk(server, log, upto) => {
                 self.put(disk_key(*server, *log), upto.to_be_bytes().to_vec());
             }
             Row::ForgetDisk(server) => self.forget_disk(*server)?,
             Row::Slot(holder) => self.put(slot_key(&holder.slot), slot_value(holder)),
-            Row::Standing(standing) => {
-                self.put(tag::STANDING.to_vec(), standing_value(*standing));
+            Row::DiskHealth(standing) => {
+                self.put(tag::HEALTH.to_vec(), health_value(*standing));
             }
             Row::Time(time) => self.put(tag::TIME.to_vec(), time_value(*time)),
         }
@@ -122,7 +124,7 @@ impl<'a> Writes<'a> {
             *held = entry.clone();
             return Ok(());
         }
-        let mut events = Frozen::now(self.tables).chunk_of(log, seq)?;
+        let mut events = SnapshotView::now(self.tables).chunk_of(log, seq)?;
         let missing = || StoreError::Corrupt(format!("event {seq} of log {log} is missing"));
         *events.iter_mut().find(is_held).ok_or_else(missing)? = entry.clone();
         let first = events.first().map_or(seq, |first| first.event.seq);
@@ -166,7 +168,7 @@ impl<'a> Writes<'a> {
 
     /// Writes everything in one journal record and waits until the disk has it.
     pub(super) fn commit(self) -> fjall::Result<()> {
-        let Self { tables, last, changed, mut once, mut mids, places, meta } = self;
+        let Self { tables, last, changed, mut once, mut mids, positions: places, meta } = self;
         // Insert in key order, so that neighbours are written together.
         mids.sort_unstable_by_key(|(key, _)| *key);
         for (key, keys) in mids {

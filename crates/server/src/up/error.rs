@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use chatty_core::id::Slot;
 
 use crate::config::ConfigError;
-use crate::files::FileError;
 use crate::init::InitError;
+use crate::system::files::FileError;
 
 /// Formats the suggested `--port` value.
 fn first(free: Option<u16>) -> String {
@@ -36,7 +36,7 @@ pub enum UpError {
         "{name} is at {addr}, which is not this machine; start it there with: chatty-server run \
          --config FILE"
     )]
-    Elsewhere {
+    NotLocal {
         /// The server.
         name: Slot,
         /// Its address.
@@ -53,7 +53,7 @@ pub enum UpError {
     File(#[from] FileError),
     /// A socket or timer for querying the servers could not be created.
     #[error("cannot query the servers' status: {0}")]
-    Ask(String),
+    Query(String),
     /// A server belongs to another user.
     #[error("cannot signal {name} (process {pid}): {source}; run this as the user who started it")]
     Signal {
@@ -66,7 +66,7 @@ pub enum UpError {
     },
     /// A server was killed but has not exited.
     #[error("{name} (process {pid}) did not exit; is it blocked on disk I/O?")]
-    DoesNotEnd {
+    DidNotExit {
         /// The server.
         name: String,
         /// Its process.
@@ -75,7 +75,7 @@ pub enum UpError {
     /// A server that was started individually does not respond. If it exited, that was already
     /// reported.
     #[error("{name} does not respond; see {}", log.display())]
-    Silent {
+    NoResponse {
         /// The server.
         name: Slot,
         /// Its log.
@@ -83,7 +83,7 @@ pub enum UpError {
     },
     /// A server is not running or not linked. Which one was already reported.
     #[error("the cluster is not fully up; see {}/NAME/log", servers.display())]
-    NotWhole {
+    NotReady {
         /// The folder of the servers' folders.
         servers: PathBuf,
     },

@@ -10,40 +10,40 @@
 //! - `status.rs`: querying the servers
 //! - `output.rs`: what is printed
 
-mod ask;
+mod status;
 mod error;
-mod place;
+mod location;
 mod process;
 mod server;
-mod told;
+mod output;
 
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use chatty_core::io::Guests;
+use chatty_core::io::GuestPolicy;
 use chatty_core::session::ServerAddr;
 use rustix::process::Signal;
 
-use crate::file_owner::as_owner_of;
-use crate::files::{self, FileError, Readable};
-use crate::init::{self, Cluster, Layout, PORT, SERVERS, Setup, Wanted};
-use crate::say::{say, tell};
+use crate::init::{self, Cluster, ClusterSpec, Layout, PORT, SERVERS, Setup};
+use crate::system::console::{print_err, print_out};
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, FileError, Readable};
 
-use ask::Seen;
 pub use error::UpError;
 use process::Process;
 use server::Server;
+use status::ServerStatus;
 
 /// Time for all servers to start and to link to each other.
 const LINK_LIMIT: Duration = Duration::from_secs(60);
 /// A progress message is printed after waiting this long.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
+const PROGRESS_AFTER: Duration = Duration::from_secs(1);
 /// Time for a server to stop. After that it is killed.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
 /// The polling interval while waiting.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Makes the cluster on first use, starts what is not running, waits until all servers are linked to each
 /// other, and prints how to go on. `dir` is as the user named it; `count`, `port` and `guests` are for a new cluster,
@@ -55,23 +55,27 @@ pub fn up(
     dir: Option<&Path>,
     count: Option<u16>,
     port: Option<u16>,
-    guests: Option<Guests>,
+    guests: Option<GuestPolicy>,
 ) -> Result<(), UpError> {
-    let folder = place::folder(dir)?;
-    let cluster = make(&folder, count, port, guests)?;
-    if let Some(other) = cluster.servers.iter().find(|server| !place::is_here(&server.addr)) {
-        return Err(UpError::Elsewhere { name: other.name.clone(), addr: other.addr.clone() });
+    let folder = location::folder(dir)?;
+    let cluster = create_or_open(&folder, count, port, guests)?;
+    if let Some(other) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
+        return Err(UpError::NotLocal { name: other.name.clone(), addr: other.addr.clone() });
     }
-    let seen = start(&cluster, "all servers are ready and linked to each other", ask::is_whole)?;
-    let table = told::table(&cluster, &seen);
-    if !ask::is_whole(&seen) {
-        say(table.trim_end())?;
-        return Err(UpError::NotWhole { servers: cluster.layout.servers() });
+    let seen =
+        start(&cluster, "all servers are ready and linked to each other", status::all_ready)?;
+    let table = output::table(&cluster, &seen);
+    if !status::all_ready(&seen) {
+        print_out(table.trim_end())?;
+        return Err(UpError::NotReady { servers: cluster.layout.servers() });
     }
-    let said =
-        say(format!("{table}\n{}\n\n{}", cluster.url(), told::next(&cluster, dir).trim_end()));
+    let said = print_out(format!(
+        "{table}\n{}\n\n{}",
+        cluster.url(),
+        output::next_steps(&cluster, dir).trim_end()
+    ));
     // The link is secret, and piped standard output may be stored somewhere.
-    cluster.tell_owner_link(&mut io::stderr());
+    cluster.print_owner_link(&mut io::stderr());
     Ok(said?)
 }
 
@@ -81,7 +85,7 @@ pub fn up(
 /// # Errors
 /// See [`UpError`]. Servers that did start keep running.
 pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
-    let dir = place::folder(dir)?;
+    let dir = location::folder(dir)?;
     // Canonicalize, since processes are found by this path. `open` reports a missing folder.
     let mut cluster = init::open(&dir.canonicalize().unwrap_or(dir))?;
     let named = names.iter().map(|name| cluster.server(name).cloned());
@@ -90,7 +94,7 @@ pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
     let silent = cluster.servers.iter().zip(seen).find(|(_, seen)| seen.is_none());
     let Some((ServerAddr { name, .. }, _)) = silent else { return Ok(()) };
     let log = cluster.layout.server(name).dir.join(server::LOG);
-    Err(UpError::Silent { name: name.clone(), log })
+    Err(UpError::NoResponse { name: name.clone(), log })
 }
 
 /// The folder of the cluster that `up` runs.
@@ -98,7 +102,7 @@ pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
 /// # Errors
 /// [`UpError::NoHome`].
 pub fn folder(dir: Option<&Path>) -> Result<PathBuf, UpError> {
-    place::folder(dir)
+    location::folder(dir)
 }
 
 /// Whether the folder has no cluster yet.
@@ -107,36 +111,36 @@ pub fn folder(dir: Option<&Path>) -> Result<PathBuf, UpError> {
 /// This user cannot check, so the folder belongs to someone else.
 fn is_new(dir: &Path) -> Result<bool, UpError> {
     let layout = Layout::of(dir);
-    let is_there = |file: PathBuf| files::is_there(&file).map_err(UpError::Folder);
+    let is_there = |file: PathBuf| files::exists(&file).map_err(UpError::Folder);
     Ok(!is_there(layout.record())? && !is_there(layout.client())?)
 }
 
 /// Opens or creates the cluster in the folder. A new one is created only if its ports are free,
 /// because they are permanent.
-fn make(
+fn create_or_open(
     dir: &Path,
     count: Option<u16>,
     port: Option<u16>,
-    guests: Option<Guests>,
+    guests: Option<GuestPolicy>,
 ) -> Result<Cluster, UpError> {
     let is_new = is_new(dir)?;
     let (mut count, mut base_port) = (count, port);
     if is_new {
         let (servers, first) = (count.unwrap_or(SERVERS), port.unwrap_or(PORT));
-        place::check_ports(first, servers)?;
+        location::check_ports(first, servers)?;
         (count, base_port) = (Some(servers), Some(first));
     }
-    let wanted = Wanted { count, base_port, named: Vec::new() };
+    let wanted = ClusterSpec { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
         // Secrets are protected by their own folders; clients need to read the rest.
-        files::make_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
+        files::create_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
-        let _turn = server::turn(&dir, File::open(&dir))?;
+        let _turn = server::lock_file(&dir, File::open(&dir))?;
         Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true })?)
     })?;
     if is_new {
-        tell(format!("created a cluster in {}", cluster.layout.dir().display()));
+        print_err(format!("created a cluster in {}", cluster.layout.dir().display()));
     }
     Ok(cluster)
 }
@@ -146,28 +150,28 @@ fn make(
 fn start(
     cluster: &Cluster,
     until: &str,
-    is_enough: fn(&[Option<Seen>]) -> bool,
-) -> Result<Vec<Option<Seen>>, UpError> {
+    is_enough: fn(&[Option<ServerStatus>]) -> bool,
+) -> Result<Vec<Option<ServerStatus>>, UpError> {
     let begin = |server: &ServerAddr| Server::start(&cluster.layout, &server.name);
     let mut servers: Vec<Server> = cluster.servers.iter().map(begin).collect();
     let began = Instant::now();
     let mut is_told = false;
     loop {
         for server in &mut servers {
-            server.look();
+            server.poll();
         }
         let is_late = began.elapsed() >= LINK_LIMIT;
         if is_late || !servers.iter().any(Server::is_starting) {
-            let seen = ask::all(cluster)?;
+            let seen = status::query_all(cluster)?;
             if is_late || servers.iter().any(Server::has_failed) || is_enough(&seen) {
                 return Ok(seen);
             }
-            if !is_told && began.elapsed() >= SILENCE_MAX {
-                tell(format!("waiting until {until}"));
+            if !is_told && began.elapsed() >= PROGRESS_AFTER {
+                print_err(format!("waiting until {until}"));
                 is_told = true;
             }
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -176,11 +180,11 @@ fn start(
 /// # Errors
 /// See [`UpError`].
 pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
-    let dir = place::folder(dir)?;
+    let dir = location::folder(dir)?;
     let file = Layout::of(&dir).client();
     match fs::metadata(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return Ok(say(format!("no cluster in {}: nothing to stop", dir.display()))?);
+            return Ok(print_out(format!("no cluster in {}: nothing to stop", dir.display()))?);
         }
         found => {
             found.map_err(FileError::new(&file, "accessing"))?;
@@ -201,15 +205,15 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     }
     for (name, process) in &running {
         if !process.ends_within(STOP_LIMIT) {
-            tell(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
+            print_err(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
             process.signal(name, Signal::KILL)?;
             if !process.ends_within(STOP_LIMIT) {
-                return Err(UpError::DoesNotEnd { name: name.clone(), pid: process.number() });
+                return Err(UpError::DidNotExit { name: name.clone(), pid: process.id() });
             }
         }
     }
     let names: Vec<&str> = running.iter().map(|(name, _)| name.as_str()).collect();
-    Ok(say(if names.is_empty() {
+    Ok(print_out(if names.is_empty() {
         format!("no server of {} is running", dir.display())
     } else {
         format!("stopped {}; the data is kept in {}", names.join(", "), dir.display())

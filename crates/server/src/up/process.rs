@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{LOOK, UpError};
+use super::{POLL_INTERVAL, UpError};
 
 /// A process. Its start time distinguishes it from a later one with the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ impl Process {
     }
 
     /// Returns its process ID.
-    pub(super) fn number(self) -> i32 {
+    pub(super) fn id(self) -> i32 {
         self.pid.as_raw_pid()
     }
 
@@ -54,7 +54,7 @@ impl Process {
             if Instant::now() >= until {
                 return false;
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         true
     }
@@ -69,11 +69,9 @@ impl Process {
         }
         match kill_process(self.pid, signal) {
             Ok(()) | Err(Errno::SRCH) => Ok(()),
-            Err(error) => Err(UpError::Signal {
-                name: name.to_owned(),
-                pid: self.number(),
-                source: error.into(),
-            }),
+            Err(error) => {
+                Err(UpError::Signal { name: name.to_owned(), pid: self.id(), source: error.into() })
+            }
         }
     }
 }

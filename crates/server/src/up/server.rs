@@ -11,14 +11,14 @@ use chatty_core::id::Slot;
 use rustix::process::Signal;
 
 use super::process::Process;
-use super::{LOOK, STOP_LIMIT, UpError, place};
+use super::{POLL_INTERVAL, STOP_LIMIT, UpError, location};
 use crate::config::{self, Config};
 use crate::control;
 use crate::data_dir::{self, DataDirError};
-use crate::file_owner::as_owner_of;
-use crate::files::{self, FileError};
 use crate::init::{self, Layout};
-use crate::say::tell;
+use crate::system::console::print_err;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, FileError};
 
 /// A server's log, in its folder.
 pub(super) const LOG: &str = "log";
@@ -61,7 +61,7 @@ impl Server {
 
     /// Checks the process, and reports why it exited if it failed to start. A server that was
     /// killed just after it was found is restarted.
-    pub(super) fn look(&mut self) {
+    pub(super) fn poll(&mut self) {
         self.state = match &mut self.state {
             State::Found(process) if process.has_ended() => State::begin(&self.layout, &self.name),
             State::Started(started) => match started.why_ended() {
@@ -74,7 +74,7 @@ impl Server {
 
     /// Whether it was started and does not answer yet.
     pub(super) fn is_starting(&self) -> bool {
-        matches!(&self.state, State::Started(started) if control::listens(&started.config).is_err())
+        matches!(&self.state, State::Started(started) if control::listen_address(&started.config).is_err())
     }
 
     /// Whether it could not start.
@@ -89,7 +89,7 @@ impl State {
     }
 
     fn failed(name: &Slot, why: &str) -> Self {
-        tell(format!("{name} did not start:\n  {why}"));
+        print_err(format!("{name} did not start:\n  {why}"));
         Self::Failed
     }
 }
@@ -116,18 +116,18 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     // `scripts/cluster`.
     let lock = home.dir.join("lock");
     let open = || File::options().create(true).truncate(false).write(true).open(&lock);
-    let _turn = as_owner_of(&home.dir, || turn(&lock, open()))?;
+    let _turn = as_owner_of(&home.dir, || lock_file(&lock, open()))?;
     finish_wipe(layout, name)?;
     let file = home.config();
     if let Some(process) = Process::of(&file) {
         if process.is_paused() {
             process.signal(name.as_str(), Signal::CONT)?;
-            tell(format!("{name} was paused: resuming it"));
+            print_err(format!("{name} was paused: resuming it"));
         }
         return Ok(State::Found(process));
     }
     let config = config::load(&file)?;
-    wait_for_the_dying(&config);
+    wait_for_release(&config);
     let log = home.dir.join(LOG);
     let opened = as_owner_of(&home.dir, || open_log(&log));
     let (out, log_from) = opened.map_err(FileError::new(&log, "opening"))?;
@@ -152,7 +152,7 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
 ///
 /// # Errors
 /// The system's.
-pub(super) fn turn(path: &Path, opened: io::Result<File>) -> Result<File, FileError> {
+pub(super) fn lock_file(path: &Path, opened: io::Result<File>) -> Result<File, FileError> {
     let locked = opened.and_then(|file| file.lock().map(|()| file));
     locked.map_err(FileError::new(path, "locking"))
 }
@@ -166,7 +166,7 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
     }
     let dir = layout.dir();
     as_owner_of(dir, || -> Result<(), UpError> {
-        let _turn = turn(dir, File::open(dir))?;
+        let _turn = lock_file(dir, File::open(dir))?;
         init::reissue(dir, name.as_str())?;
         Ok(files::remove_folder(&wiped).map_err(FileError::new(&wiped, "deleting"))?)
     })
@@ -174,12 +174,12 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
 
 /// Waits for a server that was just killed to release its data and port. If something else holds
 /// them for longer, the new server reports that.
-fn wait_for_the_dying(config: &Config) {
+fn wait_for_release(config: &Config) {
     let began = Instant::now();
     let has_data = || matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
-    let has_port = || began.elapsed() < PORT_LIMIT && place::is_taken(config.listen);
+    let has_port = || began.elapsed() < PORT_LIMIT && location::is_taken(config.listen);
     while began.elapsed() < STOP_LIMIT && (has_data() || has_port()) {
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 

@@ -1,15 +1,15 @@
 //! Account and cluster administration: what a front end shows outside the conversations.
 
-use chatty_core::chat::features::census::{Kind, Place, Resident, Seen};
-use chatty_core::chat::features::devices::{Device, Whose};
+use chatty_core::chat::features::account::devices::{Device, Whose};
+use chatty_core::chat::features::account::reset::PasswordReset;
+use chatty_core::chat::features::admin::census::{Kind, Place, Resident, Seen};
 use chatty_core::chat::features::invite::InvitationInfo;
-use chatty_core::chat::features::reset::PasswordReset;
 use chatty_core::id::{AccountId, DeviceId, RoomId};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 use super::{ChatSummary, Directory, InvitationSummary, Presence, Role};
-use crate::affairs::errands::Begun;
+use crate::account::user_commands::PasswordChange;
 
 /// A request about the user's account, or about the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -129,7 +129,7 @@ pub struct AccountState {
     pub read_only: Option<ReadOnlyStatus>,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
-    pub(crate) begun: Begun,
+    pub(crate) begun: PasswordChange,
 }
 
 /// The status of an [`AccountAction`].

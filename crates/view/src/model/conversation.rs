@@ -1,6 +1,6 @@
 //! Conversations and their members.
 
-use chatty_core::chat::features::people::{Person, State};
+use chatty_core::chat::features::members::member_list::{Person, State};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};

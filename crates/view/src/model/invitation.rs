@@ -1,6 +1,6 @@
 //! Invitations, and the chat that they lead to.
 
-use chatty_core::chat::features::chat_name::ChatInfo;
+use chatty_core::chat::features::admin::chat_name::ChatInfo;
 use chatty_core::chat::features::invite::InvitationInfo;
 use serde::Serialize;
 

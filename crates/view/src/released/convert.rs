@@ -2,8 +2,8 @@
 //!
 //! When the model gains a variant, map it to the closest released one here. New fields are left out.
 
-use chatty_core::chat::features::people::{self, Person};
-use chatty_core::chat::features::settings::Switch;
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::members::member_list::{self, Person};
 
 use super::{
     Act, Affair, Call, Crowd, Entry, Front, Kind, Line, Look, Older, Screen, Sees, ServerSeen,
@@ -158,9 +158,11 @@ impl From<ActiveConversation> for Front {
 impl From<Member> for Person {
     fn from(Member { account, nick, role, presence, .. }: Member) -> Self {
         let state = match presence {
-            Presence::Online => people::State::Here,
-            Presence::Away { since_ms, reason } => people::State::Away { since_ms, why: reason },
-            Presence::Offline { since_ms } => people::State::Gone { since_ms },
+            Presence::Online => member_list::State::Here,
+            Presence::Away { since_ms, reason } => {
+                member_list::State::Away { since_ms, why: reason }
+            }
+            Presence::Offline { since_ms } => member_list::State::Gone { since_ms },
         };
         Self { account, nick, rank: role.into(), state }
     }

@@ -4,12 +4,12 @@
 //! unread, they send the account's read position, and the unread messages start after it. The
 //! divider is found once all entries from there on are loaded.
 
-use chatty_core::chat::features::mine::ReadUpto;
+use chatty_core::chat::features::timeline::conversations::ReadUpto;
 use chatty_core::time::Key;
 
 use super::View;
-use crate::conversation::Conversation;
-use crate::timeline::{Entry, Found};
+use crate::conversations::state::Conversation;
+use crate::conversations::timeline::{EntryLocation, RawEntry};
 
 /// Where the unread messages started when a conversation became active.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,8 +22,8 @@ pub(crate) enum Divider {
 
 impl Conversation {
     /// Where the unread messages start now.
-    pub(super) fn beginning_of_news(&self) -> Option<Divider> {
-        let first = self.news.first?;
+    pub(super) fn unread_divider(&self) -> Option<Divider> {
+        let first = self.counts.first?;
         let Some(upto) = self.read_upto.clone() else { return Some(Divider::At(first)) };
         // The servers may not know yet what was read here.
         let since = upto.since.max(self.read.unwrap_or(Key::MIN));
@@ -33,13 +33,13 @@ impl Conversation {
 
 impl View {
     /// The first entry that was unread when a conversation became active.
-    pub(crate) fn first_new_in(&self, conversation: &Conversation) -> Found {
+    pub(crate) fn first_unread_in(&self, conversation: &Conversation) -> EntryLocation {
         let me = self.me();
-        let is_mine = |entry: &Entry| entry.who.as_ref().is_some_and(|(who, _)| *who == me);
-        let is_new = |entry: &Entry| self.is_wanted(entry) && !is_mine(entry);
+        let is_mine = |entry: &RawEntry| entry.who.as_ref().is_some_and(|(who, _)| *who == me);
+        let is_new = |entry: &RawEntry| self.is_wanted(entry) && !is_mine(entry);
         let lines = &conversation.lines;
         match &conversation.divider {
-            None => Found::Nowhere,
+            None => EntryLocation::Nowhere,
             Some(Divider::At(key)) => lines.first_from(*key, is_new),
             // Joins and leaves do not count as unread.
             Some(Divider::Below(upto)) => lines

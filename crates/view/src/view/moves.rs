@@ -19,7 +19,8 @@ impl View {
             _ => return,
         };
         for line in lines {
-            let conversation = self.conv_of(line).and_then(|id| self.conversations.get_mut(&id));
+            let conversation =
+                self.conversation_of(line).and_then(|id| self.conversations.get_mut(&id));
             if let Some(conversation) = conversation
                 && let Some(message) = line.identity()
             {

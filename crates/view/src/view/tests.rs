@@ -3,26 +3,28 @@
 
 mod connection;
 mod directory;
-mod errands;
-mod going;
-mod habits;
+mod commands;
+mod navigation;
+mod irc_compat;
 mod invitations;
-mod list;
+mod conversation_list;
 mod reading;
-mod saying;
+mod sending;
 mod topics;
 
 use std::sync::Arc;
 
-use chatty_core::chat::features::census::{PeopleOfCluster, PeopleOfClusterAre, Place};
-use chatty_core::chat::features::doors::Door;
-use chatty_core::chat::features::group::Group;
-use chatty_core::chat::features::login::{LoggedIn, Login};
-use chatty_core::chat::features::mine::{Conversation as Told, Follow, Mine, Newest, With};
-use chatty_core::chat::features::names::DeleteRoom;
-use chatty_core::chat::features::refused::RefusedFor;
+use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::admin::census::{CensusPage, GetCensus, Place};
+use chatty_core::chat::features::refusal_detail::RefusalDetail;
+use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::naming::DeleteRoom;
+use chatty_core::chat::features::room::policy::Door;
+use chatty_core::chat::features::timeline::conversations::{
+    Conversation as Told, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
+};
 use chatty_core::chat::features::{
-    Close, Feature, History, Kick, Mark, Nick, Open, Released, Tell, Topic, TopicLine, Who,
+    Close, Feature, History, Kick, LegacyRequest, Mark, Nick, Open, Tell, Topic, TopicLine, Who,
 };
 use chatty_core::client::{Config as ClientConfig, Conn, Input as Net, Output as NetOutput};
 use chatty_core::event::{Body, Direct, Event, Msg, Rank};
@@ -45,18 +47,18 @@ const MS: u64 = 1_700_000_000_000;
 
 /// Whether the server supports following an account.
 #[derive(Clone, Copy, PartialEq)]
-enum Age {
+enum ServerAge {
     Now,
     FirstRelease,
 }
 
-struct Face {
+struct TestFrontEnd {
     view: View,
     at: u64,
     seq: u64,
     conn: Conn,
-    age: Age,
-    mine: Mine,
+    age: ServerAge,
+    mine: ConversationsUpdate,
     /// The account for each nickname.
     names: Vec<(&'static str, AccountId)>,
     /// Delayed responses to user lookups and follow requests. `None` means that they arrive
@@ -95,9 +97,9 @@ fn room(name: &str) -> ConversationId {
 }
 
 /// A public room in which everyone can post.
-fn open_room(name: &str) -> With {
+fn open_room(name: &str) -> ConversationKind {
     let (door, rank, silence) = (Door::Open, Rank::Member, String::new());
-    With::Room { name: name.into(), door, rank, silence }
+    ConversationKind::Room { name: name.into(), door, rank, silence }
 }
 
 fn told(name: &str, unread: u8, mentions: u8) -> Told {
@@ -109,18 +111,18 @@ fn told(name: &str, unread: u8, mentions: u8) -> Told {
         unread,
         mentions,
         first_unread: (unread > 0).then_some(key),
-        newest: Some(Newest { key, account, nick, text, time_ms: MS }),
+        newest: Some(LastMessage { key, account, nick, text, time_ms: MS }),
     }
 }
 
-impl Face {
-    fn new(age: Age, mine: Vec<Told>, kept: Vec<u8>) -> Self {
+impl TestFrontEnd {
+    fn new(age: ServerAge, mine: Vec<Told>, kept: Vec<u8>) -> Self {
         let mut face = Self::before_any_server(age, mine, kept);
         face.pass(0);
         face
     }
 
-    fn before_any_server(age: Age, mine: Vec<Told>, kept: Vec<u8>) -> Self {
+    fn before_any_server(age: ServerAge, mine: Vec<Told>, kept: Vec<u8>) -> Self {
         let slot = Slot::new("s1").unwrap();
         let servers = vec![ServerAddr { name: slot, addr: "s1:1".into() }];
         let client = ClientConfig {
@@ -135,7 +137,7 @@ impl Face {
             seq: 0,
             conn: Conn(0),
             age,
-            mine: Mine { conversations: mine, ..Mine::default() },
+            mine: ConversationsUpdate { conversations: mine, ..ConversationsUpdate::default() },
             names: vec![("cook", COOK)],
             held: None,
             renamed: None,
@@ -194,7 +196,10 @@ impl Face {
 
     /// Delivers an update of one conversation.
     fn is_told(&mut self, told: Told) {
-        self.item(Item::Fact(Mine { conversations: vec![told], ..Mine::default() }.fact()));
+        self.item(Item::Fact(
+            ConversationsUpdate { conversations: vec![told], ..ConversationsUpdate::default() }
+                .to_fact(),
+        ));
     }
 
     /// Handles the view's outputs until there are none left.
@@ -225,13 +230,13 @@ impl Face {
                 vec![Item::Welcome(Welcome { account: self.me, minor: self.minor, ..welcome() })]
             }
             Request::Feature(asked) if asked.number == Login::NUMBER => {
-                vec![Item::Fact(LoggedIn { account: self.me, token: vec![2] }.fact())]
+                vec![Item::Fact(LoggedIn { account: self.me, token: vec![2] }.to_fact())]
             }
-            Request::Feature(asked) if asked.number == Follow::NUMBER => {
-                if self.age == Age::FirstRelease {
+            Request::Feature(asked) if asked.number == FollowAccount::NUMBER => {
+                if self.age == ServerAge::FirstRelease {
                     return vec![refused(asked.request, Code::Unknown)];
                 }
-                let mine = Item::Fact(self.mine.fact());
+                let mine = Item::Fact(self.mine.to_fact());
                 self.hold([vec![mine], done(asked.request)].concat())
             }
             // There is nobody to kick.
@@ -249,13 +254,13 @@ impl Face {
                 vec![Item::Named(Named { request, nick, taken })]
             }
             Request::Feature(asked)
-                if asked.number == PeopleOfCluster::NUMBER && self.places.is_empty() =>
+                if asked.number == GetCensus::NUMBER && self.places.is_empty() =>
             {
                 vec![refused(asked.request, Code::Forbidden)]
             }
-            Request::Feature(asked) if asked.number == PeopleOfCluster::NUMBER => {
-                let all = PeopleOfClusterAre { people: vec![], rooms: self.places.clone() };
-                [vec![Item::Fact(all.fact())], done(asked.request)].concat()
+            Request::Feature(asked) if asked.number == GetCensus::NUMBER => {
+                let all = CensusPage { people: vec![], rooms: self.places.clone() };
+                [vec![Item::Fact(all.to_fact())], done(asked.request)].concat()
             }
             Request::Feature(asked) if asked.number == TopicLine::NUMBER => {
                 let (request, lines, unreachable) = (asked.request, self.last.clone(), vec![]);
@@ -264,8 +269,8 @@ impl Face {
             Request::Feature(asked) if asked.what.windows(5).any(|name| name == b"taken") => {
                 refused_for(asked.request, Why::NameTaken)
             }
-            Request::Feature(asked) if asked.number == Group::NUMBER => {
-                let Group { name, .. } = postcard::from_bytes(&asked.what).unwrap();
+            Request::Feature(asked) if asked.number == CreateGroup::NUMBER => {
+                let CreateGroup { name, .. } = postcard::from_bytes(&asked.what).unwrap();
                 self.asked.push((asked.number, asked.what));
                 match name {
                     Some(name) => self.hold(vec![opened(asked.request, &name, vec![])]),
@@ -430,7 +435,7 @@ fn refused(request: RequestId, code: Code) -> Item {
 
 /// A refusal with its detailed reason.
 fn refused_for(request: RequestId, why: Why) -> Vec<Item> {
-    vec![Item::Fact(RefusedFor { request, why }.fact()), refused(request, why.into())]
+    vec![Item::Fact(RefusalDetail { request, why }.to_fact()), refused(request, why.into())]
 }
 
 fn welcome() -> Welcome {

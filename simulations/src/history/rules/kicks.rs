@@ -6,10 +6,10 @@ use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::time::{Hlc, Key, Time};
 
-use super::Found;
+use super::Findings;
 use super::messages::end;
-use crate::history::facts::{Facts, Sight, SightKind};
-use crate::history::{Did, Op, Rule, Session, What};
+use crate::history::index::{HistoryIndex, Observation, ObservationKind};
+use crate::history::{ClientOp, Op, OpKind, Rule, Session};
 
 /// A kick or a rejoin: the session that learned of it, and the index from which it counts.
 #[derive(Clone, Copy)]
@@ -27,38 +27,38 @@ struct Membership {
     kicks: Vec<Change>,
     joins: Vec<Change>,
     /// The index and clock of each admission. Others may not have received the join.
-    let_in: Vec<(usize, Hlc)>,
+    admissions: Vec<(usize, Hlc)>,
 }
 
 type Members = BTreeMap<(RoomId, AccountId), Membership>;
 
-pub(super) fn kicked_heard(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn kicked_heard(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let members = members_of(facts);
-    told_that_he_is_out(facts, found);
-    hears(facts, &members, found);
-    says(facts, &members, found);
+    check_after_close(facts, found);
+    check_received(facts, &members, found);
+    check_sent(facts, &members, found);
 }
 
-fn members_of(facts: &Facts<'_>) -> Members {
+fn members_of(facts: &HistoryIndex<'_>) -> Members {
     let mut members = Members::new();
-    let ordered = |key: &Key| !facts.history.twice.contains(&key.origin);
+    let ordered = |key: &Key| !facts.history.forked_runs.contains(&key.origin);
     for (index, Op { what, .. }) in facts.history.ops.iter().enumerate() {
-        let What::Client(session, did) = what else { continue };
+        let OpKind::Client(session, did) = what else { continue };
         let session = *session;
         match did {
-            Did::Joined { room, account, key } => {
+            ClientOp::Joined { room, account, key } => {
                 // The user was a member from then on, whenever the others learned of it.
                 let index = index.min(facts.index_at(key.hlc));
                 let change = Change { session, index, key: *key, ordered: ordered(key) };
                 members.entry((*room, *account)).or_default().joins.push(change);
             }
-            Did::Kicked { room, account, key } => {
+            ClientOp::Kicked { room, account, key } => {
                 let change = Change { session, index, key: *key, ordered: ordered(key) };
                 members.entry((*room, *account)).or_default().kicks.push(change);
             }
-            Did::Opened { room, since } => {
+            ClientOp::Opened { room, since } => {
                 let of = members.entry((*room, facts.account(session))).or_default();
-                of.let_in.push((index, *since));
+                of.admissions.push((index, *since));
             }
             _ => {}
         }
@@ -66,18 +66,18 @@ fn members_of(facts: &Facts<'_>) -> Members {
     members
 }
 
-fn told_that_he_is_out(facts: &Facts<'_>, found: &mut Found) {
+fn check_after_close(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut out: BTreeMap<(Session, RoomId), Time> = BTreeMap::new();
     for Op { at, what } in &facts.history.ops {
-        let What::Client(session, did) = what else { continue };
+        let OpKind::Client(session, did) = what else { continue };
         match did {
-            Did::Closed(room) => {
+            ClientOp::Closed(room) => {
                 out.insert((*session, *room), *at);
             }
-            Did::Opened { room, .. } => {
+            ClientOp::Opened { room, .. } => {
                 out.remove(&(*session, *room));
             }
-            Did::Saw { room, line, .. } => {
+            ClientOp::Saw { room, line, .. } => {
                 if let Some(since) = out.get(&(*session, *room)) {
                     let what = format!(
                         "{} was shown {} of {} {} ms after it was told that it is out",
@@ -95,13 +95,13 @@ fn told_that_he_is_out(facts: &Facts<'_>, found: &mut Found) {
 }
 
 /// Anyone may read a page of a public room, but a kicked user must not get messages pushed.
-fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
+fn check_received(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
     let sessions: BTreeMap<AccountId, BTreeSet<Session>> =
         facts.accounts.iter().fold(BTreeMap::new(), |mut all, (session, account)| {
             all.entry(*account).or_insert_with(BTreeSet::new).insert(*session);
             all
         });
-    for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::Told) {
+    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
         let listener = facts.account(sight.session);
         let of_room = members.range((sight.room, AccountId::default())..);
         for ((_, account), of) in of_room.take_while(|((room, _), _)| *room == sight.room) {
@@ -113,7 +113,7 @@ fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
                 // Another session receives something that the kicked user must not.
                 let is_out = |session: &Session| of.bars(sight, *session).is_some();
                 if of_account.copied().any(|session| is_out(&session)) {
-                    found.judges(Rule::KickedHeard);
+                    found.exercise(Rule::KickedHeard);
                 }
             } else if let Some((kick, why)) = of.bars(sight, sight.session) {
                 let what = format!(
@@ -131,14 +131,14 @@ fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
 
 /// A server decides by what is on its disk, so a message sent before anyone received the kick may
 /// be ordered after it.
-fn says(facts: &Facts<'_>, members: &Members, found: &mut Found) {
+fn check_sent(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
     let mut said: BTreeMap<Identity, usize> = BTreeMap::new();
     for sent in facts.sent.values() {
         let Some(identity) = sent.identity() else { continue };
         let index = said.entry(identity).or_insert(sent.index);
         *index = (*index).min(sent.index);
     }
-    for (identity, place) in &facts.places {
+    for (identity, place) in &facts.positions {
         let Some(said) = said.get(identity).copied() else { continue };
         let says = members.get(&(identity.room, identity.account));
         let kick =
@@ -156,7 +156,7 @@ fn says(facts: &Facts<'_>, members: &Members, found: &mut Found) {
 
 impl Membership {
     /// The kick that forbids delivering this to one of the user's sessions, and why.
-    fn bars(&self, sight: &Sight, session: Session) -> Option<(Change, &'static str)> {
+    fn bars(&self, sight: &Observation, session: Session) -> Option<(Change, &'static str)> {
         let follows = self.follows(sight.line.key, sight.index);
         let own = || self.was_shown(session, sight.index);
         follows
@@ -168,19 +168,19 @@ impl Membership {
     fn follows(&self, line: Key, index: usize) -> Option<Change> {
         let follows =
             |kick: &&Change| kick.ordered && kick.key.origin == line.origin && kick.key < line;
-        self.kicks.iter().filter(follows).find(|kick| !self.is_back(kick, index)).copied()
+        self.kicks.iter().filter(follows).find(|kick| !self.has_rejoined(kick, index)).copied()
     }
 
     /// A kick of the user that this session received earlier, unless they rejoined afterwards.
     fn was_shown(&self, session: Session, index: usize) -> Option<Change> {
         let shown = |kick: &&Change| kick.session == session && kick.index < index;
-        self.kicks.iter().filter(shown).find(|kick| !self.is_back(kick, index)).copied()
+        self.kicks.iter().filter(shown).find(|kick| !self.has_rejoined(kick, index)).copied()
     }
 
     /// Whether the user may have rejoined before this index, with a key above the kick. Later
     /// deliveries are then allowed.
-    fn is_back(&self, kick: &Change, index: usize) -> bool {
+    fn has_rejoined(&self, kick: &Change, index: usize) -> bool {
         self.joins.iter().any(|join| join.key > kick.key && join.index < index)
-            || self.let_in.iter().any(|(at, since)| *since >= kick.key.hlc && *at < index)
+            || self.admissions.iter().any(|(at, since)| *since >= kick.key.hlc && *at < index)
     }
 }

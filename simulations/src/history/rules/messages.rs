@@ -7,17 +7,19 @@ use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::Time;
 
-use super::Found;
-use crate::history::facts::{Answer, Cut, Facts, Fate, Sent, SightKind};
-use crate::history::{Did, Rule, Server, Session, What};
+use super::Findings;
+use crate::history::index::{Answer, Cut, HistoryIndex, ObservationKind, SendOutcome, Sent};
+use crate::history::{ClientOp, OpKind, Rule, Server, Session};
 
-pub(super) fn lost(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn lost(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for ((session, ticket), sent) in &facts.sent {
-        let (Some(best), Some(identity)) = (Facts::best(sent), sent.identity()) else { continue };
+        let (Some(best), Some(identity)) = (HistoryIndex::best(sent), sent.identity()) else {
+            continue;
+        };
         if best.level == Level::Stored && facts.is_disk_lost_after(best.server, best.since) {
             continue;
         }
-        found.judges(Rule::Lost);
+        found.exercise(Rule::Lost);
         let absent = facts.absent(&identity);
         let said = |answer: &Answer| {
             format!(
@@ -25,7 +27,7 @@ pub(super) fn lost(facts: &Facts<'_>, found: &mut Found) {
                 facts.session(*session),
                 facts.room(sent.room),
                 identity.mid,
-                words(answer.level),
+                level_name(answer.level),
                 facts.server(answer.server),
             )
         };
@@ -43,17 +45,17 @@ pub(super) fn lost(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-pub(super) const fn words(level: Level) -> &'static str {
+pub(super) const fn level_name(level: Level) -> &'static str {
     match level {
         Level::Stored => "stored",
         Level::Replicated => "replicated",
     }
 }
 
-pub(super) fn duplicated(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn duplicated(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut told: BTreeMap<(Session, Identity), Time> = BTreeMap::new();
-    for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::Told) {
-        found.judges(Rule::Duplicated);
+    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
+        found.exercise(Rule::Duplicated);
         let identity = sight.line.identity(sight.room);
         if let Some(before) = told.insert((sight.session, identity), sight.at) {
             let what = format!(
@@ -67,7 +69,7 @@ pub(super) fn duplicated(facts: &Facts<'_>, found: &mut Found) {
         }
     }
     let mut pages: BTreeSet<(usize, Identity)> = BTreeSet::new();
-    for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::OnPage) {
+    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::OnPage) {
         if !pages.insert((sight.index, sight.line.identity(sight.room))) {
             let (session, mid) = (facts.session(sight.session), sight.line.mid);
             let what = format!("{session} read a page with {mid} twice in it");
@@ -93,19 +95,19 @@ fn millis(later: Time, earlier: Time) -> String {
 }
 
 /// The time of the last operation.
-pub(super) fn end(facts: &Facts<'_>) -> Time {
+pub(super) fn end(facts: &HistoryIndex<'_>) -> Time {
     facts.history.ops.last().map(|op| op.at).unwrap_or_default()
 }
 
-pub(super) fn dirty_read(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn dirty_read(facts: &HistoryIndex<'_>, found: &mut Findings) {
     // A delivered message must be in the final timelines if its server still has its disk.
     let mut reported = BTreeSet::new();
-    for sight in &facts.sights {
+    for sight in &facts.observations {
         let identity = sight.line.identity(sight.room);
         if facts.may_be_gone(sight.session, sight.index) || reported.contains(&identity) {
             continue;
         }
-        found.judges(Rule::DirtyRead);
+        found.exercise(Rule::DirtyRead);
         let absent = facts.absent(&identity);
         if !absent.is_empty() {
             reported.insert(identity);
@@ -122,13 +124,13 @@ pub(super) fn dirty_read(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-pub(super) fn overheard(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn overheard(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let accounts: BTreeSet<AccountId> = facts.accounts.values().copied().collect();
     let mut reported = BTreeSet::new();
-    for sight in &facts.sights {
+    for sight in &facts.observations {
         let Some(pair) = facts.history.directs.get(&sight.room) else { continue };
         if accounts.iter().any(|account| !pair.contains(account)) {
-            found.judges(Rule::Overheard);
+            found.exercise(Rule::Overheard);
         }
         let identity = sight.line.identity(sight.room);
         let account = facts.account(sight.session);
@@ -146,7 +148,7 @@ pub(super) fn overheard(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-pub(super) fn minority_replicated(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn minority_replicated(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for ((session, ticket), sent) in &facts.sent {
         for answer in &sent.answers {
             // The answer to a resent message may name an event from before the partition.
@@ -154,12 +156,13 @@ pub(super) fn minority_replicated(facts: &Facts<'_>, found: &mut Found) {
                 let from_ms = facts.history.began_ms + cut.from.as_micros() / 1000;
                 answer.key.is_some_and(|key| key.hlc.ms() < from_ms)
             };
-            let alone =
-                |cut: &Cut| !is_older(cut) && is_alone(facts, cut, sent, answer.server, answer.at);
+            let alone = |cut: &Cut| {
+                !is_older(cut) && is_in_minority(facts, cut, sent, answer.server, answer.at)
+            };
             if !facts.cuts.iter().any(alone) {
                 continue;
             }
-            found.judges(Rule::MinorityReplicated);
+            found.exercise(Rule::MinorityReplicated);
             if answer.level == Level::Replicated {
                 let what = format!(
                     "message {ticket} of {} in {}, said and answered during the cut, was called \
@@ -175,30 +178,37 @@ pub(super) fn minority_replicated(facts: &Facts<'_>, found: &mut Found) {
 }
 
 /// Whether the server could not reach a majority between a message's sending and its answer.
-fn is_alone(facts: &Facts<'_>, cut: &Cut, sent: &Sent, server: Server, answered: Time) -> bool {
+fn is_in_minority(
+    facts: &HistoryIndex<'_>,
+    cut: &Cut,
+    sent: &Sent,
+    server: Server,
+    answered: Time,
+) -> bool {
     let side = cut.sides.iter().find(|side| side.contains(&server)).map_or(1, BTreeSet::len);
     let during = cut.from <= sent.at && cut.until.is_none_or(|until| answered < until);
     during && side * 2 <= facts.history.servers.len()
 }
 
-pub(super) fn missed(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn missed(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut first_said: BTreeMap<RoomId, usize> = BTreeMap::new();
     for sent in facts.sent.values() {
         let first = first_said.entry(sent.room).or_insert(sent.index);
         *first = (*first).min(sent.index);
     }
     let mut told: BTreeMap<(Session, RoomId), BTreeSet<Identity>> = BTreeMap::new();
-    for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::Told) {
+    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
         let identity = sight.line.identity(sight.room);
         told.entry((sight.session, sight.room)).or_default().insert(identity);
     }
     for (session, room) in open_throughout(facts, &first_said) {
-        found.judges(Rule::Missed);
+        found.exercise(Rule::Missed);
         let told = told.remove(&(session, room)).unwrap_or_default();
         let due = |identity: &&Identity| {
-            identity.room == room && !facts.history.unshown.contains(&(room, identity.mid))
+            identity.room == room
+                && !facts.history.may_be_undelivered.contains(&(room, identity.mid))
         };
-        let there: BTreeSet<_> = facts.places.keys().filter(due).copied().collect();
+        let there: BTreeSet<_> = facts.positions.keys().filter(due).copied().collect();
         let mut missing = there.difference(&told);
         if let Some(first) = missing.next() {
             let what = format!(
@@ -217,41 +227,43 @@ pub(super) fn missed(facts: &Facts<'_>, found: &mut Found) {
 
 /// Sessions that had a room open from before its first message until the end.
 fn open_throughout(
-    facts: &Facts<'_>,
+    facts: &HistoryIndex<'_>,
     first_said: &BTreeMap<RoomId, usize>,
 ) -> BTreeSet<(Session, RoomId)> {
     let mut open = BTreeSet::new();
     for (index, op) in facts.history.ops.iter().enumerate() {
-        let What::Client(session, did) = &op.what else { continue };
+        let OpKind::Client(session, did) = &op.what else { continue };
         match did {
-            Did::Opened { room, .. } if first_said.get(room).is_none_or(|first| index < *first) => {
+            ClientOp::Opened { room, .. }
+                if first_said.get(room).is_none_or(|first| index < *first) =>
+            {
                 open.insert((*session, *room));
             }
             // The room was reopened, so only as many older messages as requested come with the
             // answer.
-            Did::Opened { room, .. } | Did::Closed(room) => {
+            ClientOp::Opened { room, .. } | ClientOp::Closed(room) => {
                 open.remove(&(*session, *room));
             }
-            Did::Ended => open.retain(|(other, _)| other != session),
+            ClientOp::Ended => open.retain(|(other, _)| other != session),
             _ => {}
         }
     }
     open
 }
 
-pub(super) fn invented(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn invented(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut answered = BTreeSet::new();
     // How many unanswered messages of each account may exist in each room.
     let mut open: BTreeMap<(AccountId, RoomId), usize> = BTreeMap::new();
     for ((session, _), sent) in &facts.sent {
         answered.extend(sent.identity());
-        if sent.answers.is_empty() && sent.fate == Fate::Open {
+        if sent.answers.is_empty() && sent.fate == SendOutcome::Unknown {
             let account = facts.accounts.get(session).copied().unwrap_or_default();
             *open.entry((account, sent.room)).or_default() += 1;
         }
     }
-    for identity in facts.places.keys() {
-        found.judges(Rule::Invented);
+    for identity in facts.positions.keys() {
+        found.exercise(Rule::Invented);
         if answered.contains(identity) {
             continue;
         }

@@ -11,27 +11,27 @@ use std::collections::BTreeMap;
 
 use chatty_core::time::Time;
 
-use super::facts::Facts;
+use super::index::HistoryIndex;
 use super::{History, Rule, Violation};
 
 /// All violations in a history, in the order of [`Rule::ALL`].
 pub fn check(history: &History) -> Vec<Violation> {
-    judge(history).broken
+    evaluate(history).violations
 }
 
 /// The result of checking a history.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
     /// All violations, in the order of [`Rule::ALL`].
-    pub broken: Vec<Violation>,
+    pub violations: Vec<Violation>,
     /// How often each rule was exercised. A rule that never was has proven nothing.
-    pub judged: BTreeMap<Rule, u64>,
+    pub exercised: BTreeMap<Rule, u64>,
 }
 
 /// Checks a history against all rules.
-pub fn judge(history: &History) -> Verdict {
-    let facts = Facts::of(history);
-    let mut found = Found::default();
+pub fn evaluate(history: &History) -> Verdict {
+    let facts = HistoryIndex::of(history);
+    let mut found = Findings::default();
     for rule in Rule::ALL {
         match rule {
             Rule::Lost => messages::lost(&facts, &mut found),
@@ -58,15 +58,15 @@ pub fn judge(history: &History) -> Verdict {
 
 /// The results so far.
 #[derive(Default)]
-struct Found(Verdict);
+struct Findings(Verdict);
 
-impl Found {
+impl Findings {
     fn add(&mut self, rule: Rule, at: Time, what: String) {
-        self.0.broken.push(Violation { rule, at, what });
+        self.0.violations.push(Violation { rule, at, what });
     }
 
     /// Records a case in which a rule could have been violated.
-    fn judges(&mut self, rule: Rule) {
-        *self.0.judged.entry(rule).or_insert(0) += 1;
+    fn exercise(&mut self, rule: Rule) {
+        *self.0.exercised.entry(rule).or_insert(0) += 1;
     }
 }

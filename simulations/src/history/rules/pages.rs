@@ -6,20 +6,22 @@ use std::time::Duration;
 use chatty_core::event::Identity;
 use chatty_core::id::Mid;
 
-use super::Found;
-use crate::history::facts::{Answer, Facts};
-use crate::history::write::seconds;
-use crate::history::{Did, Op, Rule, What};
+use super::Findings;
+use crate::history::display::seconds;
+use crate::history::index::{Answer, HistoryIndex};
+use crate::history::{ClientOp, Op, OpKind, Rule};
 
 /// A complete page may lack messages acknowledged this recently. Frames that report what servers
 /// hold take time, and a silent link is only detected after this long.
 const RECENT: Duration = Duration::from_secs(3);
 
 /// [`Rule::Incomplete`].
-pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for Op { at, what } in &facts.history.ops {
-        let What::Client(session, Did::Read { room, asked, before, lines, more, complete: true }) =
-            what
+        let OpKind::Client(
+            session,
+            ClientOp::Read { room, asked, before, lines, more, complete: true },
+        ) = what
         else {
             continue;
         };
@@ -32,8 +34,9 @@ pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
         let mut judged = false;
         for sent in facts.sent.values().filter(|sent| sent.room == *room) {
             let Some(identity) = sent.identity() else { continue };
-            let Some(place) = facts.places.get(&identity) else { continue };
-            let is_old = |answer: &&Answer| answer.at + RECENT <= *asked && stands(facts, answer);
+            let Some(place) = facts.positions.get(&identity) else { continue };
+            let is_old =
+                |answer: &&Answer| answer.at + RECENT <= *asked && must_survive(facts, answer);
             let Some(answer) = sent.answers.iter().find(is_old) else { continue };
             // Its final position may be the smaller key of an alias that no server had at the time.
             let mut keys = sent.keys().chain([place.key]);
@@ -47,7 +50,7 @@ pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
             }
         }
         if judged {
-            found.judges(Rule::Incomplete);
+            found.exercise(Rule::Incomplete);
         }
         if let Some((answer, mid)) = missing.iter().max_by_key(|(answer, _)| answer.at) {
             let what = format!(
@@ -67,6 +70,6 @@ pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
 }
 
 /// Whether an acknowledged message must still exist, because its server kept its disk.
-fn stands(facts: &Facts<'_>, answer: &Answer) -> bool {
+fn must_survive(facts: &HistoryIndex<'_>, answer: &Answer) -> bool {
     !facts.is_disk_lost_after(answer.server, answer.since)
 }

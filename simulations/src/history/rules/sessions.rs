@@ -6,10 +6,10 @@ use chatty_core::event::Identity;
 use chatty_core::id::{Origin, RoomId};
 use chatty_core::time::{Key, Time};
 
-use super::Found;
-use crate::history::facts::{Facts, Sent};
-use crate::history::write::seconds;
-use crate::history::{Did, Op, Rule, Session, Shown, What};
+use super::Findings;
+use crate::history::display::seconds;
+use crate::history::index::{HistoryIndex, Sent};
+use crate::history::{ClientOp, Op, OpKind, Rule, SeenMessage, Session};
 
 /// What a session knows of a room.
 #[derive(Default)]
@@ -23,7 +23,7 @@ struct Known {
 }
 
 impl Known {
-    fn raise(&mut self, facts: &Facts<'_>, key: Key, identity: Identity, at: Time) {
+    fn raise(&mut self, facts: &HistoryIndex<'_>, key: Key, identity: Identity, at: Time) {
         if facts.is_ahead(key, at) {
             return;
         }
@@ -33,7 +33,7 @@ impl Known {
         }
     }
 
-    fn saw(&mut self, facts: &Facts<'_>, line: &Shown, room: RoomId, at: Time) {
+    fn saw(&mut self, facts: &HistoryIndex<'_>, line: &SeenMessage, room: RoomId, at: Time) {
         let identity = line.identity(room);
         self.saw.entry(identity).or_insert((BTreeSet::new(), at)).0.insert(line.key);
         self.raise(facts, line.key, identity, at);
@@ -47,22 +47,22 @@ struct Page<'a> {
     at: Time,
     asked: Time,
     before: Option<Key>,
-    lines: &'a [Shown],
+    lines: &'a [SeenMessage],
     more: bool,
 }
 
 /// [`Rule::ReadYourWrites`] or [`Rule::MonotonicReads`]: a page must include what its session knew
 /// before the request.
-pub(super) fn pages(facts: &Facts<'_>, rule: Rule, found: &mut Found) {
+pub(super) fn pages(facts: &HistoryIndex<'_>, rule: Rule, found: &mut Findings) {
     let mut known: BTreeMap<(Session, RoomId), Known> = BTreeMap::new();
     let mut stale: BTreeMap<Session, BTreeSet<Origin>> = BTreeMap::new();
     for Op { at, what } in &facts.history.ops {
-        let What::Client(session, did) = what else { continue };
+        let OpKind::Client(session, did) = what else { continue };
         match did {
-            Did::Attached { stale: lacks, .. } => {
+            ClientOp::Attached { stale: lacks, .. } => {
                 stale.insert(*session, lacks.clone());
             }
-            Did::Read { room, asked, before, lines, more, .. } => {
+            ClientOp::Read { room, asked, before, lines, more, .. } => {
                 let known = known.entry((*session, *room)).or_default();
                 let (session, room, at, asked) = (*session, *room, *at, *asked);
                 let page = Page { session, room, at, asked, before: *before, lines, more: *more };
@@ -78,17 +78,17 @@ pub(super) fn pages(facts: &Facts<'_>, rule: Rule, found: &mut Found) {
 }
 
 fn learn(
-    facts: &Facts<'_>,
+    facts: &HistoryIndex<'_>,
     known: &mut BTreeMap<(Session, RoomId), Known>,
     session: Session,
     at: Time,
-    did: &Did,
+    did: &ClientOp,
 ) {
     match did {
-        Did::Saw { room, line, .. } => {
+        ClientOp::Saw { room, line, .. } => {
             known.entry((session, *room)).or_default().saw(facts, line, *room, at);
         }
-        Did::Answered { ticket, key, .. } => {
+        ClientOp::Answered { ticket, key, .. } => {
             let Some(sent) = facts.sent.get(&(session, *ticket)) else { return };
             let Some(identity) = sent.identity() else { return };
             let known = known.entry((session, sent.room)).or_default();
@@ -103,12 +103,12 @@ fn learn(
 }
 
 fn missing_on(
-    facts: &Facts<'_>,
+    facts: &HistoryIndex<'_>,
     rule: Rule,
     page: &Page<'_>,
     known: &Known,
     stale: &BTreeSet<Origin>,
-    found: &mut Found,
+    found: &mut Findings,
 ) {
     let there: BTreeSet<Identity> =
         page.lines.iter().map(|line| line.identity(page.room)).collect();
@@ -125,7 +125,7 @@ fn missing_on(
         *since <= page.asked && there.contains(identity)
     };
     if messages.iter().any(is_due) {
-        found.judges(rule);
+        found.exercise(rule);
     }
     let mut missing = Vec::new();
     for (identity, (keys, since)) in messages {
@@ -133,7 +133,7 @@ fn missing_on(
             continue;
         }
         // Its final position may be the smaller key of an alias that this server already knew.
-        let place = facts.places.get(identity).map(|place| place.key);
+        let place = facts.positions.get(identity).map(|place| place.key);
         let mut all = keys.iter().copied().chain(place);
         let belongs = |key: Key| {
             lowest.is_none_or(|low| low < key) && page.before.is_none_or(|before| key < before)
@@ -160,18 +160,18 @@ fn missing_on(
     }
 }
 
-pub(super) fn writes_follow_reads(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn writes_follow_reads(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut known: BTreeMap<(Session, RoomId), Known> = BTreeMap::new();
     for (index, Op { at, what }) in facts.history.ops.iter().enumerate() {
-        let What::Client(session, did) = what else { continue };
+        let OpKind::Client(session, did) = what else { continue };
         match did {
-            Did::Read { room, lines, .. } => {
+            ClientOp::Read { room, lines, .. } => {
                 let known = known.entry((*session, *room)).or_default();
                 for line in lines {
                     known.saw(facts, line, *room, *at);
                 }
             }
-            Did::Sent { ticket, room } => {
+            ClientOp::Sent { ticket, room } => {
                 let Some(sent) = facts.sent.get(&(*session, *ticket)) else { continue };
                 let Some(known) = known.get(&(*session, *room)) else { continue };
                 let stale = stale_meanwhile(facts, *session, index, sent);
@@ -180,10 +180,10 @@ pub(super) fn writes_follow_reads(facts: &Facts<'_>, found: &mut Found) {
                 let Some((highest, before)) = highest.max_by_key(|(key, _)| *key) else {
                     continue;
                 };
-                let place = sent.identity().and_then(|identity| facts.places.get(&identity));
+                let place = sent.identity().and_then(|identity| facts.positions.get(&identity));
                 let keys = sent.answers.iter().filter_map(|answer| answer.key);
                 let Some(key) = keys.chain(place.map(|place| place.key)).min() else { continue };
-                found.judges(Rule::WritesFollowReads);
+                found.exercise(Rule::WritesFollowReads);
                 if key <= highest {
                     let what = format!(
                         "{} said message {ticket} in {} when it knew {} at {highest}, and it \
@@ -203,7 +203,7 @@ pub(super) fn writes_follow_reads(facts: &Facts<'_>, found: &mut Found) {
 /// The logs that were stale on any server that may have accepted a message: those reported by the
 /// attach before it and by every attach until its last answer.
 fn stale_meanwhile(
-    facts: &Facts<'_>,
+    facts: &HistoryIndex<'_>,
     session: Session,
     said: usize,
     sent: &Sent,
@@ -211,7 +211,7 @@ fn stale_meanwhile(
     let until = sent.answers.last().map_or(usize::MAX, |answer| answer.index);
     let mut stale = BTreeSet::new();
     for (index, op) in facts.history.ops.iter().enumerate().take_while(|(n, _)| *n < until) {
-        if let What::Client(who, Did::Attached { stale: lacks, .. }) = &op.what
+        if let OpKind::Client(who, ClientOp::Attached { stale: lacks, .. }) = &op.what
             && *who == session
         {
             if index < said {

@@ -5,48 +5,48 @@ use std::collections::{BTreeMap, BTreeSet};
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
-use super::Found;
+use super::Findings;
 use super::messages::end;
-use crate::history::facts::Facts;
-use crate::history::{Did, Op, Rule, Server, State, Subject, What};
+use crate::history::index::HistoryIndex;
+use crate::history::{ClientOp, Op, OpKind, RoomState, Rule, Server, Subject};
 
 /// What is known about one value.
 #[derive(Default)]
 struct Known {
     /// Every change that any session was told of.
-    told: BTreeMap<Key, String>,
+    reported: BTreeMap<Key, String>,
     /// The last of those that is on a surviving disk.
     last: Option<Key>,
     /// Requested changes, which may have happened although nobody was told.
-    asked: BTreeSet<String>,
+    requested: BTreeSet<String>,
 }
 
 impl Known {
     /// Whether this is a possible final value.
     fn may_be(&self, value: &str) -> bool {
-        let newest = self.told.range(self.last.unwrap_or(Key::MIN)..);
-        let told: BTreeSet<_> = self.told.values().collect();
-        let untold = self.asked.iter().filter(|asked| !told.contains(asked));
+        let newest = self.reported.range(self.last.unwrap_or(Key::MIN)..);
+        let told: BTreeSet<_> = self.reported.values().collect();
+        let untold = self.requested.iter().filter(|asked| !told.contains(asked));
         newest.map(|(_, value)| value).chain(untold).any(|may| may == value)
     }
 }
 
-pub(super) fn shared(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut known: BTreeMap<Subject, Known> = BTreeMap::new();
-    let mut states: BTreeMap<RoomId, BTreeMap<Server, &State>> = BTreeMap::new();
+    let mut states: BTreeMap<RoomId, BTreeMap<Server, &RoomState>> = BTreeMap::new();
     for (index, Op { what, .. }) in facts.history.ops.iter().enumerate() {
         match what {
-            What::Client(_, Did::Sets { subject, value }) => {
-                known.entry(*subject).or_default().asked.insert(value.clone());
+            OpKind::Client(_, ClientOp::Sets { subject, value }) => {
+                known.entry(*subject).or_default().requested.insert(value.clone());
             }
-            What::Client(session, Did::Changed { subject, value, key }) => {
+            OpKind::Client(session, ClientOp::Changed { subject, value, key }) => {
                 let known = known.entry(*subject).or_default();
-                known.told.insert(*key, value.clone());
+                known.reported.insert(*key, value.clone());
                 if !facts.may_be_gone(*session, index) {
                     known.last = known.last.max(Some(*key));
                 }
             }
-            What::State(server, room, state) => {
+            OpKind::RoomState(server, room, state) => {
                 states.entry(*room).or_default().insert(*server, state);
             }
             _ => {}
@@ -73,9 +73,9 @@ pub(super) fn shared(facts: &Facts<'_>, found: &mut Found) {
             let Some(known) = known.get(&subject).filter(|known| known.last.is_some()) else {
                 continue;
             };
-            found.judges(Rule::Shared);
+            found.exercise(Rule::Shared);
             if !known.may_be(value) {
-                let last = known.last.and_then(|last| known.told.get_key_value(&last));
+                let last = known.last.and_then(|last| known.reported.get_key_value(&last));
                 let what = format!(
                     "{} is {value:?} in the end, and somebody was told {last:?}",
                     facts.history.subject(subject),

@@ -6,12 +6,12 @@ use chatty_core::event::Identity;
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
-use super::Found;
+use super::Findings;
 use super::messages::end;
-use crate::history::facts::{Facts, Sight, SightKind};
-use crate::history::{Did, Rule, Server, Session, Shown, What};
+use crate::history::index::{HistoryIndex, Observation, ObservationKind};
+use crate::history::{ClientOp, OpKind, Rule, SeenMessage, Server, Session};
 
-pub(super) fn reordered(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn reordered(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for (room, timelines) in &facts.finals {
         for (server, lines) in timelines {
             if let Some(two) = lines.windows(2).find(|two| two[0].key >= two[1].key) {
@@ -26,8 +26,8 @@ pub(super) fn reordered(facts: &Facts<'_>, found: &mut Found) {
     }
     let mut keys: BTreeMap<(Session, RoomId, Key), Identity> = BTreeMap::new();
     let mut reported = BTreeSet::new();
-    for sight in &facts.sights {
-        found.judges(Rule::Reordered);
+    for sight in &facts.observations {
+        found.exercise(Rule::Reordered);
         let identity = sight.line.identity(sight.room);
         let other = *keys.entry((sight.session, sight.room, sight.line.key)).or_insert(identity);
         let why = if other != identity {
@@ -51,8 +51,8 @@ pub(super) fn reordered(facts: &Facts<'_>, found: &mut Found) {
 }
 
 /// Explains why a message's move to its final position is not allowed, if it isn't.
-fn moved(facts: &Facts<'_>, sight: &Sight, identity: &Identity) -> Option<String> {
-    let (seen, place) = (sight.line.key, facts.places.get(identity)?.key);
+fn moved(facts: &HistoryIndex<'_>, sight: &Observation, identity: &Identity) -> Option<String> {
+    let (seen, place) = (sight.line.key, facts.positions.get(identity)?.key);
     // The event may have been lost with the only disk that had it, and then resent.
     let is_gone = facts.may_be_gone(sight.session, sight.index);
     if place > seen && !is_gone {
@@ -68,15 +68,17 @@ fn moved(facts: &Facts<'_>, sight: &Sight, identity: &Identity) -> Option<String
 const LATE_MS: u64 = 1000;
 
 /// [`Rule::Unmarked`].
-pub(super) fn unmarked(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn unmarked(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut newest: BTreeMap<(Session, RoomId), Key> = BTreeMap::new();
     let mut opened =
         facts.history.ops.iter().enumerate().filter_map(|(index, op)| match &op.what {
-            What::Client(session, Did::Opened { room, .. }) => Some((index, (*session, *room))),
+            OpKind::Client(session, ClientOp::Opened { room, .. }) => {
+                Some((index, (*session, *room)))
+            }
             _ => None,
         });
     let mut next = opened.next();
-    for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::Told) {
+    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
         // Reopening a room resets the comparison.
         while let Some((_, of)) = next.filter(|(index, _)| *index < sight.index) {
             newest.remove(&of);
@@ -85,7 +87,7 @@ pub(super) fn unmarked(facts: &Facts<'_>, found: &mut Found) {
         let key = sight.line.key;
         let newest = newest.entry((sight.session, sight.room)).or_insert(Key::MIN);
         if key.hlc.ms() + LATE_MS < newest.hlc.ms() {
-            found.judges(Rule::Unmarked);
+            found.exercise(Rule::Unmarked);
             if !sight.late {
                 let what = format!(
                     "{} was shown {} of {} at {key} as new, {} ms below what it had been shown",
@@ -103,12 +105,12 @@ pub(super) fn unmarked(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-pub(super) fn diverged(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn diverged(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for (room, timelines) in &facts.finals {
         let mut all = timelines.iter();
         let Some(first) = all.next() else { continue };
         if !first.1.is_empty() {
-            found.judges(Rule::Diverged);
+            found.exercise(Rule::Diverged);
         }
         for other in all.filter(|(_, lines)| lines != &first.1) {
             let what = difference(facts, *room, first, other);
@@ -116,9 +118,9 @@ pub(super) fn diverged(facts: &Facts<'_>, found: &mut Found) {
         }
     }
     let mut reported = BTreeSet::new();
-    for sight in &facts.sights {
+    for sight in &facts.observations {
         let identity = sight.line.identity(sight.room);
-        let Some(place) = facts.places.get(&identity) else { continue };
+        let Some(place) = facts.positions.get(&identity) else { continue };
         let same_event = place.key == sight.line.key;
         if same_event && place.body != sight.line.body && reported.insert(identity) {
             let what = format!(
@@ -133,13 +135,13 @@ pub(super) fn diverged(facts: &Facts<'_>, found: &mut Found) {
 }
 
 fn difference(
-    facts: &Facts<'_>,
+    facts: &HistoryIndex<'_>,
     room: RoomId,
-    (one, first): (&Server, &&[Shown]),
-    (two, second): (&Server, &&[Shown]),
+    (one, first): (&Server, &&[SeenMessage]),
+    (two, second): (&Server, &&[SeenMessage]),
 ) -> String {
     let at = first.iter().zip(second.iter()).take_while(|(a, b)| a == b).count();
-    let word = |line: Option<&Shown>| match line {
+    let word = |line: Option<&SeenMessage>| match line {
         Some(line) => format!("{} at {} (content {:016x})", line.mid, line.key, line.body),
         None => "nothing".into(),
     };
@@ -156,12 +158,12 @@ fn difference(
     )
 }
 
-pub(super) fn unread(facts: &Facts<'_>, found: &mut Found) {
+pub(super) fn unread(facts: &HistoryIndex<'_>, found: &mut Findings) {
     let mut rooms: BTreeSet<RoomId> = facts.sent.values().map(|sent| sent.room).collect();
-    rooms.extend(facts.sights.iter().map(|sight| sight.room));
+    rooms.extend(facts.observations.iter().map(|sight| sight.room));
     rooms.extend(facts.finals.keys());
     for room in rooms {
-        found.judges(Rule::Unread);
+        found.exercise(Rule::Unread);
         let read = facts.finals.get(&room);
         let is_read = |server: &Server| read.is_some_and(|read| read.contains_key(server));
         let unread: Vec<_> =

@@ -5,16 +5,18 @@ use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::{Hlc, Time};
 
-use super::super::{Did, History, Op, Rule, Shown, State, Subject, What, check, judge};
 use super::{
-    ANN, BOB, EVE, ROOM, attached, breaks, complete, did, history, join, key_of, kick, line,
-    opened, saw, sent,
+    ANN, BOB, EVE, ROOM, assert_violates, attached, complete, did, history, join, key_of, kick,
+    line, opened, saw, sent,
+};
+use crate::history::{
+    ClientOp, History, Op, OpKind, RoomState, Rule, SeenMessage, Subject, check, evaluate,
 };
 
 const ANN_AND_BOB: RoomId = RoomId::new(70);
 
 /// The good history with a direct conversation between Ann and Bob, and these operations appended.
-fn with(mut put_in: Vec<What>) -> History {
+fn with(mut put_in: Vec<OpKind>) -> History {
     let mut history = history(super::good());
     history.directs = [(ANN_AND_BOB, [AccountId::new(100), AccountId::new(101)])].into();
     history.ops.extend(put_in.drain(..).map(|what| Op { at: Time::from_micros(99_000), what }));
@@ -30,19 +32,19 @@ fn only(found: &History, rule: Rule, words: &str) {
 }
 
 fn judged(history: &History, rule: Rule) -> u64 {
-    judge(history).judged.get(&rule).copied().unwrap_or_default()
+    evaluate(history).exercised.get(&rule).copied().unwrap_or_default()
 }
 
 #[test]
 fn direct_message_delivered_to_third_user_is_overheard() {
-    let direct = Shown { account: AccountId::new(100), ..line(9) };
+    let direct = SeenMessage { account: AccountId::new(100), ..line(9) };
     let told = |who: usize| {
         let room = ANN_AND_BOB;
-        let said = did(ANN, Did::Sent { ticket: 9, room });
+        let said = did(ANN, ClientOp::Sent { ticket: 9, room });
         let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
-        let answer = did(ANN, Did::Answered { ticket: 9, mid, key, level, server: 0 });
-        let shown = did(who, Did::Saw { room, line: direct, late: false });
-        let finals = (0..3).map(|server| What::Final(server, room, vec![direct]));
+        let answer = did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server: 0 });
+        let shown = did(who, ClientOp::Saw { room, line: direct, late: false });
+        let finals = (0..3).map(|server| OpKind::Final(server, room, vec![direct]));
         [said, answer, shown].into_iter().chain(finals).collect()
     };
     let good = with(told(BOB));
@@ -53,21 +55,21 @@ fn direct_message_delivered_to_third_user_is_overheard() {
 
 #[test]
 fn undelivered_direct_message_is_missed() {
-    let direct = Shown { account: AccountId::new(100), ..line(9) };
+    let direct = SeenMessage { account: AccountId::new(100), ..line(9) };
     let room = ANN_AND_BOB;
     let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
-    let ops = |rest: Vec<What>| {
+    let ops = |rest: Vec<OpKind>| {
         let mut ops = vec![
-            did(BOB, Did::Opened { room, since: Hlc::default() }),
-            did(ANN, Did::Sent { ticket: 9, room }),
-            did(ANN, Did::Answered { ticket: 9, mid, key, level, server: 0 }),
+            did(BOB, ClientOp::Opened { room, since: Hlc::default() }),
+            did(ANN, ClientOp::Sent { ticket: 9, room }),
+            did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server: 0 }),
         ];
         ops.extend(rest);
-        ops.extend((0..3).map(|server| What::Final(server, room, vec![direct])));
+        ops.extend((0..3).map(|server| OpKind::Final(server, room, vec![direct])));
         ops
     };
     only(&with(ops(vec![])), Rule::Missed, "bob had");
-    let saw = || did(BOB, Did::Saw { room, line: direct, late: false });
+    let saw = || did(BOB, ClientOp::Saw { room, line: direct, late: false });
     assert_eq!(check(&with(ops(vec![saw()]))), []);
     only(&with(ops(vec![saw(), saw()])), Rule::Duplicated, "bob was shown");
 }
@@ -76,23 +78,23 @@ fn undelivered_direct_message_is_missed() {
 fn complete_page_may_lack_message_from_lost_disk() {
     // Ann resends what was lost with the disk, after Eve's read.
     let said = |lost: usize| {
-        let again = Shown { key: key_of(90, 2), account: AccountId::new(100), ..line(9) };
+        let again = SeenMessage { key: key_of(90, 2), account: AccountId::new(100), ..line(9) };
         let answer = |level, key, server| {
             let (mid, key) = (line(9).mid, Some(key));
-            did(ANN, Did::Answered { ticket: 9, mid, key, level, server })
+            did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server })
         };
         let all = [line(1), line(2), line(3)];
         let mut ops = vec![
             sent(ANN, 9),
             answer(Level::Stored, key_of(80, 1), 0),
-            What::DiskLost(lost),
+            OpKind::DiskLost(lost),
             complete(EVE, 5_000_000, &all),
             answer(Level::Replicated, key_of(90, 2), 1),
             saw(ANN, again),
             saw(BOB, again),
         ];
-        let now: Vec<Shown> = all.into_iter().chain([again]).collect();
-        ops.extend((0..3).map(|server| What::Final(server, ROOM, now.clone())));
+        let now: Vec<SeenMessage> = all.into_iter().chain([again]).collect();
+        ops.extend((0..3).map(|server| OpKind::Final(server, ROOM, now.clone())));
         let mut history = with(ops);
         let from = super::good().len() + 4;
         history.ops[from..].iter_mut().for_each(|op| op.at = Time::from_micros(6_000_000));
@@ -102,17 +104,17 @@ fn complete_page_may_lack_message_from_lost_disk() {
     assert!(said(2).iter().any(|found| found.rule == Rule::Incomplete), "that disk has it");
 }
 
-fn topic(value: &str, at: u64) -> What {
+fn topic(value: &str, at: u64) -> OpKind {
     let (subject, key) = (Subject::Topic(ROOM), key_of(at, 1));
-    did(BOB, Did::Changed { subject, value: value.into(), key })
+    did(BOB, ClientOp::Changed { subject, value: value.into(), key })
 }
 
-fn states(topics: [&str; 3]) -> Vec<What> {
-    let state = |topic: &str| State { topic: topic.into(), ..State::default() };
-    topics.iter().enumerate().map(|(n, topic)| What::State(n, ROOM, state(topic))).collect()
+fn states(topics: [&str; 3]) -> Vec<OpKind> {
+    let state = |topic: &str| RoomState { topic: topic.into(), ..RoomState::default() };
+    topics.iter().enumerate().map(|(n, topic)| OpKind::RoomState(n, ROOM, state(topic))).collect()
 }
 
-fn set(topics: [&str; 3], mut before: Vec<What>) -> History {
+fn set(topics: [&str; 3], mut before: Vec<OpKind>) -> History {
     before.extend(states(topics));
     with(before)
 }
@@ -127,7 +129,7 @@ fn last_change_wins_on_all_servers() {
     only(&set([""; 3], told()), Rule::Shared, "is \"\" in the end");
     only(&set(["new", "new", "old"], told()), Rule::Shared, "s3");
     // A change was requested, but nobody was told of it.
-    let asks = || did(ANN, Did::Sets { subject: Subject::Topic(ROOM), value: "newer".into() });
+    let asks = || did(ANN, ClientOp::Sets { subject: Subject::Topic(ROOM), value: "newer".into() });
     let asked = || [told(), vec![asks()]].concat();
     assert_eq!(check(&set(["newer"; 3], asked())), []);
     assert_eq!(check(&set(["new"; 3], asked())), []);
@@ -137,7 +139,7 @@ fn last_change_wins_on_all_servers() {
 
 #[test]
 fn change_on_lost_disk_may_be_gone() {
-    let lost = |server: usize| vec![topic("old", 50), topic("new", 60), What::DiskLost(server)];
+    let lost = |server: usize| vec![topic("old", 50), topic("new", 60), OpKind::DiskLost(server)];
     let again = vec![attached(BOB, 1), topic("old", 50)];
     assert_eq!(check(&set(["old"; 3], [lost(1), again].concat())), []);
     only(&set(["old"; 3], lost(0)), Rule::Shared, "is \"old\" in the end");
@@ -148,14 +150,15 @@ fn last_name_wins_and_members_agree() {
     let account = AccountId::new(100);
     let named = |value: &str, at| {
         let (subject, key) = (Subject::Nick(account), key_of(at, 1));
-        did(BOB, Did::Changed { subject, value: value.into(), key })
+        did(BOB, ClientOp::Changed { subject, value: value.into(), key })
     };
     let in_the_end = |nicks: [Option<&str>; 3]| {
-        let state = |nick: &Option<&str>| State {
+        let state = |nick: &Option<&str>| RoomState {
             members: nick.iter().map(|nick| (account, (*nick).to_owned())).collect(),
-            ..State::default()
+            ..RoomState::default()
         };
-        let states = nicks.iter().enumerate().map(|(n, nick)| What::State(n, ROOM, state(nick)));
+        let states =
+            nicks.iter().enumerate().map(|(n, nick)| OpKind::RoomState(n, ROOM, state(nick)));
         with([named("annie", 50), named("ann", 60)].into_iter().chain(states).collect())
     };
     assert_eq!(check(&in_the_end([Some("ann"); 3])), []);
@@ -164,23 +167,28 @@ fn last_name_wins_and_members_agree() {
 }
 
 /// Eve receives Eve's own kick, which is in a different log from the following messages.
-fn eves_kick() -> What {
+fn eves_kick() -> OpKind {
     let (account, key) = (AccountId::new(102), key_of(25, 2));
-    did(EVE, Did::Kicked { room: ROOM, account, key })
+    did(EVE, ClientOp::Kicked { room: ROOM, account, key })
 }
 
 #[test]
 fn user_who_received_own_kick_gets_nothing_from_any_log() {
-    breaks(Rule::KickedHeard, "after that session was shown", 21, vec![eves_kick(), hears()]);
-    super::keeps_all(21, vec![eves_kick(), opened(EVE, 26), hears()]);
+    assert_violates(
+        Rule::KickedHeard,
+        "after that session was shown",
+        21,
+        vec![eves_kick(), hears()],
+    );
+    super::assert_valid(21, vec![eves_kick(), opened(EVE, 26), hears()]);
     let before = vec![eves_kick(), opened(EVE, 24), hears()];
-    breaks(Rule::KickedHeard, "after that session was shown", 21, before);
+    assert_violates(Rule::KickedHeard, "after that session was shown", 21, before);
     // The user rejoined with a key above the kick before it arrived.
-    super::keeps_all(21, vec![join(102, 26), eves_kick(), hears()]);
-    super::keeps_all(21, vec![opened(EVE, 26), eves_kick(), hears()]);
+    super::assert_valid(21, vec![join(102, 26), eves_kick(), hears()]);
+    super::assert_valid(21, vec![opened(EVE, 26), eves_kick(), hears()]);
     // At 100 ms, by its timestamp.
     let joins_later = vec![eves_kick(), hears(), join(102, 100 << 16), opened(EVE, 26)];
-    breaks(Rule::KickedHeard, "after that session was shown", 21, joins_later);
+    assert_violates(Rule::KickedHeard, "after that session was shown", 21, joins_later);
 }
 
 #[test]
@@ -188,13 +196,13 @@ fn rejoined_user_may_receive_messages_despite_late_kick() {
     // Ann learns of the kick at once. Eve's server is cut off, and Eve leaves and rejoins there.
     let knows = || vec![kick(102, 25, 1), opened(EVE, 26)];
     let (account, key) = (AccountId::new(102), key_of(25, 1));
-    let hears_of_it = did(EVE, Did::Kicked { room: ROOM, account, key });
-    super::keeps_all(21, [knows(), vec![hears_of_it, hears()]].concat());
+    let hears_of_it = did(EVE, ClientOp::Kicked { room: ROOM, account, key });
+    super::assert_valid(21, [knows(), vec![hears_of_it, hears()]].concat());
     let before = vec![opened(EVE, 24), kick(102, 25, 1), hears()];
-    breaks(Rule::KickedHeard, "which follows in the same log", 21, before);
+    assert_violates(Rule::KickedHeard, "which follows in the same log", 21, before);
 }
 
-fn hears() -> What {
+fn hears() -> OpKind {
     saw(EVE, line(3))
 }
 
@@ -213,10 +221,10 @@ fn kick_rule_is_exercised_by_deliveries_to_others() {
 fn reopening_room_resets_late_marking() {
     // Bob receives a message from a later millisecond, leaves, and rejoins before an older one
     // arrives.
-    let found = |comes_in_again: Option<What>| {
+    let found = |comes_in_again: Option<OpKind>| {
         let newer = super::line_at(5, key_of(1001 << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
-        let answer = did(ANN, Did::Answered { ticket: 5, mid, key, level, server: ANN });
+        let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
         let mut put_in = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
         put_in.extend(comes_in_again);
         let mut history = super::with(21, put_in);
@@ -236,7 +244,7 @@ fn far_future_timestamp_affects_neither_lateness_nor_ordering() {
     let found = |ahead_ms: u64| {
         let newer = super::line_at(5, key_of(ahead_ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
-        let answer = did(ANN, Did::Answered { ticket: 5, mid, key, level, server: ANN });
+        let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
         let put_in = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
         let mut history = super::with(17, put_in);
         let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
@@ -251,7 +259,7 @@ fn far_future_timestamp_affects_neither_lateness_nor_ordering() {
 #[test]
 fn shared_state_operations_are_printed() {
     let subject = Subject::Topic(ROOM);
-    let ops = vec![did(ANN, Did::Sets { subject, value: "tea".into() }), topic("tea", 50)];
+    let ops = vec![did(ANN, ClientOp::Sets { subject, value: "tea".into() }), topic("tea", 50)];
     let text = with(ops.into_iter().chain(states(["tea"; 3])).collect()).to_string();
     assert!(text.contains("ann: sets the topic of lobby to \"tea\"\n"), "{text}");
     assert!(text.contains("bob: learns that the topic of lobby is \"tea\" since "), "{text}");

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::config::{Config, Feeds, Links, Me, Mesh, Start};
+use chatty_core::config::{Config, Feeds, InitialPush, LinkReliability, Mesh, ServerIdentity};
 use chatty_core::event::{Body, Event, Msg};
 use chatty_core::id::{AccountId, LinkId, Log, Mid, Origin, RoomId, ServerId, Slot};
 use chatty_core::io::Peer;
@@ -58,10 +58,10 @@ impl Member {
         let clock = Clock::new(Hlc::default(), timing.max_skew_ms);
         let (usual, server) = (kit::config(1, 1), ServerId::new(me as u128 + 1));
         let config = Config {
-            me: Me { slot: slot_of(me), server, origin: origin_of(me), ..usual.me },
+            me: ServerIdentity { slot: slot_of(me), server, origin: origin_of(me), ..usual.me },
             servers,
             feeds: Feeds::Some(options.feeds),
-            mesh: Mesh { start: Start::Pruned, links: Links::Lossy },
+            mesh: Mesh { start: InitialPush::Pruned, links: LinkReliability::Lossy },
             timing,
             ..usual
         };
@@ -115,7 +115,7 @@ impl Member {
 
     /// Makes a persisted batch's values readable. Returns the clients and request IDs to
     /// acknowledge.
-    pub(super) fn show(&mut self, batch: &Batch) -> Vec<(String, u64)> {
+    pub(super) fn publish(&mut self, batch: &Batch) -> Vec<(String, u64)> {
         let own = Log::of(Origin::new(self.broadcast.server().bits()));
         let mut answers = Vec::new();
         for entry in &batch.entries {

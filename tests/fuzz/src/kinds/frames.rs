@@ -8,9 +8,9 @@ use chatty_core::id::{AccountId, EventId, Slot};
 use chatty_core::session::ServerState;
 use chatty_core::wire::Wire as _;
 use chatty_core::wire::frame::{
-    Common, Digest, Events, Frame, Have, Haves, Hello, Lagging, Leaving, Load, Logs, Ping,
-    PresenceUpdate, Push, Range, RolledBack, SERVER_MINOR, Settle, Settled, TimePong, Want, Word,
-    Words,
+    Digest, EphemeralBatch, Events, Frame, Have, Haves, Hello, Lagging, Leaving, Load, Logs, Ping,
+    PresenceUpdate, Push, Range, RawEphemeral, RolledBack, SERVER_MINOR, Settle, Settled,
+    SharedConfig, TimePong, Want,
 };
 
 use super::{
@@ -56,7 +56,7 @@ fn hello_body(hello: &Hello) -> Vec<u8> {
 
 fn hello(standing: chatty_core::io::Standing) -> Hello {
     let voters = ["s1", "s2"].map(|name| Slot::new(name).expect("a name")).into();
-    let common = Some(Common { voters, retention: Retention { age_ms: 7, messages: 8 } });
+    let common = Some(SharedConfig { voters, retention: Retention { age_ms: 7, messages: 8 } });
     let (origin, addr) = (LOG.origin, "s1:7".into());
     Hello { minor: SERVER_MINOR, origin, wall_ms: 9, addr, standing, common }
 }
@@ -91,8 +91,13 @@ fn others() -> Vec<Frame> {
         Frame::RolledBack(RolledBack { log: LOG, announced: 3, held: 2 }),
         Frame::Forked(logs),
         Frame::Load(Load { clients: 7, state: ServerState::Ready }),
-        Frame::Words(Words {
-            words: vec![Word { account: account(), room: room(), number: 1, what: vec![0] }],
+        Frame::Words(EphemeralBatch {
+            words: vec![RawEphemeral {
+                account: account(),
+                room: room(),
+                number: 1,
+                what: vec![0],
+            }],
         }),
         Frame::Settle(Settle { event }),
         Frame::Settled(Settled { event, own: 2 }),

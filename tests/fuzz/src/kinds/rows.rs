@@ -8,8 +8,8 @@ use chatty_core::id::{AccountId, Origin, RoomId, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::store::register::RegisterKey;
-use chatty_core::store::{Batch, Entry, SavedTime, SlotHolder, Store as _};
-use chatty_server::store::{FjallStore, Found, Table, read_row};
+use chatty_core::store::{Batch, Entry, NameHolder, SavedTime, Store as _};
+use chatty_server::store::{DecodedRow, FjallStore, Table, read_row};
 use fjall::{Database, KeyspaceCreateOptions, Readable as _};
 use tempfile::TempDir;
 
@@ -17,7 +17,7 @@ use super::{Kind, LOG, account, count, event_of, events, named, text};
 use crate::input::Input;
 use crate::rows::next_row;
 
-named!(Found, found, FOUND = Events Place Keys Register Lost Head Disk Slot Sum Standing Time Run Unasked);
+named!(DecodedRow, found, FOUND = Events Position Keys Register Lost Head Disk Slot Sum Health Time Run Unknown);
 named!(RegisterKey, register,
     REGISTERS = Room Topic Member Role Nick Mark Direct Log Keep Floor Feature);
 
@@ -53,9 +53,9 @@ pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
     kinds
 }
 
-fn name_of(row: &Found) -> String {
+fn name_of(row: &DecodedRow) -> String {
     match row {
-        Found::Register(key, _) => format!("Register-{}", register(key)),
+        DecodedRow::Register(key, _) => format!("Register-{}", register(key)),
         row => found(row).to_owned(),
     }
 }
@@ -69,7 +69,7 @@ fn input_of(table: u8, key: &[u8], value: &[u8]) -> Vec<u8> {
 /// Writes every kind of row that a store can write.
 fn write(db: &Path) {
     let mut store = FjallStore::open(db).expect("a database");
-    let holder = |name, server| SlotHolder {
+    let holder = |name, server| NameHolder {
         slot: Slot::new(name).expect("a name"),
         server: ServerId::new(server),
         generation: 1,
@@ -82,7 +82,7 @@ fn write(db: &Path) {
     let batch = Batch {
         disks: vec![(ServerId::new(2), LOG, 1)],
         slots: vec![holder("s1", 1), holder("s2", 2)],
-        standing: Some(Standing::Lossy),
+        disk_health: Some(Standing::Lossy),
         time: Some(SavedTime { agreed_ms: 5, stamped_ms: 6 }),
         ..Batch::default()
     };

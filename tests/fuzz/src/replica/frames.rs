@@ -77,7 +77,7 @@ impl World {
     fn haves(&self, input: &mut Input<'_>) -> Haves {
         let have = |input: &mut Input<'_>| {
             let log = self.log(input);
-            let said = self.said.get(&log).copied().unwrap_or_default();
+            let said = self.announced.get(&log).copied().unwrap_or_default();
             let (upto, chain) = match input.byte() % 3 {
                 0 => said,
                 1 => (input.number(said.0), said.1),
@@ -91,7 +91,7 @@ impl World {
     /// Usually the next events of a log, as its origin would send them.
     fn next_events(&mut self, input: &mut Input<'_>) -> (Log, u64, Vec<Arc<Event>>, u64) {
         let log = self.log(input);
-        let (upto, before) = self.said.get(&log).copied().unwrap_or_default();
+        let (upto, before) = self.announced.get(&log).copied().unwrap_or_default();
         let mode = input.byte() % 8;
         let base = if mode == 0 { input.number(upto) } else { upto + 1 };
         let n = input.below(4) as u64;
@@ -108,7 +108,7 @@ impl World {
             2 => return (log, base, events, chain ^ 1),
             3 => return (log, base.saturating_add(1), events, chain),
             _ => {
-                self.said.insert(log, (upto + n + 1, chain));
+                self.announced.insert(log, (upto + n + 1, chain));
             }
         }
         (log, base, events, chain)

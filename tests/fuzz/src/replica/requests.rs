@@ -10,7 +10,7 @@ use chatty_core::session::{
     Asked, Attach, CloseMode, Direct, Level, Mode, Opened, Plain, Request, Send, Target,
 };
 use chatty_core::time::{Hlc, Key};
-use chatty_core::types::written;
+use chatty_core::types::to_bytes;
 use chatty_core::vector::Vector;
 
 use super::{WALL_MS, World, account, mid, peer_origin, room};
@@ -110,13 +110,13 @@ fn numbered(request: RequestId, input: &mut Input<'_>) -> Request {
     let part = |input: &mut Input<'_>| match input.byte() % 6 {
         0 => room(input).to_bytes().to_vec(),
         1 => account(input).to_bytes().to_vec(),
-        2 => written(&name(input)),
+        2 => to_bytes(&name(input)),
         _ => vec![input.byte()],
     };
     let (number, mid) = (u16::from(input.byte() % 128), mid(input));
     let mut what: Vec<u8> = (0..input.below(8)).flat_map(|_| part(input)).collect();
     what.extend([0; 64]);
-    kit::cut(&Asked { request, mid, number, what })
+    kit::trim_request(&Asked { request, mid, number, what })
 }
 
 fn name(input: &mut Input<'_>) -> String {

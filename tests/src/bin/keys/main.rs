@@ -1,23 +1,23 @@
 //! Measures keystroke latency in the full-screen terminal client. See `scripts/keys --help` and
 //! docs/performance.md.
 
-mod hand;
-mod people;
+mod typist;
+mod population;
 mod phases;
-mod window;
+mod pty;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
 
-use people::Sizes;
-use phases::{Found, Memory, measure};
+use phases::{Measurements, Memory, measure};
+use population::Sizes;
 
 /// The limit for the median latency.
 const MEDIAN_MAX: Duration = Duration::from_millis(10);
 /// The limit for the 99th percentile.
-const MOST_MAX: Duration = Duration::from_millis(50);
+const P99_MAX: Duration = Duration::from_millis(50);
 /// How many MiB the second half of scrolling back may add. The program holds only part of the
 /// history.
 const GROWTH_MAX: f64 = 8.0;
@@ -79,21 +79,21 @@ fn main() -> ExitCode {
 }
 
 /// Prints the results and returns the limits that were exceeded.
-fn report(sizes: Sizes, found: &Found) -> Vec<String> {
+fn report(sizes: Sizes, found: &Measurements) -> Vec<String> {
     let Sizes { rooms, lines, people } = sizes;
     println!("\n{rooms} rooms, one with {lines} lines and {people} people\n");
     println!("| while | keys | half within | 99 % within | all within |");
     println!("|---|---|---|---|---|");
     let mut broken = Vec::new();
     for (phase, times) in &found.keys {
-        let [median, most, all] = [50, 99, 100].map(|percent| within(times, percent));
+        let [median, most, all] = [50, 99, 100].map(|percent| percentile(times, percent));
         let row = [median, most, all].map(|time| format!("{:.1} ms", time.as_secs_f64() * 1e3));
         println!("| {phase} | {} | {} |", times.len(), row.join(" | "));
-        if median > MEDIAN_MAX || most > MOST_MAX {
+        if median > MEDIAN_MAX || most > P99_MAX {
             broken.push(format!("a key while {phase}"));
         }
     }
-    let Memory { begun, half, back, most, lines } = found.memory;
+    let Memory { initial: begun, half, back, peak: most, lines } = found.memory;
     println!(
         "\nchatty's memory: {begun:.1} MiB at first, {half:.1} halfway back through {lines} lines,"
     );
@@ -106,7 +106,7 @@ fn report(sizes: Sizes, found: &Found) -> Vec<String> {
 }
 
 /// The given percentile of `times`.
-fn within(times: &[Duration], percent: usize) -> Duration {
+fn percentile(times: &[Duration], percent: usize) -> Duration {
     let mut times = times.to_vec();
     times.sort_unstable();
     let rank = (times.len() * percent).div_ceil(100).max(1);
@@ -128,7 +128,7 @@ mod tests {
     fn p99_ignores_one_outlier_in_a_hundred() {
         let mut times = vec![Duration::from_millis(1); 99];
         times.push(Duration::from_secs(1));
-        let told = [50, 99, 100].map(|percent| within(&times, percent).as_millis());
+        let told = [50, 99, 100].map(|percent| percentile(&times, percent).as_millis());
         assert_eq!(told, [1, 1, 1000]);
     }
 }

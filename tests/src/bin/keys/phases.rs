@@ -7,9 +7,9 @@ use chatty_tests::TestCluster;
 use nix::sys::signal::{Signal, kill};
 use tokio::runtime::Runtime;
 
-use crate::hand::Hand;
-use crate::people::{self, ROOM, Sizes, TYPIST, Talk, Watcher, first_line};
-use crate::window::{Window, shows};
+use crate::population::{self, BackgroundTraffic, ROOM, Sizes, TYPIST, Watcher, first_line};
+use crate::pty::{Window, shows};
+use crate::typist::Typist;
 
 /// How many letters are typed after each server death: two seconds' worth.
 const AFTER_DEATH: usize = 16;
@@ -18,9 +18,9 @@ const PASTE: usize = 1_000_000;
 /// The maximum number of messages scrolled back. The program holds 5,000.
 const BACK_MAX: u64 = 60_000;
 /// How long to wait for older messages before pressing Page Up again.
-const AGAIN: Duration = Duration::from_millis(100);
+const REPEAT_AFTER: Duration = Duration::from_millis(100);
 /// The timeout for something that is certain to happen.
-const LATE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// If nothing older is seen for this long, the beginning is reached, or the program is stuck.
 const STUCK: Duration = Duration::from_secs(10);
 
@@ -30,7 +30,7 @@ const ESCAPE: &str = "\x1b";
 const CLEAR_ALL: &str = "\x05\x15";
 
 /// What was measured with one cluster.
-pub struct Found {
+pub struct Measurements {
     /// The keystroke latencies of each phase.
     pub keys: Vec<(&'static str, Vec<Duration>)>,
     pub memory: Memory,
@@ -41,21 +41,21 @@ pub struct Found {
 /// The program's memory use, in MiB.
 pub struct Memory {
     /// With the room open.
-    pub begun: f64,
+    pub initial: f64,
     /// Halfway through scrolling back.
     pub half: f64,
     /// After scrolling back.
     pub back: f64,
     /// The peak, including pastes.
-    pub most: f64,
+    pub peak: f64,
     /// The number of messages scrolled back.
     pub lines: u64,
 }
 
 /// The program, its typist and the cluster, which is dropped last.
-struct Desk {
+struct Rig {
     window: Window,
-    hand: Hand,
+    typist: Typist,
     watcher: Watcher,
     runtime: Runtime,
     sizes: Sizes,
@@ -64,14 +64,15 @@ struct Desk {
 }
 
 /// Fills a new cluster, and presses this many keys in each phase.
-pub fn measure(sizes: Sizes, keys: usize, seed: u64) -> Result<Found, String> {
-    let mut desk = Desk::new(sizes, seed)?;
+pub fn measure(sizes: Sizes, keys: usize, seed: u64) -> Result<Measurements, String> {
+    let mut desk = Rig::new(sizes, seed)?;
     desk.enter()?;
     let (begun, _) = desk.window.memory()?;
-    let mut found = vec![("nothing else goes on", desk.hand.types(&mut desk.window, keys)?)];
+    let mut found =
+        vec![("nothing else goes on", desk.typist.type_letters(&mut desk.window, keys)?)];
 
-    let talk = Talk::begin(&desk.runtime, &desk.servers, sizes)?;
-    let times = desk.hand.types(&mut desk.window, keys)?;
+    let talk = BackgroundTraffic::start(&desk.runtime, &desk.servers, sizes)?;
+    let times = desk.typist.type_letters(&mut desk.window, keys)?;
     talk.end(&desk.runtime)?;
     found.push(("500 lines a second come into the room", times));
     found.push(("its server has just died", desk.fail_over(keys)?));
@@ -79,16 +80,20 @@ pub fn measure(sizes: Sizes, keys: usize, seed: u64) -> Result<Found, String> {
     let newest = desk.first_line()?;
     let (half, lines) = desk.scroll_back(newest)?;
     let (back, _) = desk.window.memory()?;
-    found.push(("far back in the history", desk.hand.types(&mut desk.window, keys)?));
+    found.push(("far back in the history", desk.typist.type_letters(&mut desk.window, keys)?));
     desk.return_to(newest)?;
 
     let paste = desk.paste()?;
-    found.push(("1 MB stands in the box", desk.hand.types(&mut desk.window, keys)?));
+    found.push(("1 MB stands in the box", desk.typist.type_letters(&mut desk.window, keys)?));
     let (_, most) = desk.window.memory()?;
-    Ok(Found { keys: found, memory: Memory { begun, half, back, most, lines }, paste })
+    Ok(Measurements {
+        keys: found,
+        memory: Memory { initial: begun, half, back, peak: most, lines },
+        paste,
+    })
 }
 
-impl Desk {
+impl Rig {
     fn new(sizes: Sizes, seed: u64) -> Result<Self, String> {
         let cluster = TestCluster::up(3);
         let folder = cluster.dir();
@@ -99,25 +104,25 @@ impl Desk {
             "filling {} rooms, one of them with {} lines and {} people",
             sizes.rooms, sizes.lines, sizes.people
         );
-        runtime.block_on(people::fill(&servers, sizes, &identity))?;
-        let watcher = Watcher::begin(&runtime, &servers)?;
+        runtime.block_on(population::fill(&servers, sizes, &identity))?;
+        let watcher = Watcher::start(&runtime, &servers)?;
         let identity = identity.to_string_lossy();
         let client = cluster.person(TYPIST).on("s1").command(&["--identity", &identity]);
         let window = Window::open(&client)?;
-        Ok(Self { window, hand: Hand::new(seed), watcher, runtime, sizes, servers, cluster })
+        Ok(Self { window, typist: Typist::new(seed), watcher, runtime, sizes, servers, cluster })
     }
 
     /// Goes to the room.
     fn enter(&mut self) -> Result<(), String> {
         let is_there = |screen: &vt100::Screen| screen.alternate_screen().then_some(());
-        self.window.look("chatty draws its screen", LATE, is_there)?;
+        self.window.wait_for("chatty draws its screen", TIMEOUT, is_there)?;
         let began = Instant::now();
         loop {
             // This has no effect until the room list has arrived.
             self.window.press(&format!("{CLEAR_ALL}/join {ROOM}\r"))?;
             let lines = |screen: &vt100::Screen| first_line(&screen.contents()).map(drop);
-            match self.window.look("the lines of the room", Duration::from_secs(2), lines) {
-                Err(why) if began.elapsed() > LATE => return Err(why),
+            match self.window.wait_for("the lines of the room", Duration::from_secs(2), lines) {
+                Err(why) if began.elapsed() > TIMEOUT => return Err(why),
                 Err(_) => {}
                 Ok(()) => return self.window.press(CLEAR_ALL),
             }
@@ -128,12 +133,12 @@ impl Desk {
     fn fail_over(&mut self, keys: usize) -> Result<Vec<Duration>, String> {
         let mut times = Vec::new();
         while times.len() < keys {
-            let server = self.watcher.place(&self.runtime)?;
+            let server = self.watcher.current_server(&self.runtime)?;
             let process = self.cluster.pid(&server);
             let row = AFTER_DEATH.min(keys - times.len());
             let dies = || kill(process, Signal::SIGKILL).map_err(|why| format!("{server}: {why}"));
-            times.extend(self.hand.types_row(&mut self.window, row, dies)?);
-            if self.watcher.place(&self.runtime)? == server {
+            times.extend(self.typist.type_row(&mut self.window, row, dies)?);
+            if self.watcher.current_server(&self.runtime)? == server {
                 return Err(format!("chatty is at {server}, which is dead"));
             }
             self.cluster.ok(&["start", &server]);
@@ -145,7 +150,7 @@ impl Desk {
     /// The number of the first message on the screen.
     fn first_line(&self) -> Result<u64, String> {
         let first = |screen: &vt100::Screen| first_line(&screen.contents());
-        self.window.look("lines of the room", LATE, first)
+        self.window.wait_for("lines of the room", TIMEOUT, first)
     }
 
     /// Pages back. Returns the memory use at the halfway point and the number of messages.
@@ -158,7 +163,7 @@ impl Desk {
                 let now = newest.saturating_sub(first_line(&screen.contents())?);
                 (now > back).then_some(now)
             };
-            match self.window.look("older lines", AGAIN, older) {
+            match self.window.wait_for("older lines", REPEAT_AFTER, older) {
                 Ok(now) => (back, moved) = (now, Instant::now()),
                 Err(why) if moved.elapsed() > STUCK => return Err(why),
                 Err(_) => {}
@@ -175,7 +180,7 @@ impl Desk {
         self.window.press(ESCAPE)?;
         // The program's own notices may appear below them.
         let about = newest.saturating_sub(100);
-        self.window.look("the newest lines", LATE, |screen| {
+        self.window.wait_for("the newest lines", TIMEOUT, |screen| {
             first_line(&screen.contents()).filter(|first| *first >= about).map(drop)
         })
     }
@@ -188,7 +193,7 @@ impl Desk {
         let text = line.repeat(PASTE / line.len());
         let began = Instant::now();
         self.window.press(&format!("\x1b[200~{text}{END}\x1b[201~"))?;
-        self.window.look("the paste", LATE, |screen| shows(screen, END).then_some(()))?;
+        self.window.wait_for("the paste", TIMEOUT, |screen| shows(screen, END).then_some(()))?;
         let took = began.elapsed();
         // Start a new row for what is typed next.
         self.window.press("\n")?;

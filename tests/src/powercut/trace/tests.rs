@@ -18,15 +18,15 @@ fn interrupted_write_is_ordered_by_completion() {
         hex("hi"),
     );
     let steps = read(log.as_bytes(), Path::new("/d")).unwrap();
-    let deeds: Vec<Deed> = steps.into_iter().map(|step| step.deed).collect();
+    let deeds: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
     let a = PathBuf::from("a");
     assert_eq!(
         deeds,
         [
-            Deed::Open { path: a.clone(), empty: false },
-            Deed::Folder("b".into()),
-            Deed::Write { path: a.clone(), at: Some(0), bytes: b"hi".to_vec() },
-            Deed::Sync(a),
+            FileOp::Open { path: a.clone(), empty: false },
+            FileOp::Folder("b".into()),
+            FileOp::Write { path: a.clone(), at: Some(0), bytes: b"hi".to_vec() },
+            FileOp::Sync(a),
         ]
     );
 }
@@ -62,12 +62,12 @@ fn unfinished_write_is_inferred_from_directory_state() {
                 hex("/"),
             );
             let steps = read(log.as_bytes(), &root).unwrap();
-            let deeds: Vec<Deed> = steps.into_iter().map(|step| step.deed).collect();
+            let deeds: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
             let write = |(at, text): (Option<u64>, &str)| {
                 let (path, bytes) = ("a".into(), text.as_bytes().to_vec());
-                (!text.is_empty()).then_some(Deed::Write { path, at, bytes })
+                (!text.is_empty()).then_some(FileOp::Write { path, at, bytes })
             };
-            let due: Vec<Deed> = at.into_iter().zip(["old", arrived]).filter_map(write).collect();
+            let due: Vec<FileOp> = at.into_iter().zip(["old", arrived]).filter_map(write).collect();
             assert_eq!(deeds, due, "{flags}, {end}");
             fs::remove_dir_all(root).unwrap();
         }
@@ -80,12 +80,12 @@ fn other_unfinished_calls_are_inferred_from_directory_state() {
     let b = hex(root.join("b").to_str().unwrap());
     let calls = [
         (format!("unlink(\"{a}\""), None),
-        (format!("unlink(\"{b}\""), Some(Deed::Remove("b".into()))),
+        (format!("unlink(\"{b}\""), Some(FileOp::Remove("b".into()))),
         (format!("rename(\"{a}\", \"{b}\""), None),
-        (format!("rename(\"{b}\", \"{a}\""), Some(Deed::Rename("b".into(), "a".into()))),
+        (format!("rename(\"{b}\", \"{a}\""), Some(FileOp::Rename("b".into(), "a".into()))),
         (format!("mkdir(\"{b}\", 0700"), None),
         (format!("ftruncate(3<{a}>, 0"), None),
-        (format!("ftruncate(3<{a}>, 3"), Some(Deed::Resize("a".into(), 3))),
+        (format!("ftruncate(3<{a}>, 3"), Some(FileOp::Resize("a".into(), 3))),
         (format!("creat(\"{a}\", 0600"), None),
         (format!("fsync(3<{a}>"), None),
         // The process exited before `strace` could inspect the call.
@@ -94,7 +94,7 @@ fn other_unfinished_calls_are_inferred_from_directory_state() {
     ];
     for (call, deed) in calls {
         let steps = read(format!("7 2.0 {call} <detached ...>\n").as_bytes(), &root).unwrap();
-        assert_eq!(steps.into_iter().next().map(|step| step.deed), deed, "{call}");
+        assert_eq!(steps.into_iter().next().map(|step| step.op), deed, "{call}");
     }
     fs::remove_dir_all(root).unwrap();
 }

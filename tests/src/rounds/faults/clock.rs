@@ -5,112 +5,113 @@ use std::time::Duration;
 use chatty_core::id::{Log, Origin};
 use chatty_core::session::{ServerState, Status};
 use chatty_core::time::Time;
-use chatty_simulations::history::{History, Server, What};
+use chatty_simulations::history::{History, OpKind, Server};
 
-use super::taken_by;
-use crate::rounds::clock::Clock;
-use crate::rounds::fault::{Dice, Scene, Strike};
+use super::accepted_by;
+use crate::rounds::fake_clock::FakeClock;
+use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
 
 /// Whether a server rejects writes. While it catches up, it accepts no clients at all.
-fn takes_none(status: &Status) -> bool {
+fn rejects_writes(status: &Status) -> bool {
     matches!(status.state, ServerState::Fenced | ServerState::CatchingUp)
 }
 
 /// A run with this many events has clients, since only the first event is its own.
-const TAKEN: u64 = 5;
+const ACTIVE_EVENTS: u64 = 5;
 const OFFSETS: [i64; 4] = [10, 3600, 86_400, 365 * 86_400];
 
-/// See [`Fault::Clock`](crate::rounds::fault::Fault::Clock).
+/// See [`Fault::FakeClock`](crate::rounds::fault::Fault::FakeClock).
 pub struct Skew {
     victim: Server,
     seconds: i64,
-    when: When,
-    lasts: Duration,
-    clock: Option<Clock>,
+    when: SkewStart,
+    duration: Duration,
+    clock: Option<FakeClock>,
     fenced: Option<(Origin, Time)>,
-    mended: Option<Time>,
+    corrected: Option<Time>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum When {
+enum SkewStart {
     /// It starts with the wrong clock.
-    FromItsStart,
+    AtStartup,
     /// Its clock is changed while clients are using it.
-    AsItRuns,
+    WhileRunning,
 }
 
 impl Skew {
-    pub fn draw(dice: &mut Dice) -> Self {
+    pub fn draw(dice: &mut FaultRng) -> Self {
         let seconds = OFFSETS[dice.number(0, OFFSETS.len() as u64) as usize];
         let seconds = if dice.one_in(2) { -seconds } else { seconds };
-        let when = if dice.one_in(3) { When::FromItsStart } else { When::AsItRuns };
+        let when = if dice.one_in(3) { SkewStart::AtStartup } else { SkewStart::WhileRunning };
         let (victim, lasts) = (dice.victim(), dice.millis(1000, 3000));
-        Self { victim, seconds, when, lasts, clock: None, fenced: None, mended: None }
+        Self { victim, seconds, when, duration: lasts, clock: None, fenced: None, corrected: None }
     }
 
     /// Restarts the server with the fake clock, or with the host's if there is none.
-    fn restart(&self, scene: &mut Scene<'_>) -> Result<(), String> {
-        scene.recorder.note(What::Down(self.victim));
+    fn restart(&self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        scene.recorder.note(OpKind::Down(self.victim));
         let server = scene.stage.server(self.victim)?;
         server.stop()?;
-        let rules = self.clock.as_ref().map(Clock::rules);
-        server.begin(rules.as_slice().as_flattened())?;
+        let rules = self.clock.as_ref().map(FakeClock::environment);
+        server.start(rules.as_slice().as_flattened())?;
         scene.stage.wait_linked(self.victim)?;
-        scene.recorder.note(What::Up(self.victim));
+        scene.recorder.note(OpKind::Up(self.victim));
         Ok(())
     }
 
-    fn clock(&self) -> Result<&Clock, String> {
+    fn clock(&self) -> Result<&FakeClock, String> {
         self.clock.as_ref().ok_or_else(|| "it has the machine's clock".into())
     }
 }
 
-impl Strike for Skew {
-    fn says(&self) -> String {
+impl FaultInjection for Skew {
+    fn describe(&self) -> String {
         let when = match self.when {
-            When::FromItsStart => "from its start",
-            When::AsItRuns => "as it runs",
+            SkewStart::AtStartup => "from its start",
+            SkewStart::WhileRunning => "as it runs",
         };
-        let (victim, ms) = (self.victim + 1, self.lasts.as_millis());
+        let (victim, ms) = (self.victim + 1, self.duration.as_millis());
         format!("the clock of s{victim} {:+} s, {when}, for {ms} ms", self.seconds)
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         let file = scene.stage.dir().join("clock");
-        let first = if self.when == When::FromItsStart { self.seconds } else { 0 };
-        self.clock = Some(Clock::new(file, first)?);
+        let first = if self.when == SkewStart::AtStartup { self.seconds } else { 0 };
+        self.clock = Some(FakeClock::new(file, first)?);
         self.restart(scene)?;
-        if self.when == When::AsItRuns {
+        if self.when == SkewStart::WhileRunning {
             // Wait for its clients to return, so that the clock changes while they write.
             scene.stage.wait_status(self.victim, "takes messages", |now| {
-                now.state == ServerState::Ready && now.vector.upto(Log::of(now.origin)) >= TAKEN
+                now.state == ServerState::Ready
+                    && now.vector.upto(Log::of(now.origin)) >= ACTIVE_EVENTS
             })?;
         }
-        self.clock()?.is_off_by(self.seconds)?;
+        self.clock()?.set_offset(self.seconds)?;
         scene.note(format!("the clock of s{} is {:+} s off", self.victim + 1, self.seconds));
         Ok(())
     }
 
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         let server = scene.stage.server(self.victim)?;
-        server.logs("that the clock is off", |line| line.contains("clock is off"))?;
-        let status = scene.stage.wait_status(self.victim, "takes no writes", takes_none)?;
+        server.wait_for_log("that the clock is off", |line| line.contains("clock is off"))?;
+        let status = scene.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
         self.fenced = Some((status.origin, scene.recorder.now()));
         scene.note("it takes no writes");
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         let status = scene.stage.status(self.victim)?;
-        if !takes_none(&status) {
+        if !rejects_writes(&status) {
             return Err(format!("its clock is off, and it is {}", status.state));
         }
-        self.mended = Some(scene.recorder.now());
-        self.clock()?.is_off_by(0)?;
+        self.corrected = Some(scene.recorder.now());
+        self.clock()?.set_offset(0)?;
         scene.note("the clock is mended");
         let ready = ServerState::Ready;
         scene.stage.wait_status(self.victim, "takes writes again", |now| now.state == ready)?;
@@ -119,11 +120,11 @@ impl Strike for Skew {
         Ok(format!("s{} took no writes until its clock was mended", self.victim + 1))
     }
 
-    fn judge(&self, history: &History) -> Vec<String> {
-        let (Some((run, from)), Some(until)) = (self.fenced, self.mended) else {
+    fn check_history(&self, history: &History) -> Vec<String> {
+        let (Some((run, from)), Some(until)) = (self.fenced, self.corrected) else {
             return Vec::new();
         };
-        match taken_by(history, run, from, until) {
+        match accepted_by(history, run, from, until) {
             0 => Vec::new(),
             taken => vec![format!("s{} took {taken} writes with a wrong clock", self.victim + 1)],
         }

@@ -10,19 +10,19 @@ pub mod volumes;
 
 use chatty_core::id::Origin;
 use chatty_core::time::Time;
-use chatty_simulations::history::{Did, History, What};
+use chatty_simulations::history::{ClientOp, History, OpKind};
 
 /// How many messages that were sent and acknowledged in this interval a server's run wrote to its
 /// own log.
-pub(super) fn taken_by(history: &History, run: Origin, from: Time, until: Time) -> usize {
+pub(super) fn accepted_by(history: &History, run: Origin, from: Time, until: Time) -> usize {
     let mut said = std::collections::BTreeSet::new();
     let mut taken = std::collections::BTreeSet::new();
     for op in history.ops.iter().filter(|op| from < op.at && op.at < until) {
         match &op.what {
-            What::Client(session, Did::Sent { ticket, .. }) => {
+            OpKind::Client(session, ClientOp::Sent { ticket, .. }) => {
                 said.insert((*session, *ticket));
             }
-            What::Client(session, Did::Answered { ticket, key: Some(key), .. })
+            OpKind::Client(session, ClientOp::Answered { ticket, key: Some(key), .. })
                 if key.origin == run && said.contains(&(*session, *ticket)) =>
             {
                 taken.insert((*session, *ticket));
@@ -47,16 +47,16 @@ mod tests {
         let at = |s: u64| Time::from_micros(s * 1_000_000);
         let run = Origin::new(7);
         let one = |said: u64, told: u64, origin| {
-            let sent = Did::Sent { ticket: said, room: RoomId::public("lobby") };
+            let sent = ClientOp::Sent { ticket: said, room: RoomId::public("lobby") };
             let (mid, level) = (Mid::default(), Level::Stored);
             let key = Some(Key { origin, ..Key::MIN });
-            let answer = Did::Answered { ticket: said, mid, key, level, server: 0 };
-            let op = |s, did| Op { at: at(s), what: What::Client(0, did) };
+            let answer = ClientOp::Answered { ticket: said, mid, key, level, server: 0 };
+            let op = |s, did| Op { at: at(s), what: OpKind::Client(0, did) };
             [op(said, sent), op(told, answer)]
         };
         let count = |ops: [Op; 2]| {
             let history = History { ops: ops.into(), ..History::default() };
-            taken_by(&history, run, at(10), at(20))
+            accepted_by(&history, run, at(10), at(20))
         };
         assert_eq!(count(one(11, 12, run)), 1);
         assert_eq!(count(one(11, 12, Origin::new(8))), 0, "another server took it");

@@ -3,13 +3,13 @@
 
 use std::time::{Duration, Instant};
 
-use chatty_simulations::history::{Server, What};
+use chatty_simulations::history::{OpKind, Server};
 use nix::sys::signal::Signal;
 
 use super::volumes::{Volume, move_back, move_onto, while_stopped};
-use crate::rounds::fault::{Dice, Scene, Strike};
-use crate::rounds::stage::CONVERGE_MAX;
-use crate::rounds::table::{Cell, Row};
+use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
+use crate::rounds::report::table::{Cell, Row};
+use crate::rounds::testbed::CONVERGE_MAX;
 use crate::wait::until;
 
 /// The size of a server's disk in MiB, with space for its data, its reserve and new messages.
@@ -19,7 +19,7 @@ const DISK_MIB: u64 = 1024;
 const ANSWERS: usize = 50;
 
 /// Gives a server a disk of its own.
-fn give_disk(scene: &mut Scene<'_>, server: Server) -> Result<Volume, String> {
+fn give_disk(scene: &mut RoundContext<'_>, server: Server) -> Result<Volume, String> {
     let image = scene.stage.server(server)?.home().join("disk");
     let volume = while_stopped(scene, server, |stopped| {
         move_onto(stopped, |data| Volume::on_disk(data, image, DISK_MIB))
@@ -31,14 +31,14 @@ fn give_disk(scene: &mut Scene<'_>, server: Server) -> Result<Volume, String> {
 
 /// See [`Fault::Power`](crate::rounds::fault::Fault::Power).
 pub struct Power {
-    lasts: Duration,
+    duration: Duration,
     disks: Vec<Volume>,
     within: Option<Duration>,
 }
 
 impl Power {
-    pub fn draw(dice: &mut Dice) -> Self {
-        Self { lasts: dice.millis(0, 500), disks: Vec::new(), within: None }
+    pub fn draw(dice: &mut FaultRng) -> Self {
+        Self { duration: dice.millis(0, 500), disks: Vec::new(), within: None }
     }
 
     fn lost_within(&self) -> String {
@@ -46,12 +46,12 @@ impl Power {
     }
 }
 
-impl Strike for Power {
-    fn says(&self) -> String {
-        format!("no power for {} ms, anywhere", self.lasts.as_millis())
+impl FaultInjection for Power {
+    fn describe(&self) -> String {
+        format!("no power for {} ms, anywhere", self.duration.as_millis())
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         for server in 0..scene.stage.servers.len() {
             self.disks.push(give_disk(scene, server)?);
         }
@@ -63,16 +63,16 @@ impl Strike for Power {
             if answers >= wanted { Ok(()) } else { Err(format!("{answers} of {wanted}")) }
         })?;
         let all = 0..scene.stage.servers.len();
-        all.for_each(|server| scene.recorder.note(What::Down(server)));
+        all.for_each(|server| scene.recorder.note(OpKind::Down(server)));
         let from = Instant::now();
         scene.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
         self.disks.iter().try_for_each(Volume::lose_power)?;
         self.within = Some(from.elapsed());
         scene.note("there is no power");
-        scene.stage.servers.iter_mut().try_for_each(|server| server.is_killed())
+        scene.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
     }
 
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         for server in &scene.stage.servers {
             if std::fs::write(server.data().join("probe"), "").is_ok() {
                 return Err(format!("the disk of {} has power", server.name()));
@@ -81,8 +81,8 @@ impl Strike for Power {
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
     fn ends_last(&self) -> bool {
@@ -93,10 +93,10 @@ impl Strike for Power {
         false
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         self.disks.iter().try_for_each(Volume::regain_power)?;
         scene.stage.start_all()?;
-        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(What::Up(server)));
+        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(OpKind::Up(server)));
         scene.note("there is power");
         for (server, disk) in std::mem::take(&mut self.disks).into_iter().enumerate() {
             scene.stage.wait_linked(server)?;
@@ -106,42 +106,43 @@ impl Strike for Power {
     }
 
     fn cells(&self) -> Row {
-        vec![("power lost within", Cell::Word(self.lost_within()))]
+        vec![("power lost within", Cell::Text(self.lost_within()))]
     }
 }
 
 /// See [`Fault::DeadDisk`](crate::rounds::fault::Fault::DeadDisk).
 pub struct DeadDisk {
     victim: Server,
-    lasts: Duration,
+    duration: Duration,
     disk: Option<Volume>,
 }
 
 impl DeadDisk {
-    pub fn draw(dice: &mut Dice) -> Self {
-        Self { victim: dice.victim(), lasts: dice.millis(200, 1200), disk: None }
+    pub fn draw(dice: &mut FaultRng) -> Self {
+        Self { victim: dice.victim(), duration: dice.millis(200, 1200), disk: None }
     }
 }
 
-impl Strike for DeadDisk {
-    fn says(&self) -> String {
-        format!("the disk of s{} fails for {} ms", self.victim + 1, self.lasts.as_millis())
+impl FaultInjection for DeadDisk {
+    fn describe(&self) -> String {
+        format!("the disk of s{} fails for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         let disk = give_disk(scene, self.victim)?;
-        scene.recorder.note(What::Down(self.victim));
+        scene.recorder.note(OpKind::Down(self.victim));
         disk.lose_power()?;
         self.disk = Some(disk);
         scene.note("the disk fails");
         Ok(())
     }
 
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         let server = scene.stage.server(self.victim)?;
         let what = format!("{} ends itself", server.name());
-        let how = until(&what, CONVERGE_MAX, || server.exit()?.ok_or_else(|| "it runs".into()))?;
-        server.logs("why", |line| line.contains("check the disk"))?;
+        let how =
+            until(&what, CONVERGE_MAX, || server.exit_status()?.ok_or_else(|| "it runs".into()))?;
+        server.wait_for_log("why", |line| line.contains("check the disk"))?;
         if how.success() {
             return Err("its disk failed, and it ended as if all were well".into());
         }
@@ -150,19 +151,19 @@ impl Strike for DeadDisk {
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
     fn ends_last(&self) -> bool {
         true
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         let disk = self.disk.take().ok_or("it has no disk of its own")?;
         disk.regain_power()?;
         scene.stage.start(self.victim)?;
-        scene.recorder.note(What::Up(self.victim));
+        scene.recorder.note(OpKind::Up(self.victim));
         scene.stage.wait_linked(self.victim)?;
         while_stopped(scene, self.victim, |stopped| move_back(stopped, disk))?;
         Ok(format!("s{} ended itself when its disk failed", self.victim + 1))

@@ -5,38 +5,38 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::Origin;
 use chatty_core::session::LinkState;
-use chatty_simulations::history::{Server, What};
+use chatty_simulations::history::{OpKind, Server};
 use nix::sys::signal::Signal;
 
-use crate::rounds::fault::{Dice, Scene, Strike};
-use crate::rounds::table::{Cell, Row};
+use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
+use crate::rounds::report::table::{Cell, Row};
 use crate::wait::until;
 
 /// Links to a silent server are closed within this time.
-const MISSED_MAX: Duration = Duration::from_secs(15);
+const DETECTION_MAX: Duration = Duration::from_secs(15);
 /// A server paused for longer than this is detected while it is paused.
-const MISSED_FROM: Duration = Duration::from_secs(6);
+const DETECTED_AFTER: Duration = Duration::from_secs(6);
 
 /// See [`Fault::Kill`](crate::rounds::fault::Fault::Kill).
 pub struct Kill {
     victim: Server,
-    lasts: Duration,
+    duration: Duration,
     name: Option<String>,
 }
 
 impl Kill {
-    pub fn draw(dice: &mut Dice) -> Self {
-        Self { victim: dice.victim(), lasts: dice.millis(200, 1200), name: None }
+    pub fn draw(dice: &mut FaultRng) -> Self {
+        Self { victim: dice.victim(), duration: dice.millis(200, 1200), name: None }
     }
 }
 
-impl Strike for Kill {
-    fn says(&self) -> String {
-        format!("s{} killed for {} ms", self.victim + 1, self.lasts.as_millis())
+impl FaultInjection for Kill {
+    fn describe(&self) -> String {
+        format!("s{} killed for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
-        scene.recorder.note(What::Down(self.victim));
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        scene.recorder.note(OpKind::Down(self.victim));
         let server = scene.stage.server(self.victim)?;
         server.kill()?;
         self.name = Some(server.name().to_owned());
@@ -44,38 +44,38 @@ impl Strike for Kill {
         Ok(())
     }
 
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         match scene.stage.status(self.victim) {
             Ok(_) => Err(format!("s{} is dead and answers", self.victim + 1)),
             Err(_) => Ok(()),
         }
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         scene.stage.start(self.victim)?;
-        scene.recorder.note(What::Up(self.victim));
+        scene.recorder.note(OpKind::Up(self.victim));
         Ok(format!("s{} ended by SIGKILL", self.victim + 1))
     }
 
     fn cells(&self) -> Row {
         let killed = self.name.clone().unwrap_or_else(|| "?".into());
-        vec![("killed", Cell::Word(killed))]
+        vec![("killed", Cell::Text(killed))]
     }
 }
 
 /// See [`Fault::KillAll`](crate::rounds::fault::Fault::KillAll).
 pub struct KillAll {
-    lasts: Duration,
+    duration: Duration,
     within: Option<Duration>,
 }
 
 impl KillAll {
-    pub fn draw(dice: &mut Dice) -> Self {
-        Self { lasts: dice.millis(0, 500), within: None }
+    pub fn draw(dice: &mut FaultRng) -> Self {
+        Self { duration: dice.millis(0, 500), within: None }
     }
 
     fn killed_within(&self) -> String {
@@ -83,36 +83,36 @@ impl KillAll {
     }
 }
 
-impl Strike for KillAll {
-    fn says(&self) -> String {
-        format!("all killed for {} ms", self.lasts.as_millis())
+impl FaultInjection for KillAll {
+    fn describe(&self) -> String {
+        format!("all killed for {} ms", self.duration.as_millis())
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         let all = 0..scene.stage.servers.len();
-        all.for_each(|server| scene.recorder.note(What::Down(server)));
+        all.for_each(|server| scene.recorder.note(OpKind::Down(server)));
         let from = Instant::now();
         scene.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
         self.within = Some(from.elapsed());
         scene.note("all are dead");
-        scene.stage.servers.iter_mut().try_for_each(|server| server.is_killed())
+        scene.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
     }
 
-    fn shows(&mut self, _scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         scene.stage.start_all()?;
-        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(What::Up(server)));
+        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(OpKind::Up(server)));
         Ok(format!("all ended by SIGKILL within {}", self.killed_within()))
     }
 
-    fn leaves_another(&self) -> bool {
+    fn allows_failover(&self) -> bool {
         false
     }
 
@@ -121,17 +121,17 @@ impl Strike for KillAll {
     }
 
     fn cells(&self) -> Row {
-        vec![("killed within", Cell::Word(self.killed_within()))]
+        vec![("killed within", Cell::Text(self.killed_within()))]
     }
 }
 
 /// See [`Fault::Stop`](crate::rounds::fault::Fault::Stop).
 pub struct Stop {
     victim: Server,
-    lasts: Duration,
+    duration: Duration,
     from: Option<Instant>,
     /// Its CPU time when it was paused.
-    worked: u64,
+    cpu_ticks: u64,
     missed: bool,
 }
 
@@ -141,7 +141,7 @@ struct Stat {
     /// The state letter.
     state: char,
     /// Its CPU time in kernel ticks.
-    worked: u64,
+    cpu_ticks: u64,
 }
 
 impl Stat {
@@ -150,19 +150,19 @@ impl Stat {
         let mut fields = line.rsplit(") ").next()?.split(' ');
         let state = fields.next()?.chars().next()?;
         let mut times = fields.skip(10).map(str::parse::<u64>);
-        Some(Self { state, worked: times.next()?.ok()? + times.next()?.ok()? })
+        Some(Self { state, cpu_ticks: times.next()?.ok()? + times.next()?.ok()? })
     }
 }
 
 impl Stop {
     /// Picks a pause that is usually too short to be detected, and sometimes much longer.
-    pub fn draw(dice: &mut Dice) -> Self {
+    pub fn draw(dice: &mut FaultRng) -> Self {
         let most = if dice.one_in(3) { 20_000 } else { 5000 };
         let (victim, lasts) = (dice.victim(), dice.millis(1000, most));
-        Self { victim, lasts, from: None, worked: 0, missed: false }
+        Self { victim, duration: lasts, from: None, cpu_ticks: 0, missed: false }
     }
 
-    fn stat(&self, scene: &mut Scene<'_>) -> Result<Stat, String> {
+    fn stat(&self, scene: &mut RoundContext<'_>) -> Result<Stat, String> {
         let pid = scene.stage.server(self.victim)?.pid()?;
         let file = format!("/proc/{pid}/stat");
         let stat = fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
@@ -170,33 +170,34 @@ impl Stop {
     }
 }
 
-impl Strike for Stop {
-    fn says(&self) -> String {
-        format!("s{} stands still for {} ms", self.victim + 1, self.lasts.as_millis())
+impl FaultInjection for Stop {
+    fn describe(&self) -> String {
+        format!("s{} stands still for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         scene.stage.server(self.victim)?.signal(Signal::SIGSTOP)?;
         self.from = Some(Instant::now());
         scene.note(format!("s{} stands still", self.victim + 1));
         Ok(())
     }
 
-    fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
-        let stat = until("the process stands still", MISSED_MAX, || match self.stat(scene)? {
-            stat if stat.state == 'T' => Ok(stat),
-            other => Err(format!("its state is {other:?}")),
-        })?;
-        self.worked = stat.worked;
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        let stat =
+            until("the process stands still", DETECTION_MAX, || match self.stat(scene)? {
+                stat if stat.state == 'T' => Ok(stat),
+                other => Err(format!("its state is {other:?}")),
+            })?;
+        self.cpu_ticks = stat.cpu_ticks;
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn duration(&self) -> Duration {
+        self.duration
     }
 
-    fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String> {
-        if self.lasts > MISSED_FROM {
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+        if self.duration > DETECTED_AFTER {
             let name = scene.stage.name(self.victim).to_owned();
             let is_missed = |server| {
                 let status = scene.stage.status(server)?;
@@ -211,7 +212,7 @@ impl Strike for Stop {
                 return Err(format!("{name} stands still and nobody misses it"));
             }
         }
-        let before = Stat { state: 'T', worked: self.worked };
+        let before = Stat { state: 'T', cpu_ticks: self.cpu_ticks };
         let stood = match self.stat(scene)? {
             stat if stat == before => self.from.map(|from| from.elapsed()).unwrap_or_default(),
             other => return Err(format!("{other:?}, not {before:?}: something let it go on")),
@@ -229,39 +230,39 @@ pub struct RollingRestart {
     runs: Vec<(Origin, Origin)>,
 }
 
-impl Strike for RollingRestart {
-    fn says(&self) -> String {
+impl FaultInjection for RollingRestart {
+    fn describe(&self) -> String {
         "all drained and started, one after the other".into()
     }
 
-    fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         for server in 0..scene.stage.servers.len() {
             for every in 0..scene.stage.servers.len() {
                 scene.stage.wait_linked(every)?;
             }
             let before = scene.stage.status(server)?.origin;
             scene.stage.drain(server)?;
-            scene.recorder.note(What::Down(server));
+            scene.recorder.note(OpKind::Down(server));
             scene.stage.start(server)?;
-            scene.recorder.note(What::Up(server));
+            scene.recorder.note(OpKind::Up(server));
             scene.note(format!("s{} is restarted", server + 1));
             self.runs.push((before, scene.stage.status(server)?.origin));
         }
         Ok(())
     }
 
-    fn shows(&mut self, _scene: &mut Scene<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
         if self.runs.iter().any(|(before, after)| before == after) {
             return Err("a server goes on with the run that it had before its restart".into());
         }
         Ok(())
     }
 
-    fn lasts(&self) -> Duration {
+    fn duration(&self) -> Duration {
         Duration::ZERO
     }
 
-    fn heal(&mut self, _scene: &mut Scene<'_>) -> Result<String, String> {
+    fn heal(&mut self, _scene: &mut RoundContext<'_>) -> Result<String, String> {
         Ok(format!("{} servers run anew", self.runs.len()))
     }
 }
@@ -273,7 +274,7 @@ mod tests {
     #[test]
     fn stat_is_parsed_after_the_process_name() {
         let line = "4711 (a (b) c) T 1 4711 4711 0 -1 4194560 312 0 0 0 17 5 0 0 20 0 4 0 99";
-        assert_eq!(Stat::parse(line), Some(Stat { state: 'T', worked: 22 }));
+        assert_eq!(Stat::parse(line), Some(Stat { state: 'T', cpu_ticks: 22 }));
         assert_eq!(Stat::parse("4711 (short) T 1 4711"), None);
         let own = fs::read_to_string("/proc/self/stat").expect("it is there");
         assert!(Stat::parse(&own).is_some(), "{own}");

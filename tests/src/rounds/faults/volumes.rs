@@ -5,11 +5,11 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use chatty_simulations::history::{Server, What};
+use chatty_simulations::history::{OpKind, Server};
 
-use crate::rounds::fault::Scene;
+use crate::rounds::fault::RoundContext;
 use crate::server::Server as Process;
-use crate::system::{at, copy_folder, output, succeed};
+use crate::system::{copy_folder, output, succeed, with_path};
 
 /// The size of a small volume.
 const SMALL_MIB: u32 = 160;
@@ -41,8 +41,8 @@ impl Volume {
     /// # Errors
     /// A system command failed.
     pub fn on_disk(mount_at: &Path, image: PathBuf, mib: u64) -> Result<Self, String> {
-        let file = File::create(&image).map_err(at(&image))?;
-        file.set_len(mib << 20).map_err(at(&image))?;
+        let file = File::create(&image).map_err(with_path(&image))?;
+        file.set_len(mib << 20).map_err(with_path(&image))?;
         succeed(Command::new("mkfs.ext4").args(["-q", "-F"]).arg(&image))?;
         let volume = Self { at: mount_at.into(), image: Some(image) };
         volume.mount()?;
@@ -69,10 +69,12 @@ impl Volume {
         // Fill it completely, whatever else is written meanwhile.
         let bytes = if left_mib == 0 { u64::MAX } else { free.saturating_sub(left_mib << 20) };
         let file = self.filler();
-        let mut filler = File::create(&file).map_err(at(&file))?;
+        let mut filler = File::create(&file).map_err(with_path(&file))?;
         match io::copy(&mut io::repeat(0).take(bytes), &mut filler) {
-            Err(error) if error.kind() != io::ErrorKind::StorageFull => Err(at(&file)(error)),
-            _ => filler.metadata().map(|filler| filler.len()).map_err(at(&file)),
+            Err(error) if error.kind() != io::ErrorKind::StorageFull => {
+                Err(with_path(&file)(error))
+            }
+            _ => filler.metadata().map(|filler| filler.len()).map_err(with_path(&file)),
         }
     }
 
@@ -81,7 +83,7 @@ impl Volume {
     /// # Errors
     /// It was not filled.
     pub fn empty(&self) -> Result<(), String> {
-        fs::remove_file(self.filler()).map_err(at(&self.filler()))
+        fs::remove_file(self.filler()).map_err(with_path(&self.filler()))
     }
 
     /// Simulates a power loss: unsynced data never reaches the disk, and every access fails.
@@ -121,20 +123,20 @@ impl Drop for Volume {
 /// # Errors
 /// A step failed.
 pub fn while_stopped<T>(
-    scene: &mut Scene<'_>,
+    scene: &mut RoundContext<'_>,
     server: Server,
     act: impl FnOnce(&Process) -> Result<T, String>,
 ) -> Result<T, String> {
-    scene.recorder.note(What::Down(server));
+    scene.recorder.note(OpKind::Down(server));
     let stopped = scene.stage.server(server)?;
     stopped.stop()?;
     let done = act(stopped)?;
     scene.stage.start(server)?;
-    scene.recorder.note(What::Up(server));
+    scene.recorder.note(OpKind::Up(server));
     Ok(done)
 }
 
-fn kept(data: &Path) -> PathBuf {
+fn original_path(data: &Path) -> PathBuf {
     data.with_extension("kept")
 }
 
@@ -147,10 +149,10 @@ pub fn move_onto(
     mount: impl FnOnce(&Path) -> Result<Volume, String>,
 ) -> Result<Volume, String> {
     let data = &server.data();
-    fs::rename(data, kept(data)).map_err(at(data))?;
-    fs::create_dir(data).map_err(at(data))?;
+    fs::rename(data, original_path(data)).map_err(with_path(data))?;
+    fs::create_dir(data).map_err(with_path(data))?;
     let volume = mount(data)?;
-    copy_folder(&kept(data).join("."), data)?;
+    copy_folder(&original_path(data).join("."), data)?;
     // Data that was durable before must be durable on this disk too.
     succeed(Command::new("sync").arg("--file-system").arg(data))?;
     Ok(volume)
@@ -162,12 +164,12 @@ pub fn move_onto(
 /// A system command failed.
 pub fn move_back(server: &Process, volume: Volume) -> Result<(), String> {
     let data = &server.data();
-    let kept = kept(data);
-    fs::remove_dir_all(&kept).map_err(at(&kept))?;
+    let kept = original_path(data);
+    fs::remove_dir_all(&kept).map_err(with_path(&kept))?;
     copy_folder(data, &kept)?;
     drop(volume);
-    fs::remove_dir(data).map_err(at(data))?;
-    fs::rename(&kept, data).map_err(at(&kept))
+    fs::remove_dir(data).map_err(with_path(data))?;
+    fs::rename(&kept, data).map_err(with_path(&kept))
 }
 
 fn small_reserve() -> String {
@@ -179,7 +181,7 @@ fn small_reserve() -> String {
 /// # Errors
 /// A system command failed. This needs root or `unshare -rm`.
 pub fn move_onto_small(server: &Process) -> Result<Volume, String> {
-    server.change(USUAL_RESERVE, &small_reserve())?;
+    server.edit_config(USUAL_RESERVE, &small_reserve())?;
     move_onto(server, |data| Volume::in_memory(data, SMALL_MIB))
 }
 
@@ -188,6 +190,6 @@ pub fn move_onto_small(server: &Process) -> Result<Volume, String> {
 /// # Errors
 /// A system command failed.
 pub fn move_back_from_small(server: &Process, volume: Volume) -> Result<(), String> {
-    server.change(&small_reserve(), USUAL_RESERVE)?;
+    server.edit_config(&small_reserve(), USUAL_RESERVE)?;
     move_back(server, volume)
 }

@@ -22,11 +22,11 @@ use nix::sys::socket::{
 use tokio::net::UdpSocket;
 use tokio::sync::Notify;
 
-pub use queue::{Counts, Ends, Way};
+pub use queue::{PathEnds, PathProfile, RelayCounts};
 
 use self::queue::{Packet, Queue};
-use super::machines::{Detour, PORT, RELAY};
-use super::place::Place;
+use super::clients::runtime::NetRuntime;
+use super::network::{PORT, RELAY, RelayRoute};
 use crate::wait::until;
 
 /// The socket buffer size for bursts. A relay that lost packets would be a fault of its own.
@@ -37,9 +37,9 @@ const EMPTY_MAX: Duration = Duration::from_secs(10);
 /// The relay and the paths routed through it. Dropping it restores the direct routes and discards
 /// queued packets.
 pub struct Relay {
-    detours: Vec<Detour>,
+    detours: Vec<RelayRoute>,
     hub: Arc<Hub>,
-    place: Place,
+    runtime: NetRuntime,
 }
 
 impl Relay {
@@ -47,8 +47,8 @@ impl Relay {
     ///
     /// # Errors
     /// Its namespace cannot be entered.
-    pub fn begin(seed: u64) -> Result<Self, String> {
-        let place = Place::in_namespace(RELAY)?;
+    pub fn start(seed: u64) -> Result<Self, String> {
+        let place = NetRuntime::in_namespace(RELAY)?;
         let hub = Arc::new(Hub {
             began: Instant::now(),
             queue: Mutex::new(Queue::new(seed)),
@@ -56,7 +56,7 @@ impl Relay {
             news: Notify::new(),
         });
         place.spawn(hub.clone().send_all());
-        Ok(Self { detours: Vec::new(), hub, place })
+        Ok(Self { detours: Vec::new(), hub, runtime: place })
     }
 
     /// Routes the packets from `machine`, which has the first address of `ends`, to the second
@@ -65,16 +65,16 @@ impl Relay {
     ///
     /// # Errors
     /// A system call or command failed.
-    pub fn lead(&mut self, machine: &str, ends: Ends, way: Way) -> Result<(), String> {
+    pub fn route(&mut self, machine: &str, ends: PathEnds, way: PathProfile) -> Result<(), String> {
         self.hub.queue().open(ends, way);
         let (hub, to) = (self.hub.clone(), SocketAddrV4::new(ends.1, PORT));
-        self.place.run(async move { hub.socket(to).map(drop) })??;
-        self.detours.push(Detour::begin(machine, ends.1)?);
+        self.runtime.run(async move { hub.socket(to).map(drop) })??;
+        self.detours.push(RelayRoute::install(machine, ends.1)?);
         Ok(())
     }
 
     /// The counts for each path.
-    pub fn counts(&self) -> Vec<(Ends, Counts)> {
+    pub fn counts(&self) -> Vec<(PathEnds, RelayCounts)> {
         self.hub.queue().counts().collect()
     }
 
@@ -120,14 +120,14 @@ impl Hub {
         if let Some(socket) = sockets.get(&end) {
             return Ok(socket.clone());
         }
-        let bound = foreign(end).and_then(UdpSocket::from_std);
+        let bound = bind_transparent(end).and_then(UdpSocket::from_std);
         let socket = Arc::new(bound.map_err(|error| format!("the relay's socket {end}: {error}"))?);
         sockets.insert(end, socket.clone());
-        tokio::spawn(self.clone().take_all(end, socket.clone()));
+        tokio::spawn(self.clone().receive_all(end, socket.clone()));
         Ok(socket)
     }
 
-    async fn take_all(self: Arc<Self>, end: SocketAddrV4, socket: Arc<UdpSocket>) {
+    async fn receive_all(self: Arc<Self>, end: SocketAddrV4, socket: Arc<UdpSocket>) {
         let mut buffer = vec![0; 1 << 16];
         loop {
             match socket.recv_from(&mut buffer).await {
@@ -178,7 +178,7 @@ impl Hub {
 }
 
 /// Binds a socket to another host's address.
-fn foreign(end: SocketAddrV4) -> std::io::Result<StdSocket> {
+fn bind_transparent(end: SocketAddrV4) -> std::io::Result<StdSocket> {
     let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
     let made = socket(AddressFamily::Inet, SockType::Datagram, flags, None)?;
     setsockopt(&made, sockopt::IpTransparent, &true)?;

@@ -12,7 +12,7 @@ pub const QUEUE_MAX: usize = 10_000;
 
 /// How the packets of one path are treated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Way {
+pub struct PathProfile {
     /// The minimum delay.
     pub base: Duration,
     /// The maximum random extra delay.
@@ -25,7 +25,7 @@ pub struct Way {
     pub doubled_percent: u64,
 }
 
-impl Way {
+impl PathProfile {
     fn draw(&self, rng: &mut Rng) -> Duration {
         let micros = u64::try_from(self.jitter.as_micros()).unwrap_or(u64::MAX);
         let delay = self.base + Duration::from_micros(rng.below(micros.saturating_add(1)));
@@ -34,13 +34,13 @@ impl Way {
 }
 
 /// The source and destination addresses of a path.
-pub type Ends = (Ipv4Addr, Ipv4Addr);
+pub type PathEnds = (Ipv4Addr, Ipv4Addr);
 
 /// The relay's statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct RelayCounts {
     /// Forwarded packets, including copies.
-    pub left: u64,
+    pub forwarded: u64,
     /// Their total delay.
     pub delay: Duration,
     /// Those that left after a packet that arrived later.
@@ -51,17 +51,19 @@ pub struct Counts {
     pub dropped: u64,
 }
 
-impl Counts {
+impl RelayCounts {
     /// The mean delay.
     pub fn mean(&self) -> Duration {
-        self.delay.checked_div(u32::try_from(self.left).unwrap_or(u32::MAX)).unwrap_or_default()
+        self.delay
+            .checked_div(u32::try_from(self.forwarded).unwrap_or(u32::MAX))
+            .unwrap_or_default()
     }
 }
 
-impl std::iter::Sum for Counts {
+impl std::iter::Sum for RelayCounts {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, one| Self {
-            left: sum.left + one.left,
+            forwarded: sum.forwarded + one.forwarded,
             delay: sum.delay + one.delay,
             overtaken: sum.overtaken + one.overtaken,
             doubled: sum.doubled + one.doubled,
@@ -79,21 +81,21 @@ pub struct Packet {
     pub to: SocketAddrV4,
     /// The payload.
     pub bytes: Vec<u8>,
-    came: Time,
+    arrived_at: Time,
     /// The arrival number. A copy has its own.
     number: u64,
 }
 
 struct Lane {
-    way: Way,
-    counts: Counts,
+    way: PathProfile,
+    counts: RelayCounts,
     /// The highest number forwarded so far.
     newest: u64,
 }
 
 /// The queued packets of all paths.
 pub struct Queue {
-    lanes: BTreeMap<Ends, Lane>,
+    lanes: BTreeMap<PathEnds, Lane>,
     waiting: BTreeMap<(Time, u64), Packet>,
     rng: Rng,
     next: u64,
@@ -106,12 +108,12 @@ impl Queue {
     }
 
     /// Sets how packets between these ends are treated.
-    pub fn open(&mut self, ends: Ends, way: Way) {
-        self.lanes.insert(ends, Lane { way, counts: Counts::default(), newest: 0 });
+    pub fn open(&mut self, ends: PathEnds, way: PathProfile) {
+        self.lanes.insert(ends, Lane { way, counts: RelayCounts::default(), newest: 0 });
     }
 
     /// The counts for each path.
-    pub fn counts(&self) -> impl Iterator<Item = (Ends, Counts)> {
+    pub fn counts(&self) -> impl Iterator<Item = (PathEnds, RelayCounts)> {
         self.lanes.iter().map(|(ends, lane)| (*ends, lane.counts))
     }
 
@@ -133,7 +135,7 @@ impl Queue {
             let at = now + lane.way.draw(&mut self.rng);
             let number = self.next;
             self.next += 1;
-            let packet = Packet { from, to, bytes: bytes.to_vec(), came: now, number };
+            let packet = Packet { from, to, bytes: bytes.to_vec(), arrived_at: now, number };
             self.waiting.insert((at, number), packet);
         }
     }
@@ -148,8 +150,8 @@ impl Queue {
         let first = self.waiting.first_entry().filter(|first| first.key().0 <= now)?;
         let packet = first.remove();
         if let Some(lane) = self.lanes.get_mut(&(*packet.from.ip(), *packet.to.ip())) {
-            lane.counts.left += 1;
-            lane.counts.delay += now.since(packet.came);
+            lane.counts.forwarded += 1;
+            lane.counts.delay += now.since(packet.arrived_at);
             lane.counts.overtaken += u64::from(packet.number < lane.newest);
             lane.newest = lane.newest.max(packet.number);
         }
@@ -168,8 +170,8 @@ mod tests {
         Time::from_micros(ms * 1000)
     }
 
-    const fn way(base: u64, jitter: u64) -> Way {
-        Way {
+    const fn way(base: u64, jitter: u64) -> PathProfile {
+        PathProfile {
             base: Duration::from_millis(base),
             jitter: Duration::from_millis(jitter),
             held_percent: 0,
@@ -178,7 +180,7 @@ mod tests {
         }
     }
 
-    fn queue(way: Way) -> Queue {
+    fn queue(way: PathProfile) -> Queue {
         let mut queue = Queue::new(7);
         queue.open((ONE, OTHER), way);
         queue
@@ -203,7 +205,7 @@ mod tests {
     }
 
     /// Sends this many packets, one per millisecond, and returns the result.
-    fn passed(way: Way, count: u32) -> (Vec<(Time, u32)>, Counts) {
+    fn passed(way: PathProfile, count: u32) -> (Vec<(Time, u32)>, RelayCounts) {
         let mut queue = queue(way);
         (0..count).for_each(|n| push(&mut queue, ms(u64::from(n)), n));
         let left = drain(&mut queue);
@@ -216,9 +218,12 @@ mod tests {
         let expected: Vec<_> = (0..100).map(|n| (ms(u64::from(n) + 150), n)).collect();
         assert_eq!(left, expected);
         let delay = Duration::from_millis(150);
-        assert_eq!(counts, Counts { left: 100, delay: delay * 100, ..Counts::default() });
+        assert_eq!(
+            counts,
+            RelayCounts { forwarded: 100, delay: delay * 100, ..RelayCounts::default() }
+        );
         assert_eq!(counts.mean(), delay);
-        assert_eq!(Counts::default().mean(), Duration::ZERO);
+        assert_eq!(RelayCounts::default().mean(), Duration::ZERO);
     }
 
     #[test]
@@ -236,7 +241,7 @@ mod tests {
 
     #[test]
     fn a_share_is_held_and_overtaken_by_the_others() {
-        let (left, counts) = passed(Way { held_percent: 10, ..way(5, 0) }, 1000);
+        let (left, counts) = passed(PathProfile { held_percent: 10, ..way(5, 0) }, 1000);
         let held = left.iter().filter(|(at, n)| *at == ms(u64::from(*n) + 205)).count();
         assert!((70..130).contains(&held), "{held}");
         let at_once = left.iter().filter(|(at, n)| *at == ms(u64::from(*n) + 5)).count();
@@ -247,9 +252,12 @@ mod tests {
 
     #[test]
     fn a_share_is_duplicated() {
-        let (left, counts) = passed(Way { doubled_percent: 20, ..way(5, 30) }, 1000);
+        let (left, counts) = passed(PathProfile { doubled_percent: 20, ..way(5, 30) }, 1000);
         assert!((160..240).contains(&counts.doubled), "{counts:?}");
-        assert_eq!((left.len() as u64, counts.left), (1000 + counts.doubled, counts.left));
+        assert_eq!(
+            (left.len() as u64, counts.forwarded),
+            (1000 + counts.doubled, counts.forwarded)
+        );
         let texts: std::collections::BTreeSet<_> = left.iter().map(|(_, n)| *n).collect();
         assert_eq!(texts.len(), 1000, "nothing is lost");
     }

@@ -12,7 +12,7 @@ use chatty_core::id::{DeviceId, Mid};
 use chatty_core::session::check_room;
 use clap::{Parser, Subcommand, ValueEnum};
 
-use crate::{Trouble, out};
+use crate::{Trouble, output::printer};
 
 /// The chatty client. Run it without a command to chat in this terminal.
 #[derive(Debug, Parser)]
@@ -199,7 +199,7 @@ pub enum Command {
     /// Make a moderator a regular member again.
     Deop(InRoom),
     #[command(flatten)]
-    Order(crate::moderation::Order),
+    Order(crate::commands::moderation::ModerationCommand),
     /// Show or set a room's topic.
     Topic {
         /// The room's name.
@@ -273,7 +273,7 @@ pub enum Command {
     /// List or revoke invitations.
     ///
     /// You see your own invitations and those to rooms that you moderate. The owner sees all.
-    Invitations(crate::invitations::Options),
+    Invitations(crate::commands::invitations::Options),
     /// Show the chat's name, or set it if you are the owner.
     ChatName {
         /// The new name, which the web app and invitations show. An empty one removes it.
@@ -464,7 +464,7 @@ impl Args {
             None => IdentityAt::StateFolder,
         };
         if self.nick.is_none() && self.identity.is_none() && identity::known_nick().is_none() {
-            out::note(
+            printer::note(
                 "You have no login name here, so you appear as a guest. Choose a name with --nick.",
             );
         }

@@ -1,30 +1,12 @@
 //! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/user-guide.md`.
 
-mod accounts;
+mod commands;
 mod args;
 mod bench;
-mod clock;
-mod commands;
-mod invitations;
-mod lines;
-mod link;
-mod moderation;
-mod names;
-mod newcomer;
-mod objects;
-mod out;
-mod owner;
-mod password;
-mod patience;
-mod pins;
+mod output;
 mod piped;
 mod plain;
-mod reset;
-mod send;
-mod status;
-mod tail;
 mod terminal;
-mod verify;
 
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
@@ -34,7 +16,7 @@ use chatty_core::types::secret::Secret;
 use clap::Parser as _;
 
 use args::{Args, Command, InRoom};
-use commands::Run;
+use commands::run::CommandContext;
 
 /// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/performance.md`.
 #[global_allocator]
@@ -73,11 +55,11 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(Trouble::Silent) => ExitCode::FAILURE,
         Err(Trouble::Say(text)) => {
-            out::complain(&text);
+            output::printer::print_error(&text);
             ExitCode::FAILURE
         }
         Err(Trouble::Usage(text)) => {
-            out::complain(&text);
+            output::printer::print_error(&text);
             ExitCode::from(2)
         }
     }
@@ -91,19 +73,19 @@ fn has_person() -> bool {
 async fn run(args: Args) -> Result<(), Trouble> {
     args.outbox()?;
     // A link includes its cluster's address.
-    let (cluster, secret) = match link::given(&args)? {
+    let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
         None => (args.cluster()?, Secret::default()),
     };
-    let run = Run::new(args, cluster);
+    let run = CommandContext::new(args, cluster);
     match &run.args.command {
-        Some(Command::Accept { from, .. }) if reset::target(&secret).is_ok() => {
-            return reset::accept(&run, secret, from.file()).await;
+        Some(Command::Accept { from, .. }) if commands::password_reset::target(&secret).is_ok() => {
+            return commands::password_reset::accept(&run, secret, from.file()).await;
         }
         Some(Command::Accept { .. } | Command::Own { .. }) if has_person() => {
-            newcomer::offer_login(&run, Some(&secret)).await?;
+            commands::login_prompt::offer_login(&run, Some(&secret)).await?;
         }
-        None if has_person() => newcomer::offer_login(&run, None).await?,
+        None if has_person() => commands::login_prompt::offer_login(&run, None).await?,
         _ => {}
     }
     carry_out(&run, secret).await?;
@@ -111,81 +93,95 @@ async fn run(args: Args) -> Result<(), Trouble> {
     Ok(())
 }
 
-async fn carry_out(run: &Run, secret: Secret) -> Result<(), Trouble> {
+async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
     let (args, cluster, out) = (&run.args, &run.cluster, run.out);
     match &args.command {
         None if !has_person() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,
         None => terminal::run(args, cluster).await,
-        Some(Command::Join { room, last }) => commands::join(run, room, *last).await,
-        Some(Command::Leave { room }) => commands::leave(run, room).await,
-        Some(Command::New { room }) => names::make(run, room).await,
-        Some(Command::Rename { room, new }) => names::rename(run, room, new).await,
-        Some(Command::Delete { room }) => names::delete(run, room).await,
-        Some(Command::Nick { new }) => commands::nick(run, new).await,
+        Some(Command::Join { room, last }) => commands::run::join(run, room, *last).await,
+        Some(Command::Leave { room }) => commands::run::leave(run, room).await,
+        Some(Command::New { room }) => commands::rooms::create(run, room).await,
+        Some(Command::Rename { room, new }) => commands::rooms::rename(run, room, new).await,
+        Some(Command::Delete { room }) => commands::rooms::delete(run, room).await,
+        Some(Command::Nick { new }) => commands::run::nick(run, new).await,
         Some(Command::Register { name, from }) => {
-            accounts::register(run, name.as_deref(), from.file()).await
+            commands::accounts::register(run, name.as_deref(), from.file()).await
         }
-        Some(Command::Login { name, from }) => accounts::login(run, name, from.file()).await,
-        Some(Command::Password { from }) => accounts::password(run, from.file()).await,
-        Some(Command::Devices { take_back }) => accounts::devices(run, *take_back).await,
+        Some(Command::Login { name, from }) => {
+            commands::accounts::login(run, name, from.file()).await
+        }
+        Some(Command::Password { from }) => commands::accounts::password(run, from.file()).await,
+        Some(Command::Devices { take_back }) => commands::accounts::devices(run, *take_back).await,
         Some(Command::Send { room, text, stdin: true, level }) => {
             debug_assert!(text.is_none());
-            send::stdin(run, room, (*level).into()).await
+            commands::send::stdin(run, room, (*level).into()).await
         }
         Some(Command::Send { room, text, stdin: false, level }) => {
             let text = text.as_deref().unwrap_or_default();
-            send::one(run, room, text, (*level).into()).await
+            commands::send::one(run, room, text, (*level).into()).await
         }
-        Some(Command::Dm { whom, text }) => send::dm(run, whom, text).await,
+        Some(Command::Dm { whom, text }) => commands::send::dm(run, whom, text).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
-            tail::run(run, rooms, *last, *until_idle).await
+            commands::tail::run(run, rooms, *last, *until_idle).await
         }
-        Some(Command::History { room, last }) => commands::history(run, room, *last).await,
-        Some(Command::Rooms) => commands::rooms(run).await,
-        Some(Command::Who { room }) => commands::who(run, room).await,
+        Some(Command::History { room, last }) => commands::run::history(run, room, *last).await,
+        Some(Command::Rooms) => commands::run::rooms(run).await,
+        Some(Command::Who { room }) => commands::run::who(run, room).await,
         Some(Command::Kick { room, whom, reason }) => {
-            commands::kick(run, room, whom, reason.as_deref()).await
+            commands::run::kick(run, room, whom, reason.as_deref()).await
         }
-        Some(Command::Op(InRoom { room, whom })) => commands::role(run, room, whom, Rank::Op).await,
+        Some(Command::Op(InRoom { room, whom })) => {
+            commands::run::role(run, room, whom, Rank::Op).await
+        }
         Some(Command::Deop(InRoom { room, whom })) => {
-            commands::role(run, room, whom, Rank::Member).await
+            commands::run::role(run, room, whom, Rank::Member).await
         }
-        Some(Command::Order(order)) => moderation::run(run, order).await,
-        Some(Command::Topic { room, text }) => commands::topic(run, room, text.as_deref()).await,
+        Some(Command::Order(order)) => commands::moderation::run(run, order).await,
+        Some(Command::Topic { room, text }) => {
+            commands::run::topic(run, room, text.as_deref()).await
+        }
         Some(Command::Pin { room, message }) => {
-            pins::place(run, room, *message, pins::Place::Up).await
+            commands::pins::set_pin(run, room, *message, commands::pins::Place::Up).await
         }
         Some(Command::Unpin { room, message }) => {
-            pins::place(run, room, *message, pins::Place::Down).await
+            commands::pins::set_pin(run, room, *message, commands::pins::Place::Down).await
         }
-        Some(Command::Pins { room }) => pins::list(run, room).await,
+        Some(Command::Pins { room }) => commands::pins::list(run, room).await,
         Some(Command::Keep { room, days, messages, .. }) => {
-            commands::keep(run, room, *days, *messages).await
+            commands::run::keep(run, room, *days, *messages).await
         }
-        Some(Command::Own { .. }) => link::own(run, secret).await,
-        Some(Command::Accept { .. }) => link::accept(run, secret).await,
+        Some(Command::Own { .. }) => commands::links::own(run, secret).await,
+        Some(Command::Accept { .. }) => commands::links::accept(run, secret).await,
         Some(Command::Invite { room, days, people }) => {
-            invitations::invite(run, room.as_deref(), *days, *people).await
+            commands::invitations::invite(run, room.as_deref(), *days, *people).await
         }
-        Some(Command::Invitations(options)) => invitations::run(run, options).await,
-        Some(Command::ChatName { name }) => invitations::chat_name(run, name.as_deref()).await,
-        Some(Command::People { rooms: true }) => owner::rooms(run).await,
-        Some(Command::People { rooms: false }) => owner::people(run).await,
-        Some(Command::Suspend { whom, end: true, .. }) => owner::readmit(run, whom).await,
+        Some(Command::Invitations(options)) => commands::invitations::run(run, options).await,
+        Some(Command::ChatName { name }) => {
+            commands::invitations::chat_name(run, name.as_deref()).await
+        }
+        Some(Command::People { rooms: true }) => commands::admin::rooms(run).await,
+        Some(Command::People { rooms: false }) => commands::admin::people(run).await,
+        Some(Command::Suspend { whom, end: true, .. }) => commands::admin::readmit(run, whom).await,
         Some(Command::Suspend { whom, reason, days, end: false }) => {
-            owner::suspend(run, whom, *days, reason.as_deref()).await
+            commands::admin::suspend(run, whom, *days, reason.as_deref()).await
         }
-        Some(Command::ResetPassword { whom }) => reset::make_link(run, whom).await,
-        Some(Command::Free { whom }) => owner::free(run, whom).await,
+        Some(Command::ResetPassword { whom }) => {
+            commands::password_reset::make_link(run, whom).await
+        }
+        Some(Command::Free { whom }) => commands::admin::free(run, whom).await,
         Some(Command::Appoint { first, whom, office }) => {
-            owner::appoint(run, first, whom.as_deref(), *office).await
+            commands::admin::appoint(run, first, whom.as_deref(), *office).await
         }
         Some(Command::Status { strict }) => {
-            let needed = if *strict { status::Needed::All } else { status::Needed::One };
-            status::run(cluster, out, needed).await
+            let needed = if *strict {
+                commands::status::HealthRequirement::All
+            } else {
+                commands::status::HealthRequirement::One
+            };
+            commands::status::run(cluster, out, needed).await
         }
-        Some(Command::Verify) => verify::run(cluster, out).await,
+        Some(Command::Verify) => commands::verify::run(cluster, out).await,
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }
 }

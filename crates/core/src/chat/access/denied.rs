@@ -1,6 +1,6 @@
 //! Messages for denied requests. They reveal no more about a room than the user is allowed to know.
 
-use super::{Deed, Footing};
+use super::{AccessLevel, Permission};
 use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::{Door, Writers};
@@ -9,31 +9,31 @@ use crate::wire::session::Why;
 
 /// The details of a kick or ban.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Out {
+pub(crate) struct Removal {
     pub(crate) by: String,
     pub(crate) reason: String,
-    pub(crate) ban: Option<Left>,
+    pub(crate) ban: Option<BanRemaining>,
 }
 
 /// How much longer a ban lasts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Left {
+pub(crate) enum BanRemaining {
     Ms(u64),
-    ForGood,
+    Permanent,
 }
 
-impl Left {
+impl BanRemaining {
     /// Converts from milliseconds; 0 means permanent.
     pub(crate) const fn of(ms: u64) -> Self {
-        if ms == 0 { Self::ForGood } else { Self::Ms(ms) }
+        if ms == 0 { Self::Permanent } else { Self::Ms(ms) }
     }
 }
 
-impl std::fmt::Display for Left {
+impl std::fmt::Display for BanRemaining {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         const MINUTE: u64 = 60_000;
         let (count, unit) = match self {
-            Self::ForGood => return f.write_str("permanently"),
+            Self::Permanent => return f.write_str("permanently"),
             Self::Ms(ms) => match ms.div_ceil(MINUTE) {
                 minutes @ 0..120 => (minutes.max(1), "minute"),
                 minutes @ 120..2880 => (minutes.div_ceil(60), "hour"),
@@ -54,11 +54,11 @@ pub(crate) enum Denied {
     /// The user can join, but has not.
     Unjoined,
     /// The user was removed from a room with this join policy.
-    Out(Out, Door),
+    Removal(Removal, Door),
     /// The account is new, and a user at the same address was banned.
-    Barred,
+    AddressBanned,
     /// The user needs at least this access level.
-    Footing(Footing),
+    BelowLevel(AccessLevel),
     /// The user is read-only.
     Quiet,
     /// Only this group can post.
@@ -66,19 +66,19 @@ pub(crate) enum Denied {
 }
 
 /// The refusal for a room that does not exist.
-pub(crate) fn unknown(name: &str) -> Refusal {
+pub(crate) fn no_such_room(name: &str) -> Refusal {
     let what = format!("there is no room {name:?}; join it or send a message to create it");
     (Why::NoSuchRoom, what)
 }
 
 /// The refusal for a room ID that does not exist.
-pub(crate) fn nowhere() -> Refusal {
+pub(crate) fn no_such_room_id() -> Refusal {
     (Why::NoSuchRoom, "there is no such room".into())
 }
 
 /// The refusal for a room whose events this server may lack. The unreachable servers in `away` may
 /// know it.
-pub(crate) fn not_here(name: &str, away: &[Slot]) -> Refusal {
+pub(crate) fn room_not_replicated(name: &str, away: &[Slot]) -> Refusal {
     let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
     let then = if away.is_empty() {
         " yet: try again in a moment".to_owned()
@@ -90,15 +90,19 @@ pub(crate) fn not_here(name: &str, away: &[Slot]) -> Refusal {
 
 impl Denied {
     /// Builds the refusal. `name` is the room name that the requester used.
-    pub(crate) fn words(&self, name: &str, deed: Deed) -> Refusal {
+    pub(crate) fn to_refusal(&self, name: &str, deed: Permission) -> Refusal {
         let reason = match self {
-            Self::Unknown if matches!(deed, Deed::Join | Deed::Watch | Deed::Say) => format!(
-                "you may not go to {name}; ask a moderator to add you, or choose another name"
-            ),
-            Self::Unknown => return unknown(name),
+            Self::Unknown
+                if matches!(deed, Permission::Join | Permission::Watch | Permission::Say) =>
+            {
+                format!(
+                    "you may not go to {name}; ask a moderator to add you, or choose another name"
+                )
+            }
+            Self::Unknown => return no_such_room(name),
             Self::Uninvited => format!("{name} is private; ask a moderator to add you"),
             Self::Unjoined => format!("join {name} first"),
-            Self::Out(Out { by, reason, ban }, door) => {
+            Self::Removal(Removal { by, reason, ban }, door) => {
                 let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
                 match (ban, door) {
                     (Some(left), _) => format!("{by} banned you from {name} {left}{reason}"),
@@ -112,12 +116,12 @@ impl Denied {
                     }
                 }
             }
-            Self::Barred => format!(
+            Self::AddressBanned => format!(
                 "someone at your IP address was banned from {name}; new accounts from that \
                  address must wait a day, unless a moderator adds them"
             ),
-            Self::Footing(footing) => {
-                format!("only {} of {name} can do that", footing.words())
+            Self::BelowLevel(footing) => {
+                format!("only {} of {name} can do that", footing.description())
             }
             Self::Quiet => format!("you can only read in {name}; a moderator can change that"),
             Self::Writers(Writers::All) => format!("you can't post in {name}"),
@@ -129,30 +133,35 @@ impl Denied {
             }
             Self::Writers(Writers::Ops) => format!("only the founder and ops write in {name}"),
         };
-        (self.why(deed), reason)
+        (self.reason_code(deed), reason)
     }
 
     /// The machine-readable reason.
-    fn why(&self, deed: Deed) -> Why {
+    fn reason_code(&self, deed: Permission) -> Why {
         match self {
-            Self::Out(Out { ban: None, .. }, _) => Why::Kicked,
-            Self::Out(..) => Why::Banned,
-            _ if deed == Deed::Say => Why::CannotWrite,
+            Self::Removal(Removal { ban: None, .. }, _) => Why::Kicked,
+            Self::Removal(..) => Why::Banned,
+            _ if deed == Permission::Say => Why::CannotWrite,
             Self::Unknown | Self::Uninvited => Why::ByInvitation,
             Self::Unjoined => Why::JoinFirst,
-            Self::Barred => Why::AddressBanned,
-            Self::Footing(_) | Self::Writers(Writers::Ops) => Why::OpsOnly,
+            Self::AddressBanned => Why::AddressBanned,
+            Self::BelowLevel(_) | Self::Writers(Writers::Ops) => Why::OpsOnly,
             Self::Quiet | Self::Writers(_) => Why::Forbidden,
         }
     }
 
     /// Builds the refusal for a room requested by ID. A removed user does not learn its name from
     /// it.
-    pub(crate) fn words_by_id(&self, rooms: &Rooms, room: RoomId, deed: Deed) -> Refusal {
+    pub(crate) fn to_refusal_by_id(
+        &self,
+        rooms: &Rooms,
+        room: RoomId,
+        deed: Permission,
+    ) -> Refusal {
         match self {
-            Self::Unknown => nowhere(),
-            Self::Out(..) => self.words("the room", deed),
-            _ => self.words(rooms.name(room).unwrap_or("the room"), deed),
+            Self::Unknown => no_such_room_id(),
+            Self::Removal(..) => self.to_refusal("the room", deed),
+            _ => self.to_refusal(rooms.name(room).unwrap_or("the room"), deed),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Tests of the permission table, using rooms with a user at each access level.
 
 use super::*;
-use crate::chat::features::{ban, doors, let_in};
+use crate::chat::features::{moderation::admit, moderation::ban, room::policy};
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::time::Key;
@@ -10,15 +10,15 @@ use crate::wire::session::Why;
 const ROOM: RoomId = RoomId::new(7);
 
 /// A room with this join policy, and a user at each access level.
-fn room(door: Door) -> (Rooms, [(AccountId, Footing); 6]) {
+fn room(door: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     let mut rooms = Rooms::default();
     let people = [
-        Footing::PutOut,
-        Footing::Outside,
-        Footing::LetIn,
-        Footing::Member,
-        Footing::Op,
-        Footing::Founder,
+        AccessLevel::Kicked,
+        AccessLevel::Outside,
+        AccessLevel::Admitted,
+        AccessLevel::Member,
+        AccessLevel::Op,
+        AccessLevel::Founder,
     ];
     let people = std::array::from_fn(|nth| (AccountId::new(nth as u128 + 1), people[nth]));
     let key = Key { seq: 5, ..Key::MIN };
@@ -52,23 +52,30 @@ fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serial
 }
 
 /// The reason that a user is denied a permission.
-fn denied(rooms: &Rooms, who: AccountId, deed: Deed) -> Denied {
-    judge(rooms, 9, (who, ROOM), None, deed).unwrap_err()
+fn denied(rooms: &Rooms, who: AccountId, deed: Permission) -> Denied {
+    check_permission(rooms, 9, (who, ROOM), None, deed).unwrap_err()
 }
 
 #[test]
 fn permissions_follow_table_for_each_access_level() {
-    let deeds =
-        [Deed::Find, Deed::Read, Deed::Join, Deed::Watch, Deed::Say, Deed::Kick, Deed::Delete];
+    let deeds = [
+        Permission::Find,
+        Permission::Read,
+        Permission::Join,
+        Permission::Watch,
+        Permission::Say,
+        Permission::Kick,
+        Permission::Delete,
+    ];
     for door in [Door::Open, Door::Invited] {
         let (rooms, people) = room(door);
         for ((account, footing), deed) in
             people.iter().flat_map(|who| deeds.map(|deed| (who, deed)))
         {
             // Admission is meaningless in a public room.
-            let is_let_in = *footing == Footing::LetIn && door == Door::Open;
-            let footing = if is_let_in { Footing::Outside } else { *footing };
-            let may = may(&rooms, 9, *account, ROOM, deed).is_ok();
+            let is_let_in = *footing == AccessLevel::Admitted && door == Door::Open;
+            let footing = if is_let_in { AccessLevel::Outside } else { *footing };
+            let may = authorize(&rooms, 9, *account, ROOM, deed).is_ok();
             assert_eq!(may, footing >= deed.least(door), "{deed:?} {footing:?} {door:?}");
         }
     }
@@ -78,17 +85,23 @@ fn permissions_follow_table_for_each_access_level() {
 fn hidden_room_is_refused_as_nonexistent() {
     let (rooms, people) = room(Door::Invited);
     let (outside, _) = people[1];
-    for deed in [Deed::Find, Deed::Read, Deed::Kick, Deed::Pin, Deed::HandOver] {
-        let refused = may(&rooms, 9, outside, ROOM, deed);
-        assert_eq!(refused, may(&rooms, 9, outside, RoomId::new(8), deed), "{deed:?}");
-        let denied = judge(&rooms, 9, (outside, ROOM), None, deed).unwrap_err();
-        assert_eq!(denied.words("tea", deed), unknown("tea"));
+    for deed in [
+        Permission::Find,
+        Permission::Read,
+        Permission::Kick,
+        Permission::Pin,
+        Permission::HandOver,
+    ] {
+        let refused = authorize(&rooms, 9, outside, ROOM, deed);
+        assert_eq!(refused, authorize(&rooms, 9, outside, RoomId::new(8), deed), "{deed:?}");
+        let denied = check_permission(&rooms, 9, (outside, ROOM), None, deed).unwrap_err();
+        assert_eq!(denied.to_refusal("tea", deed), no_such_room("tea"));
     }
 }
 
 #[test]
 fn ban_reports_remaining_time() {
-    let words = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| Left::of(ms).to_string());
+    let words = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| BanRemaining::of(ms).to_string());
     let expected = [
         "for 1 more minute",
         "for 2 more minutes",
@@ -109,11 +122,14 @@ fn documentation_table_lists_permissions() {
 fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
     let (mut rooms, [(out, _), (outside, _), ..]) = room(Door::Open);
     let joins = |rooms: &Rooms, who, ban| {
-        let coming = Out { by: "ann".into(), reason: "spam".into(), ban };
-        judge(rooms, 9, (who, ROOM), Some(coming), Deed::Join).is_ok()
+        let coming = Removal { by: "ann".into(), reason: "spam".into(), ban };
+        check_permission(rooms, 9, (who, ROOM), Some(coming), Permission::Join).is_ok()
     };
-    assert_eq!([None, Some(Left::ForGood)].map(|ban| joins(&rooms, out, ban)), [true, false]);
-    keep(&mut rooms, ban::KEPT, outside.bits(), &Some((0_u64, "spam")));
+    assert_eq!(
+        [None, Some(BanRemaining::Permanent)].map(|ban| joins(&rooms, out, ban)),
+        [true, false]
+    );
+    keep(&mut rooms, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
     assert!(!joins(&rooms, outside, None));
 }
 
@@ -121,9 +137,12 @@ fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
 fn banned_founder_can_only_lift_the_ban() {
     let (mut rooms, people) = room(Door::Open);
     let (founder, _) = people[5];
-    keep(&mut rooms, ban::KEPT, founder.bits(), &Some((0_u64, "spam")));
-    let deeds = [Deed::Ban, Deed::Kick, Deed::Say];
-    assert_eq!(deeds.map(|deed| may(&rooms, 9, founder, ROOM, deed).is_ok()), [true, false, false]);
+    keep(&mut rooms, ban::FEATURE_ID, founder.bits(), &Some((0_u64, "spam")));
+    let deeds = [Permission::Ban, Permission::Kick, Permission::Say];
+    assert_eq!(
+        deeds.map(|deed| authorize(&rooms, 9, founder, ROOM, deed).is_ok()),
+        [true, false, false]
+    );
 }
 
 #[test]
@@ -132,38 +151,38 @@ fn moderator_who_left_private_room_can_rejoin_but_not_read() {
     let ((op, _), key) = (people[4], Key { seq: 6, ..Key::MIN });
     let left = Register::Member { key, state: Membership::Left };
     rooms.write_for_tests(RegisterKey::Member(ROOM, op), left);
-    let deeds = [Deed::Join, Deed::Read];
-    assert_eq!(deeds.map(|deed| may(&rooms, 9, op, ROOM, deed).is_ok()), [true, false]);
+    let deeds = [Permission::Join, Permission::Read];
+    assert_eq!(deeds.map(|deed| authorize(&rooms, 9, op, ROOM, deed).is_ok()), [true, false]);
 }
 
 #[test]
 fn kicked_user_must_rejoin_public_room_even_if_admitted() {
     let (mut rooms, [(out, _), ..]) = room(Door::Open);
-    keep(&mut rooms, let_in::KEPT, out.bits(), &());
-    let deeds = [Deed::Join, Deed::Watch];
-    assert_eq!(deeds.map(|deed| may(&rooms, 9, out, ROOM, deed).is_ok()), [true, false]);
+    keep(&mut rooms, admit::FEATURE_ID, out.bits(), &());
+    let deeds = [Permission::Join, Permission::Watch];
+    assert_eq!(deeds.map(|deed| authorize(&rooms, 9, out, ROOM, deed).is_ok()), [true, false]);
 }
 
 #[test]
 fn denial_reveals_only_what_user_may_know() {
     let (open, [(out, _), (outside, _), ..]) = room(Door::Open);
-    assert_eq!(denied(&open, outside, Deed::Kick), Denied::Footing(Footing::Op));
-    let (why, _) = denied(&open, out, Deed::Watch).words("tea", Deed::Watch);
+    assert_eq!(denied(&open, outside, Permission::Kick), Denied::BelowLevel(AccessLevel::Op));
+    let (why, _) = denied(&open, out, Permission::Watch).to_refusal("tea", Permission::Watch);
     assert_eq!(why, Why::Kicked, "he is not banned");
     let (mut closed, _) = room(Door::Invited);
-    keep(&mut closed, ban::KEPT, outside.bits(), &Some((0_u64, "spam")));
-    assert_eq!(denied(&closed, outside, Deed::Join), Denied::Unknown, "he never was there");
-    keep(&mut closed, doors::KEPT, 2, &Listing::Listed);
-    assert_eq!(denied(&closed, outside, Deed::Join), Denied::Uninvited);
+    keep(&mut closed, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
+    assert_eq!(denied(&closed, outside, Permission::Join), Denied::Unknown, "he never was there");
+    keep(&mut closed, policy::FEATURE_ID, 2, &Listing::Listed);
+    assert_eq!(denied(&closed, outside, Permission::Join), Denied::Uninvited);
 }
 
 #[test]
 fn directory_shows_all_or_name_or_nothing() {
-    use Glimpse::{All, Name, Nothing};
+    use DirectoryVisibility::{All, Name, Nothing};
     let seen = |door, listing: Listing| {
         let (mut rooms, people) = room(door);
-        keep(&mut rooms, doors::KEPT, 2, &listing);
-        (people.map(|(who, _)| glimpse(&rooms, who, ROOM)), is_public(&rooms, ROOM))
+        keep(&mut rooms, policy::FEATURE_ID, 2, &listing);
+        (people.map(|(who, _)| directory_visibility(&rooms, who, ROOM)), is_public(&rooms, ROOM))
     };
     let (open, closed) = (Door::Open, Door::Invited);
     assert_eq!(seen(open, Listing::Listed), ([All; 6], true));

@@ -55,7 +55,9 @@ impl Servers {
             let server = &mut self.all[n];
             others().for_each(|other| server.balance.heard(Self::link(other), loads[other]));
             let links: Vec<_> = others().map(|o| (Self::link(o), LinkState::Up)).collect();
-            let Step::Ask(targets) = server.balance.look(now, loads[n], &links) else { continue };
+            let BalanceStep::Ask(targets) = server.balance.next_step(now, loads[n], &links) else {
+                continue;
+            };
             assert!(targets.len() as u64 <= STEP_CLIENTS);
             server.asked += targets.len() as u64;
             server.clients -= targets.len() as u32;
@@ -113,7 +115,7 @@ fn moves_start_after_ten_seconds_and_continue_each_second() {
     balance.heard(LinkId(2), load(0));
     let mut asks = |ms: u64| {
         let now = Time::from_micros(ms * 1000);
-        balance.look(now, load(60), &[(LinkId(2), LinkState::Up)]) != Step::Rest
+        balance.next_step(now, load(60), &[(LinkId(2), LinkState::Up)]) != BalanceStep::Idle
     };
     let looks = [0, 9_999, 10_000, 10_999, 11_000, 11_999, 12_000];
     assert_eq!(
@@ -177,12 +179,16 @@ fn no_moves_unless_all_servers_are_ready_and_linked() {
     let load = |clients| Load { clients, state: READY };
     balance.heard(LinkId(2), load(0));
     let mut look = |ms: u64, links: &[(LinkId, LinkState)]| {
-        balance.look(Time::from_micros(ms * 1000), load(60), links)
+        balance.next_step(Time::from_micros(ms * 1000), load(60), links)
     };
     let silent = [(LinkId(2), LinkState::Suspect)];
     let untold = [(LinkId(2), LinkState::Up), (LinkId(3), LinkState::Up)];
     for links in [&silent[..], &untold[..]] {
-        assert_eq!((look(0, links), look(60_000, links)), (Step::Rest, Step::Rest), "{links:?}");
+        assert_eq!(
+            (look(0, links), look(60_000, links)),
+            (BalanceStep::Idle, BalanceStep::Idle),
+            "{links:?}"
+        );
     }
 }
 
@@ -208,15 +214,15 @@ fn account_is_asked_once_an_hour_and_table_is_bounded() {
     let at = |seconds: u64| Time::from_micros(seconds * 1_000_000);
     let ann = AccountId::new(1);
     assert!(!balance.was_asked(at(0), ann));
-    assert!(balance.ask(at(0), ann));
+    assert!(balance.record_request(at(0), ann));
     assert!(balance.was_asked(at(3599), ann));
     assert!(!balance.was_asked(at(3600), ann));
     for n in 1..ASKED_MAX as u128 {
-        assert!(balance.ask(at(1), AccountId::new(1 + n)));
+        assert!(balance.record_request(at(1), AccountId::new(1 + n)));
     }
-    assert!(!balance.ask(at(3599), AccountId::new(0)), "full");
+    assert!(!balance.record_request(at(3599), AccountId::new(0)), "full");
     balance.assert_invariants();
-    assert!(balance.ask(at(3600), AccountId::new(0)), "the first is forgotten");
+    assert!(balance.record_request(at(3600), AccountId::new(0)), "the first is forgotten");
     balance.assert_invariants();
 }
 
@@ -224,10 +230,10 @@ fn account_is_asked_once_an_hour_and_table_is_bounded() {
 fn load_is_sent_only_when_changed() {
     let mut balance = Balance::default();
     let load = |clients| Load { clients, state: READY };
-    assert!(balance.tells(LinkId(1), load(0)), "the first, also when nobody is here");
-    assert!(!balance.tells(LinkId(1), load(0)));
-    assert!(balance.tells(LinkId(1), load(1)));
-    assert!(balance.tells(LinkId(2), load(1)));
+    assert!(balance.should_send(LinkId(1), load(0)), "the first, also when nobody is here");
+    assert!(!balance.should_send(LinkId(1), load(0)));
+    assert!(balance.should_send(LinkId(1), load(1)));
+    assert!(balance.should_send(LinkId(2), load(1)));
     balance.link_down(LinkId(1));
-    assert!(balance.tells(LinkId(1), load(1)));
+    assert!(balance.should_send(LinkId(1), load(1)));
 }

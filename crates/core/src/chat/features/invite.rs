@@ -20,18 +20,21 @@ mod validity;
 
 use serde::{Deserialize, Serialize};
 
+use super::admin::owner::cluster_role;
 use super::kept::{INVITATION, USED};
-use super::let_in::{let_in, was_let_in};
-use super::owner::office;
-use super::{After, Ask, Effect, Feature, Listed, Refusal, Tell, Text, Turn, cost};
+use super::moderation::admit::{admit_user, was_admitted};
+use super::{
+    CommitContext, Effect, Feature, FeatureHandler, Numbered, Refusal, RequestContext, Tell,
+    TextField, cost,
+};
 use crate::bugs::bug;
-use crate::chat::access::Deed;
+use crate::chat::access::Permission;
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
-use crate::types::link::{Purpose, SECRET_BYTES_MAX};
 use crate::types::secret::Secret;
+use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX};
 use crate::types::time::Key;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Asked, Fact, Item, Request, Why};
@@ -39,7 +42,7 @@ use crate::wire::session::{Asked, Fact, Item, Request, Why};
 pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
 pub use preview::LinkPreview;
 pub use revoke::RevokeInvitations;
-use validity::Stored;
+use validity::StoredInvitation;
 pub(crate) use validity::Validator;
 
 /// The feature number of the registers that record uses.
@@ -48,18 +51,18 @@ pub(crate) const USES: u16 = USED;
 /// The maximum number of users per invitation.
 pub const PEOPLE_MAX: u32 = 10_000;
 /// The maximum validity: a year by the requester's clock, which may be a day ahead.
-pub const GOOD_MS_MAX: u64 = 367 * 86_400_000;
+pub const VALIDITY_MS_MAX: u64 = 367 * 86_400_000;
 /// The maximum number of active invitations per account.
-const EACH_MAX: usize = 1000;
+const ACTIVE_PER_ACCOUNT_MAX: usize = 1000;
 /// The maximum number of invitations per account, including expired ones, which stay stored.
-const EACH_KEPT_MAX: usize = 10_000;
+const STORED_PER_ACCOUNT_MAX: usize = 10_000;
 /// Once this many invitations exist, moderators cannot create more for their rooms. The cluster's
 /// owner still can.
-const OF_ROOMS_MAX: usize = 100_000;
+const ROOM_INVITATIONS_MAX: usize = 100_000;
 /// The length of a secret in bytes, before text encoding.
 const SECRET_BYTES: usize = 16;
 /// The context string for the keyed hash that is stored in place of the secret.
-const SECRETS: &str = "chatty 1 invitations";
+const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
 
 /// Creates an invitation. Answered by [`InvitationSecret`], then `Done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,8 +107,8 @@ pub struct CreatedInvitation {
     pub local_link: Option<Secret>,
 }
 
-impl Listed for CreatedInvitation {
-    const UNDER: u16 = InvitationIs::UNDER;
+impl Numbered for CreatedInvitation {
+    const WIRE_NUMBER: u16 = InvitationIs::WIRE_NUMBER;
 }
 
 impl Tell for CreatedInvitation {
@@ -128,8 +131,8 @@ impl Tell for InvitationIs {}
 
 impl UseInvitation {
     /// The request as sent before the attach, where it gets no response.
-    pub fn at_the_door(&self, request: RequestId) -> Request {
-        let what = crate::types::written(self);
+    pub fn before_attach(&self, request: RequestId) -> Request {
+        let what = crate::types::to_bytes(self);
         Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
     }
 }
@@ -140,12 +143,12 @@ pub(crate) struct Invitation {
     room: Option<RoomId>,
     until_ms: u64,
     people: u32,
-    lets_in: LetsIn,
+    lets_in: InvitationAudience,
 }
 
 /// Whom an invitation admits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum LetsIn {
+pub(crate) enum InvitationAudience {
     /// Also users without an account, on listeners that refuse guests.
     Anybody,
     /// Existing accounts only.
@@ -174,7 +177,7 @@ impl Invitation {
 
     /// Like `check`, for a user who has no account yet.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
-        if self.lets_in == LetsIn::Accounts {
+        if self.lets_in == InvitationAudience::Accounts {
             let why = "this invitation is for existing accounts only; ask the cluster's owner \
                        for one that allows new users";
             return Err((Why::BadLink, why.into()));
@@ -196,17 +199,17 @@ fn unknown(away: &[Slot]) -> Refusal {
 /// The ID under which the invitation with this secret is stored.
 pub(crate) fn id(secret: &Secret, key: &TokenKey) -> Result<u128, Refusal> {
     let bytes = secret.bytes().filter(|bytes| bytes.len() == SECRET_BYTES);
-    bytes.map(|bytes| key.sign(SECRETS, &bytes)).ok_or_else(|| unknown(&[]))
+    bytes.map(|bytes| key.sign(SECRET_HASH_CONTEXT, &bytes)).ok_or_else(|| unknown(&[]))
 }
 
 /// The register key for a user's use of an invitation. The value is empty, because the writer
 /// identifies the user.
-pub(crate) const fn use_of(invitation: u128, account: AccountId) -> u128 {
+pub(crate) const fn use_key(invitation: u128, account: AccountId) -> u128 {
     invitation ^ account.bits()
 }
 
 /// The inverse of `use_key`.
-pub(crate) const fn used_by(about: u128, account: AccountId) -> u128 {
+pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
     about ^ account.bits()
 }
 
@@ -218,7 +221,7 @@ impl Invite {
             "by the servers' clock this invitation has already expired; check your computer's \
              clock, or choose a later expiry"
                 .into()
-        } else if self.until_ms - now_ms > GOOD_MS_MAX {
+        } else if self.until_ms - now_ms > VALIDITY_MS_MAX {
             "an invitation can be valid for at most a year, by the servers' clock".into()
         } else {
             return Ok(());
@@ -228,10 +231,10 @@ impl Invite {
 
     /// Determines the audience. Only the cluster's owner and their inviters can invite users
     /// without an account. Only a room's moderators can invite to it.
-    fn lets_in(&self, turn: &Turn<'_>) -> Result<LetsIn, Refusal> {
-        let invites_all = office(turn.rooms(), turn.account()) >= Rank::Op;
+    fn lets_in(&self, turn: &RequestContext<'_>) -> Result<InvitationAudience, Refusal> {
+        let invites_all = cluster_role(turn.rooms(), turn.account()) >= Rank::Op;
         match self.room {
-            Some(room) => turn.may(room, Deed::LetIn)?,
+            Some(room) => turn.authorize(room, Permission::LetIn)?,
             None if invites_all => {}
             None => {
                 let why = "only the owner and inviters can invite people to the cluster; \
@@ -239,14 +242,14 @@ impl Invite {
                 return Err((Why::Forbidden, why.into()));
             }
         }
-        Ok(if invites_all { LetsIn::Anybody } else { LetsIn::Accounts })
+        Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
     }
 }
 
 /// Checks that the limits allow another invitation.
-fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
+fn check_capacity(turn: &RequestContext<'_>, lets_in: InvitationAudience) -> Result<(), Refusal> {
     let (mut all, mut own, mut good) = (0, 0, 0);
-    for stored in Stored::all(turn.rooms()) {
+    for stored in StoredInvitation::all(turn.rooms()) {
         all += 1;
         if stored.creator == turn.account() {
             own += 1;
@@ -254,18 +257,18 @@ fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
             good += usize::from(!is_expired && !stored.is_revoked(turn.rooms()));
         }
     }
-    let why = if good >= EACH_MAX {
+    let why = if good >= ACTIVE_PER_ACCOUNT_MAX {
         format!(
-            "you have reached the limit of {EACH_MAX} active invitations; wait for one to \
+            "you have reached the limit of {ACTIVE_PER_ACCOUNT_MAX} active invitations; wait for one to \
              expire, or use one for several people"
         )
-    } else if own >= EACH_KEPT_MAX {
+    } else if own >= STORED_PER_ACCOUNT_MAX {
         format!(
-            "you have reached the limit of {EACH_KEPT_MAX} invitations; ask someone else to create this one"
+            "you have reached the limit of {STORED_PER_ACCOUNT_MAX} invitations; ask someone else to create this one"
         )
-    } else if lets_in == LetsIn::Accounts && all >= OF_ROOMS_MAX {
+    } else if lets_in == InvitationAudience::Accounts && all >= ROOM_INVITATIONS_MAX {
         format!(
-            "the limit of {OF_ROOMS_MAX} room invitations has been reached; people can still join by room name"
+            "the limit of {ROOM_INVITATIONS_MAX} room invitations has been reached; people can still join by room name"
         )
     } else {
         return Ok(());
@@ -273,74 +276,75 @@ fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
     Err((Why::Full, why))
 }
 
-impl Ask for Invite {
+impl FeatureHandler for Invite {
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
-    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.check(turn.clock_ms())?;
         let lets_in = self.lets_in(turn)?;
         if !list::pay_scan(turn) {
             return Ok(());
         }
-        check_kept(turn, lets_in)?;
+        check_capacity(turn, lets_in)?;
         let Self { room, until_ms, people } = *self;
         let terms = Invitation { room, until_ms, people, lets_in };
         let id = id(&turn.new_secret(), turn.token_key())?;
         turn.change(INVITATION, RoomId::cluster(), id, Merge::Last, &terms)?;
         // The register is not on disk yet. It will be newer than everything that is.
-        let stored = Stored { id, terms, creator: turn.account(), created: Key::MAX };
+        let stored = StoredInvitation { id, terms, creator: turn.account(), created: Key::MAX };
         answer_with_links(turn, Some(stored));
         Ok(())
     }
 
-    fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let id = id(&turn.new_secret(), turn.token_key())?;
-        answer_with_links(turn, Stored::find(turn.rooms(), id));
+        answer_with_links(turn, StoredInvitation::find(turn.rooms(), id));
         Ok(())
     }
 }
 
-fn answer_with_links(turn: &mut Turn<'_>, stored: Option<Stored>) {
+fn answer_with_links(turn: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
     let validator = Validator::new(turn.rooms(), turn.clock_ms());
     let info = stored.map(|stored| InvitationInfo::of(turn, &validator, &stored));
     let secret = turn.new_secret();
-    let links = turn.links(Purpose::Join, &secret);
-    let local_link = turn.local_link(Purpose::Join, &secret).filter(|link| !links.contains(link));
-    turn.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.fact()));
+    let links = turn.links(LinkPurpose::Join, &secret);
+    let local_link =
+        turn.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
+    turn.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.to_fact()));
     turn.done();
 }
 
 /// Whether a user was never admitted to the room. If so, the link with which they joined the
 /// cluster still admits them once.
-fn was_never_there(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.membership(room, account).is_none() && !was_let_in(rooms, room, account)
+fn was_never_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    rooms.membership(room, account).is_none() && !was_admitted(rooms, room, account)
 }
 
 /// When an invitation was created.
-fn made(rooms: &Rooms, id: u128) -> Option<Key> {
+fn created_at(rooms: &Rooms, id: u128) -> Option<Key> {
     rooms.winner(&RegisterKey::Feature(INVITATION, RoomId::cluster(), id))
 }
 
 /// Whether a user was kicked from a room after the invitation was created.
-fn was_put_out_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) -> bool {
+fn was_kicked_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) -> bool {
     match rooms.membership(room, account) {
-        Some((out, Membership::Kicked { .. })) => made(rooms, id) < Some(out),
+        Some((out, Membership::Kicked { .. })) => created_at(rooms, id) < Some(out),
         _ => false,
     }
 }
 
 /// Checks that no ban prevents the requester from using this invitation to the room.
-fn check_not_banned(turn: &Turn<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
-    let made_ms = made(turn.rooms(), id).map_or(0, |made| made.hlc.ms());
+fn check_not_banned(turn: &RequestContext<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
+    let made_ms = created_at(turn.rooms(), id).map_or(0, |made| made.hlc.ms());
     let (why, reason) = if turn.is_banned(room, turn.account()) {
         (
             Why::Banned,
             "you are banned from the room this link is for; ask a moderator to lift the ban",
         )
-    } else if turn.barred_since(room).is_some_and(|since_ms| since_ms >= made_ms)
-        && !was_let_in(turn.rooms(), room, turn.account())
+    } else if turn.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
+        && !was_admitted(turn.rooms(), room, turn.account())
     {
         let reason = "someone at your IP address was banned from this link's room; new accounts \
                       from that address must wait a day, unless a moderator adds them";
@@ -351,20 +355,20 @@ fn check_not_banned(turn: &Turn<'_>, id: u128, room: RoomId) -> Result<(), Refus
     Err((why, reason.into()))
 }
 
-impl Ask for UseInvitation {
+impl FeatureHandler for UseInvitation {
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
-    fn texts(&self) -> Vec<Text<'_>> {
-        vec![Text { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]
     }
 
-    fn is_answered_at_length(&self) -> bool {
+    fn has_long_response(&self) -> bool {
         true
     }
 
-    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (id, account) = (id(&self.secret, turn.token_key())?, turn.account());
         let invitation = Invitation::find(turn.rooms(), id, &turn.unreachable())?;
         let is_first = !turn.invitations().has_used(id, account);
@@ -375,25 +379,26 @@ impl Ask for UseInvitation {
             Some(room) => Some((room, turn.name_of(room)?)),
             None => None,
         };
-        let is_new_there = |room| was_never_there(turn.rooms(), room, account);
+        let is_new_there = |room| was_never_admitted(turn.rooms(), room, account);
         let is_for_him = is_first || invitation.room.is_some_and(is_new_there);
         if is_for_him {
-            Validator::new(turn.rooms(), turn.clock_ms()).check(id, LetsIn::Accounts)?;
+            Validator::new(turn.rooms(), turn.clock_ms())
+                .check(id, InvitationAudience::Accounts)?;
         }
         if let Some((room, _)) = room {
             check_not_banned(turn, id, room)?;
             let rooms = turn.rooms();
-            if is_for_him && !was_put_out_since(rooms, id, room, account) {
-                let_in(turn, room, account)?;
+            if is_for_him && !was_kicked_since(rooms, id, room, account) {
+                admit_user(turn, room, account)?;
             } else {
                 // A kicked user does not learn the room's new name.
-                turn.may(room, Deed::Join)?;
+                turn.authorize(room, Permission::Join)?;
             }
         }
         // Written last, because the server may crash in between.
         if is_first {
-            turn.change(USED, RoomId::cluster(), use_of(id, account), Merge::First, &())?;
-            turn.note_use(id);
+            turn.change(USED, RoomId::cluster(), use_key(id, account), Merge::First, &())?;
+            turn.record_invitation_use(id);
         }
         let Some((_, name)) = room else {
             turn.done();
@@ -404,15 +409,15 @@ impl Ask for UseInvitation {
     }
 
     /// Completes the writes of a server that crashed half-way.
-    fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
-        self.carry_out(turn)
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(turn)
     }
 }
 
 /// Counts the use on every server, for later checks.
-pub(super) fn used(after: &mut After<'_>) {
+pub(super) fn used(after: &mut CommitContext<'_>) {
     if !bug!(UsesCountedApart) {
-        after.note_use(used_by(after.change.about, after.event.actor));
+        after.record_invitation_use(invitation_of_use(after.change.about, after.event.actor));
     }
 }
 
@@ -445,6 +450,6 @@ mod tests {
     #[test]
     fn use_key_round_trips() {
         let ann = AccountId::new(3);
-        assert_eq!(used_by(use_of(6, ann), ann), 6);
+        assert_eq!(invitation_of_use(use_key(6, ann), ann), 6);
     }
 }

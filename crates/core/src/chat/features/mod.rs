@@ -1,7 +1,7 @@
 //! Features: the requests that users can make about rooms and each other, one file each.
 //!
 //! A file defines the request, its cost, its permissions, its writes and its response. The list
-//! below maps it to its wire number. It reaches the rest of the server only through its `Turn`.
+//! below maps it to its wire number. It reaches the rest of the server only through its `RequestContext`.
 //!
 //! Messages and requests about the session or server (attach, ping) are not features. The wire
 //! format defines their types, and `chat/sessions` handles them.
@@ -10,54 +10,36 @@
 //! register is written by a [`Change`](crate::types::event::Change), which itself says whether the
 //! first or last write wins, so servers merge changes without knowing the feature. Once a change is
 //! on a server's disk, `changed` in the feature's file applies its effects there, only through its
-//! `After`.
+//! `CommitContext`.
 //!
 //! To add a feature, copy `pins.rs` if it is about a message, `quiet.rs` if about a user,
 //! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
 //! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!` below.
 //! `docs/architecture.md` lists the other files to change.
 
-pub mod appoint;
-pub mod away;
-pub mod ban;
-pub mod census;
-pub mod chat_name;
-pub mod check_name;
-pub mod devices;
-pub mod doors;
-pub mod free;
-pub mod group;
-pub mod hand_over;
-mod history;
+pub mod admin;
+pub mod members;
+pub mod moderation;
+#[doc(hidden)]
+pub use admin::census;
+pub mod account;
+#[doc(hidden)]
+pub use account::devices;
+pub mod room;
+#[doc(hidden)]
+pub use room::policy as doors;
+pub mod timeline;
 pub mod invite;
-mod keep;
-mod kick;
-pub mod let_in;
-pub mod login;
-mod mark;
-pub mod mine;
-pub mod names;
-mod nick;
-mod open;
-pub mod over_tcp;
-pub mod owner;
-pub mod password;
-pub mod people;
-pub mod pins;
-pub mod quiet;
-pub mod refused;
-pub mod register;
-pub mod removed;
-pub mod reset;
-mod roles;
-mod rooms;
-pub(crate) mod seen;
-pub mod servers;
-pub mod settings;
-pub mod suspend;
-mod topic;
-mod who;
-pub mod whom;
+#[doc(hidden)]
+pub use account::login;
+#[doc(hidden)]
+pub use members::member_list as people;
+pub mod refusal_detail;
+#[doc(hidden)]
+pub use account::settings;
+#[doc(hidden)]
+pub use admin::suspend;
+pub mod user_ref;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -65,25 +47,25 @@ use serde::de::DeserializeOwned;
 use super::Chat;
 use super::register_kinds as kept;
 #[cfg(any(test, feature = "kit"))]
-pub use super::register_kinds::LATER;
+pub use super::register_kinds::FUTURE_FEATURE;
 pub use super::register_kinds::SINCE;
 pub(crate) use super::rooms::Refusal;
-pub(crate) use super::sessions::after::After;
-pub(crate) use super::sessions::turn::Turn;
-pub use history::History;
-pub use keep::Keep;
-pub use kick::Kick;
-pub use mark::Mark;
-pub use nick::Nick;
-pub use open::{Close, Open};
-pub use roles::Role;
-pub use rooms::ListRooms;
-pub use topic::{Topic, TopicLine};
-pub use who::Who;
+pub(crate) use super::sessions::request::commit_context::CommitContext;
+pub(crate) use super::sessions::request::context::RequestContext;
+pub use account::nick::Nick;
+pub use members::who::Who;
+pub use moderation::kick::Kick;
+pub use moderation::roles::Role;
+pub use room::directory::ListRooms;
+pub use room::open::{Close, Open};
+pub use room::set_retention::Keep;
+pub use room::topic::{Topic, TopicLine};
+pub use timeline::history::History;
+pub use timeline::mark_read::Mark;
 
 use crate::types::event;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
-use crate::types::written;
+use crate::types::to_bytes;
 use crate::wire::session::{Asked, Fact, NICK_CHARS_MAX, ROOM_CHARS_MAX, Request};
 use crate::wire::{DecodeError, Raw, Wire};
 
@@ -94,7 +76,7 @@ macro_rules! features {
     ) => {
         /// Decodes a request into its feature's handler. Returns `None` for session requests and
         /// those this version cannot decode.
-        pub(crate) fn feature(request: &Request) -> Option<Box<dyn Ask>> {
+        pub(crate) fn feature(request: &Request) -> Option<Box<dyn FeatureHandler>> {
             match request {
                 $(Request::$kind(Raw(what)) => read::<$released>(what),)*
                 Request::Feature(asked) => match asked.number {
@@ -110,7 +92,7 @@ macro_rules! features {
         pub(crate) const fn effect(number: u16) -> Effect {
             match number {
                 $($number => <$ask as Feature>::EFFECT,)*
-                <History as Released>::NUMBER | <Who as Released>::NUMBER => Effect::Reads,
+                <History as LegacyRequest>::NUMBER | <Who as LegacyRequest>::NUMBER => Effect::Reads,
                 _ => Effect::Changes,
             }
         }
@@ -126,21 +108,21 @@ macro_rules! features {
 
         $(
             $(
-                impl Released for $released {
+                impl LegacyRequest for $released {
                     const NUMBER: u16 = $also;
                 }
             )?
 
             impl From<$released> for Request {
                 fn from(ask: $released) -> Self {
-                    Self::$kind(Raw(written(&ask)))
+                    Self::$kind(Raw(to_bytes(&ask)))
                 }
             }
         )*
 
         $(
-            impl Listed for $ask {
-                const UNDER: u16 = $number;
+            impl Numbered for $ask {
+                const WIRE_NUMBER: u16 = $number;
             }
         )*
 
@@ -163,91 +145,91 @@ features! {
     Rooms => ListRooms,
     Mark => Mark,
     // All others, by their number in `Asked`. Numbers are never reused.
-    1 => pins::Pin,
-    2 => pins::Pins,
-    3 => mine::Follow,
-    4 => people::Watch,
-    5 => away::Away,
-    6 => settings::Set,
-    7 => ban::Ban,
-    8 => quiet::Quiet,
-    9 => doors::SetRoom,
-    10 => hand_over::HandOver,
-    11 => names::DeleteRoom,
-    12 => let_in::LetIn,
-    13 => register::Register,
-    14 => login::Login,
-    15 => password::ChangePassword,
-    16 => devices::Devices,
-    17 => devices::TakeBack,
-    18 => owner::Own,
+    1 => timeline::pins::Pin,
+    2 => timeline::pins::ListPins,
+    3 => timeline::conversations::FollowAccount,
+    4 => members::member_list::WatchMembers,
+    5 => members::away::SetAway,
+    6 => account::settings::ChangeSetting,
+    7 => moderation::ban::Ban,
+    8 => moderation::quiet::SetReadOnly,
+    9 => room::policy::SetRoom,
+    10 => moderation::transfer::TransferRoom,
+    11 => room::naming::DeleteRoom,
+    12 => moderation::admit::AdmitUser,
+    13 => account::register::RegisterAccount,
+    14 => account::login::Login,
+    15 => account::password::ChangePassword,
+    16 => account::devices::ListDevices,
+    17 => account::devices::RevokeDevice,
+    18 => admin::owner::ClaimOwnership,
     19 => invite::Invite,
     20 => invite::UseInvitation,
-    21 => suspend::Suspend,
-    22 => group::Group,
-    23 => names::RenameRoom,
-    24 => census::PeopleOfCluster,
-    25 => appoint::Appoint,
-    26 => names::MakeRoom,
-    27 => names::FindRoom,
-    28 => free::FreeName,
-    29 => topic::TopicLine,
+    21 => admin::suspend::Suspend,
+    22 => room::group::CreateGroup,
+    23 => room::naming::RenameRoom,
+    24 => admin::census::GetCensus,
+    25 => admin::appoint::Appoint,
+    26 => room::naming::MakeRoom,
+    27 => room::naming::FindRoom,
+    28 => admin::free_name::FreeName,
+    29 => room::topic::TopicLine,
     30 => invite::ListInvitations,
     31 => invite::RevokeInvitations,
-    32 => chat_name::SetChatName,
-    33 => chat_name::GetChatInfo,
-    40 => reset::MakeResetLink,
-    41 => reset::ResetPassword,
-    42 => check_name::CheckName,
-    43 => quiet::GetReadOnly,
+    32 => admin::chat_name::SetChatName,
+    33 => admin::chat_name::GetChatInfo,
+    40 => account::reset::MakeResetLink,
+    41 => account::reset::ResetPassword,
+    42 => account::check_name::CheckName,
+    43 => moderation::quiet::GetReadOnly,
 }
 
 macro_rules! told {
     ($($number:literal => $told:ty,)*) => {
         $(
-            impl Listed for $told {
-                const UNDER: u16 = $number;
+            impl Numbered for $told {
+                const WIRE_NUMBER: u16 = $number;
             }
         )*
     };
 }
 told! {
     // Updates, responses and refusal details. Numbers are never reused.
-    1 => mine::Mine,
-    2 => people::People,
-    3 => settings::Settings,
-    4 => servers::Servers,
-    5 => pins::Pinned,
-    6 => login::LoggedIn,
-    7 => devices::DevicesAre,
+    1 => timeline::conversations::ConversationsUpdate,
+    2 => members::member_list::MembersUpdate,
+    3 => account::settings::Settings,
+    4 => admin::servers::ServersUpdate,
+    5 => timeline::pins::PinCount,
+    6 => account::login::LoggedIn,
+    7 => account::devices::DeviceList,
     8 => invite::InvitationIs,
-    9 => doors::RoomIs,
-    10 => census::PeopleOfClusterAre,
-    11 => refused::RefusedFor,
-    12 => over_tcp::OverTcp,
-    13 => chat_name::ChatInfo,
+    9 => room::policy::RoomDetails,
+    10 => admin::census::CensusPage,
+    11 => refusal_detail::RefusalDetail,
+    12 => admin::tcp_addresses::TcpAddresses,
+    13 => admin::chat_name::ChatInfo,
     14 => invite::InvitationList,
-    20 => reset::ResetLink,
-    21 => reset::PasswordResets,
-    27 => removed::Removed,
-    28 => quiet::ReadOnlyStatus,
+    20 => account::reset::ResetLink,
+    21 => account::reset::PasswordResets,
+    27 => moderation::removed::Removed,
+    28 => moderation::quiet::ReadOnlyStatus,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
-fn changed(after: &mut After<'_>) {
+fn changed(after: &mut CommitContext<'_>) {
     match after.change.feature {
-        kept::PINS => pins::changed(after),
-        kept::SETTINGS => settings::changed(after),
-        kept::ROOM => doors::changed(after),
-        kept::BANS => ban::changed(after),
-        kept::QUIET => quiet::changed(after),
-        kept::INVITED => let_in::changed(after),
-        kept::ACCOUNT => register::changed(after),
-        kept::DEVICE => devices::changed(after),
-        kept::OWNER => owner::changed(after),
+        kept::PINS => timeline::pins::changed(after),
+        kept::SETTINGS => account::settings::changed(after),
+        kept::ROOM => room::policy::changed(after),
+        kept::BANS => moderation::ban::changed(after),
+        kept::QUIET => moderation::quiet::changed(after),
+        kept::INVITED => moderation::admit::changed(after),
+        kept::ACCOUNT => account::register::changed(after),
+        kept::DEVICE => account::devices::changed(after),
+        kept::OWNER => admin::owner::changed(after),
         kept::USED => invite::used(after),
-        kept::SUSPENDED => suspend::changed(after),
-        kept::CHAT_NAME => chat_name::changed(after),
+        kept::SUSPENDED => admin::suspend::changed(after),
+        kept::CHAT_NAME => admin::chat_name::changed(after),
         _ => {}
     }
 }
@@ -255,9 +237,9 @@ fn changed(after: &mut After<'_>) {
 macro_rules! follow_up {
     ($($kind:ident => $changed:path,)*) => {
         /// Applies the effects of a persisted event, if a feature wrote it.
-        pub(crate) fn follow_up(after: After<'_, ()>) {
+        pub(crate) fn follow_up(after: CommitContext<'_, ()>) {
             match after.event.kind {
-                $(event::$kind::KIND => after.read::<event::$kind>($changed),)*
+                $(event::$kind::KIND => after.decode_and_run::<event::$kind>($changed),)*
                 _ => {}
             }
         }
@@ -266,55 +248,57 @@ macro_rules! follow_up {
 follow_up! {
     // The events that features write, and their handlers. First-release events have their own
     // kinds.
-    RoomCreate => names::made,
-    Join => open::joined,
-    Leave => open::left,
-    Kick => kick::changed,
-    Role => roles::changed,
-    Nick => nick::changed,
+    RoomCreate => room::naming::created,
+    Join => room::open::joined,
+    Leave => room::open::left,
+    Kick => moderation::kick::changed,
+    Role => moderation::roles::changed,
+    Nick => account::nick::changed,
     // All others have numbers: see `kept!`.
     Change => changed,
 }
 
 /// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
-/// and its `changed` calls [`After::changed_for_watchers`].
-pub(crate) fn sight(chat: &Chat, room: RoomId) -> Vec<Fact> {
-    let Chat { rooms, presence, aways, .. } = chat;
+/// and its `changed` calls [`CommitContext::changed_for_subscribers`].
+pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
+    let Chat { rooms, presence, away_statuses: aways, .. } = chat;
     let mut sight = vec![
-        people::People::of(room, rooms, presence, aways).fact(),
-        pins::Pinned::of(rooms, room).fact(),
+        members::member_list::MembersUpdate::of(room, rooms, presence, aways).to_fact(),
+        timeline::pins::PinCount::of(rooms, room).to_fact(),
     ];
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
     if rooms.name(room).is_some() {
-        sight.push(doors::RoomIs::of(rooms, room, doors::ToYou::Open).fact());
+        sight.push(
+            room::policy::RoomDetails::of(rooms, room, room::policy::RoomRelation::Open).to_fact(),
+        );
     }
     sight
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
-/// needs an entry here, and its `changed` calls [`After::changed_for_own_devices`].
-pub(crate) fn own_sight(chat: &Chat, account: AccountId) -> Vec<Fact> {
-    let mut sight = vec![settings::Settings::of(&chat.rooms, account).fact()];
-    if owner::owner(&chat.rooms).is_some() {
-        sight.push(chat_name::ChatInfo::of(&chat.rooms, account).fact());
+/// needs an entry here, and its `changed` calls [`CommitContext::changed_for_own_devices`].
+pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
+    let mut sight = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
+    if admin::owner::owner(&chat.rooms).is_some() {
+        sight.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
     }
     sight
 }
 
 /// The server-side handler of a request.
-pub(crate) trait Ask {
+pub(crate) trait FeatureHandler {
     /// The tokens that it takes from the account's rate-limit bucket; see [`cost`].
     fn cost(&self) -> u64;
 
     /// Its text fields, which are validated before the request is queued.
-    fn texts(&self) -> Vec<Text<'_>> {
+    fn texts(&self) -> Vec<TextField<'_>> {
         Vec::new()
     }
 
     /// Whether the response may be long. Such a request waits until the client has consumed earlier
     /// long responses.
-    fn is_answered_at_length(&self) -> bool {
+    fn has_long_response(&self) -> bool {
         false
     }
 
@@ -328,54 +312,54 @@ pub(crate) trait Ask {
     ///
     /// # Errors
     /// The reason for the refusal.
-    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal>;
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal>;
 
     /// Answers a retry of a change that was already applied, without applying it again.
     ///
     /// # Errors
     /// As for [`Self::execute`].
-    fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         turn.done();
         Ok(())
     }
 }
 
 /// A type that has a number in `features!` or `told!`.
-pub trait Listed {
+pub trait Numbered {
     /// The number.
-    const UNDER: u16;
+    const WIRE_NUMBER: u16;
 }
 
 /// A request that clients send by number. A change that is retried after a failover is applied
 /// once.
-pub trait Feature: Listed + Serialize + DeserializeOwned {
+pub trait Feature: Numbered + Serialize + DeserializeOwned {
     /// Its number in [`Asked`].
-    const NUMBER: u16 = Self::UNDER;
+    const NUMBER: u16 = Self::WIRE_NUMBER;
     /// Whether it reads or changes state.
     const EFFECT: Effect;
 }
 
 /// A request that first-release servers also know, as its own wire kind and without a change ID.
-pub trait Released: Serialize + DeserializeOwned + Into<Request> {
+pub trait LegacyRequest: Serialize + DeserializeOwned + Into<Request> {
     /// Its number in [`Asked`].
     const NUMBER: u16;
 
     /// Builds the request with the client's change ID, for servers from
     /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on, or from
     /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE) on for joining and leaving.
-    fn named(&self, request: RequestId, mid: Mid) -> Request {
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: written(self) })
+    fn with_mid(&self, request: RequestId, mid: Mid) -> Request {
+        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: to_bytes(self) })
     }
 }
 
 /// An update that a feature sends to clients.
-pub trait Tell: Listed + Serialize + DeserializeOwned {
+pub trait Tell: Numbered + Serialize + DeserializeOwned {
     /// Its number in [`Fact`].
-    const NUMBER: u16 = Self::UNDER;
+    const NUMBER: u16 = Self::WIRE_NUMBER;
 
     /// Encodes it for the wire.
-    fn fact(&self) -> Fact {
-        Fact { number: Self::NUMBER, what: written(self) }
+    fn to_fact(&self) -> Fact {
+        Fact { number: Self::NUMBER, what: to_bytes(self) }
     }
 
     /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
@@ -397,9 +381,11 @@ pub enum Effect {
     Changes,
 }
 
-fn read<A: Ask + DeserializeOwned + 'static>(what: &[u8]) -> Option<Box<dyn Ask>> {
+fn read<A: FeatureHandler + DeserializeOwned + 'static>(
+    what: &[u8],
+) -> Option<Box<dyn FeatureHandler>> {
     let (ask, rest) = postcard::take_from_bytes::<A>(what).ok()?;
-    rest.is_empty().then(|| Box::new(ask) as Box<dyn Ask>)
+    rest.is_empty().then(|| Box::new(ask) as Box<dyn FeatureHandler>)
 }
 
 /// Checks that a request's body matches its kind, which the wire layer cannot do for a [`Raw`]
@@ -408,7 +394,7 @@ fn read<A: Ask + DeserializeOwned + 'static>(what: &[u8]) -> Option<Box<dyn Ask>
 ///
 /// # Errors
 /// [`DecodeError::Malformed`].
-pub fn checked(request: Request) -> Result<Request, DecodeError> {
+pub fn validate_body(request: Request) -> Result<Request, DecodeError> {
     let is_read = match &request {
         Request::Feature(_) => true,
         request => unread(request).is_none() || feature(request).is_some(),
@@ -428,7 +414,7 @@ pub(crate) fn request_id(request: &Request) -> Option<RequestId> {
 /// Rate-limit costs, in units of one message.
 pub(crate) mod cost {
     /// A lookup in memory.
-    pub(crate) const LOOK: u64 = 1;
+    pub(crate) const LOOKUP: u64 = 1;
     /// A page from the disk, or a list.
     pub(crate) const READ: u64 = 10;
     /// A register write, which takes disk space and memory on every server.
@@ -442,7 +428,7 @@ const _: () = assert!(NAME_BYTES_MAX > 4 * NICK_CHARS_MAX + 8);
 
 /// A text field of a request.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Text<'a> {
+pub(crate) struct TextField<'a> {
     /// The field's name, for the error when it is too long.
     pub(crate) what: &'static str,
     pub(crate) text: &'a str,
@@ -450,7 +436,7 @@ pub(crate) struct Text<'a> {
     pub(crate) max: usize,
 }
 
-impl<'a> Text<'a> {
+impl<'a> TextField<'a> {
     /// The name of a room or a user.
     pub(crate) const fn name(text: &'a str) -> Self {
         Self { what: "name", text, max: NAME_BYTES_MAX }
@@ -469,7 +455,7 @@ mod tests {
     #[test]
     fn stored_features_are_unique_and_supported_by_this_version() {
         let (later, kept) = SINCE.0.split_last().unwrap();
-        assert_eq!(*later, (LATER, SERVER_MINOR + 1));
+        assert_eq!(*later, (FUTURE_FEATURE, SERVER_MINOR + 1));
         let is_obeyed = |since: u16| (CHANGES_FROM..=SERVER_MINOR).contains(&since);
         let why = "raise `SERVER_MINOR` to the newest `since`";
         assert!(kept.iter().all(|(_, since)| is_obeyed(*since)), "{why}: {kept:?}");
@@ -519,19 +505,19 @@ mod tests {
             request.encode_body(&mut frame);
             assert_eq!(frame, bytes);
             assert_eq!(request_id(&request), Some(RequestId(300)));
-            assert_eq!(Request::decode(bytes[0], &bytes[1..]).and_then(checked), Ok(request));
+            assert_eq!(Request::decode(bytes[0], &bytes[1..]).and_then(validate_body), Ok(request));
         }
     }
 
     #[test]
     fn undecodable_body_is_malformed_unless_numbered() {
-        let read = |kind: u8, body: &[u8]| Request::decode(kind, body).and_then(checked);
+        let read = |kind: u8, body: &[u8]| Request::decode(kind, body).and_then(validate_body);
         for kind in [2, 3, 5, 6, 7, 8, 9, 10, 11, 14, 17] {
             assert_eq!(read(kind, b"\x07\x09tea"), Err(DecodeError::Malformed(kind)));
         }
         assert_eq!(read(11, b"\x07\x03teas"), Err(DecodeError::Malformed(11)), "too long");
         let (request, mid) = (RequestId(7), Mid::new(1));
         let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1] });
-        assert_eq!(checked(newer.clone()), Ok(newer));
+        assert_eq!(validate_body(newer.clone()), Ok(newer));
     }
 }

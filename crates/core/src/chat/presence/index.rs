@@ -3,24 +3,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Place;
+use super::PresenceKey;
 use crate::types::id::{AccountId, RoomId};
 
 /// Presence entries by room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(super) struct Index {
+pub(super) struct PresenceIndex {
     /// How many servers, including this one, report each entry. The key `None` lists attached
     /// accounts.
-    tellers: BTreeMap<Option<RoomId>, BTreeMap<AccountId, usize>>,
+    reporters: BTreeMap<Option<RoomId>, BTreeMap<AccountId, usize>>,
     /// Entries that gained their first or lost their last reporter since they were last taken.
-    moved: BTreeSet<Place>,
+    moved: BTreeSet<PresenceKey>,
 }
 
-impl Index {
+impl PresenceIndex {
     /// Counts one more server that reports an entry.
-    pub(super) fn add(&mut self, place: Place) {
+    pub(super) fn add(&mut self, place: PresenceKey) {
         let (account, room) = place;
-        let tellers = self.tellers.entry(room).or_default().entry(account).or_insert(0);
+        let tellers = self.reporters.entry(room).or_default().entry(account).or_insert(0);
         *tellers += 1;
         if *tellers == 1 {
             self.moved.insert(place);
@@ -28,9 +28,9 @@ impl Index {
     }
 
     /// Counts one server fewer.
-    pub(super) fn remove(&mut self, place: Place) {
+    pub(super) fn remove(&mut self, place: PresenceKey) {
         let (account, room) = place;
-        let Some(accounts) = self.tellers.get_mut(&room) else { return };
+        let Some(accounts) = self.reporters.get_mut(&room) else { return };
         let Some(tellers) = accounts.get_mut(&account) else { return };
         *tellers -= 1;
         if *tellers > 0 {
@@ -38,36 +38,36 @@ impl Index {
         }
         accounts.remove(&account);
         if accounts.is_empty() {
-            self.tellers.remove(&room);
+            self.reporters.remove(&room);
         }
         self.moved.insert(place);
     }
 
-    pub(super) fn has(&self, (account, room): Place) -> bool {
-        self.tellers.get(&room).is_some_and(|accounts| accounts.contains_key(&account))
+    pub(super) fn has(&self, (account, room): PresenceKey) -> bool {
+        self.reporters.get(&room).is_some_and(|accounts| accounts.contains_key(&account))
     }
 
     pub(super) fn accounts(&self, room: RoomId) -> impl Iterator<Item = AccountId> + '_ {
-        self.tellers.get(&Some(room)).into_iter().flat_map(BTreeMap::keys).copied()
+        self.reporters.get(&Some(room)).into_iter().flat_map(BTreeMap::keys).copied()
     }
 
     pub(super) fn count(&self, room: RoomId) -> usize {
-        self.tellers.get(&Some(room)).map_or(0, BTreeMap::len)
+        self.reporters.get(&Some(room)).map_or(0, BTreeMap::len)
     }
 
     /// Rooms that somebody has open.
     pub(super) fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
-        self.tellers.keys().flatten().copied()
+        self.reporters.keys().flatten().copied()
     }
 
-    pub(super) fn take_moved(&mut self) -> BTreeSet<Place> {
+    pub(super) fn take_moved(&mut self) -> BTreeSet<PresenceKey> {
         std::mem::take(&mut self.moved)
     }
 
     /// Panics unless the index holds exactly these entries, with the same multiplicity.
-    pub(super) fn assert_is(&self, places: impl Iterator<Item = Place>) {
+    pub(super) fn assert_is(&self, places: impl Iterator<Item = PresenceKey>) {
         let mut counted = Self::default();
         places.for_each(|place| counted.add(place));
-        assert_eq!(self.tellers, counted.tellers, "a room knows who has it open");
+        assert_eq!(self.reporters, counted.reporters, "a room knows who has it open");
     }
 }

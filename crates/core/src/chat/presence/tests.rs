@@ -14,7 +14,7 @@ fn at(seconds: u64) -> Now {
     Now { time: Time::from_micros(seconds * 1_000_000), wall_ms: seconds * 1000 }
 }
 
-fn here(place: Place) -> PresenceUpdate {
+fn here(place: PresenceKey) -> PresenceUpdate {
     PresenceUpdate { full: false, here: vec![place], gone: Vec::new() }
 }
 
@@ -25,13 +25,13 @@ fn reconnected_user_is_not_shown_on_dead_server() {
     for (n, name) in ["s2", "s3"].into_iter().enumerate() {
         presence.link_up(&slot(name), Origin::new(n as u128));
     }
-    presence.told(&slot("s2"), here(place));
+    presence.apply_remote(&slot("s2"), here(place));
     let servers = |presence: &Presence| presence.servers(place.0, place.1, &slot("s1"));
     presence.link_down(at(1), &slot("s2"));
     assert_eq!(servers(&presence), [slot("s2")], "shown unchanged for the grace");
 
     let mut elsewhere = presence.clone();
-    elsewhere.told(&slot("s3"), here(place));
+    elsewhere.apply_remote(&slot("s3"), here(place));
     assert_eq!(servers(&elsewhere), [slot("s3")]);
     presence.enter(place.0, place.1);
     assert_eq!(servers(&presence), [slot("s1")]);
@@ -47,7 +47,7 @@ fn user_who_already_moved_does_not_linger() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(2));
     presence.enter(place.0, place.1);
-    presence.told(&slot("s2"), here(place));
+    presence.apply_remote(&slot("s2"), here(place));
     presence.leave(place.0, place.1, Some(at(30).time));
     assert_eq!(presence.servers(place.0, place.1, &slot("s1")), [slot("s2")]);
     assert_eq!(presence.changes().last().unwrap().gone, [place], "the others are told");
@@ -57,7 +57,7 @@ const EVE: AccountId = AccountId::new(8);
 const ROOM: RoomId = RoomId::new(1);
 const GRACE: Duration = Duration::from_secs(30);
 
-fn update(full: bool, here: &[Place], gone: &[Place]) -> PresenceUpdate {
+fn update(full: bool, here: &[PresenceKey], gone: &[PresenceKey]) -> PresenceUpdate {
     PresenceUpdate { full, here: here.to_vec(), gone: gone.to_vec() }
 }
 
@@ -90,19 +90,19 @@ fn lost_connection_lingers_until_grace_ends_or_reconnect() {
     presence.leave(PAT, None, Some(at(30).time));
     assert_eq!(presence.next_deadline(GRACE), Some(at(30).time));
     presence.expire(at(29), GRACE);
-    assert_eq!((presence.changes(), presence.places()), (vec![], 1));
+    assert_eq!((presence.changes(), presence.entry_count()), (vec![], 1));
     // Reconnecting and losing the connection again extends the deadline.
     presence.enter(PAT, None);
-    assert_eq!((presence.changes(), presence.places()), (vec![], 1));
+    assert_eq!((presence.changes(), presence.entry_count()), (vec![], 1));
     presence.leave(PAT, None, Some(at(40).time));
     presence.enter(EVE, None);
     presence.assert_invariants([(EVE, None)].into_iter());
-    assert_eq!(presence.everybody(), [update(true, &[(EVE, None), place], &[])]);
+    assert_eq!(presence.full_state(), [update(true, &[(EVE, None), place], &[])]);
     presence.expire(at(39), GRACE);
     presence.changes();
     presence.expire(at(40), GRACE);
     assert_eq!(presence.changes(), [update(false, &[], &[place])]);
-    assert_eq!((presence.next_deadline(GRACE), presence.places()), (None, 1));
+    assert_eq!((presence.next_deadline(GRACE), presence.entry_count()), (None, 1));
 }
 
 #[test]
@@ -125,15 +125,15 @@ fn index_entry_without_reporter_violates_invariant() {
 fn restart_drops_entries_and_reconnect_keeps_them() {
     let mut presence = Presence::default();
     let place = (PAT, Some(ROOM));
-    presence.told(&slot("s2"), here(place));
-    assert_eq!(presence.places(), 0, "nobody is linked");
+    presence.apply_remote(&slot("s2"), here(place));
+    assert_eq!(presence.entry_count(), 0, "nobody is linked");
     presence.link_up(&slot("s2"), Origin::new(1));
-    presence.told(&slot("s2"), here(place));
+    presence.apply_remote(&slot("s2"), here(place));
     presence.link_down(at(1), &slot("s2"));
     presence.link_up(&slot("s2"), Origin::new(1));
-    assert_eq!((presence.places(), presence.next_deadline(GRACE)), (1, None));
+    assert_eq!((presence.entry_count(), presence.next_deadline(GRACE)), (1, None));
     presence.link_up(&slot("s2"), Origin::new(2));
-    assert_eq!(presence.places(), 0);
+    assert_eq!(presence.entry_count(), 0);
 }
 
 #[test]
@@ -141,16 +141,16 @@ fn unreachable_server_is_forgotten_after_grace() {
     let mut presence = Presence::default();
     for name in ["s2", "s3"] {
         presence.link_up(&slot(name), Origin::new(1));
-        presence.told(&slot(name), here((PAT, None)));
+        presence.apply_remote(&slot(name), here((PAT, None)));
     }
     presence.link_down(at(5), &slot("s2"));
     assert_eq!(presence.next_deadline(GRACE), Some(at(35).time));
     presence.expire(at(34), GRACE);
-    assert_eq!(presence.places(), 2);
+    assert_eq!(presence.entry_count(), 2);
     presence.expire(at(35), GRACE);
-    assert_eq!(presence.places(), 1);
-    presence.told(&slot("s2"), here((EVE, None)));
-    assert_eq!(presence.places(), 1);
+    assert_eq!(presence.entry_count(), 1);
+    presence.apply_remote(&slot("s2"), here((EVE, None)));
+    assert_eq!(presence.entry_count(), 1);
 }
 
 fn in_room(presence: &Presence, room: RoomId) -> Vec<AccountId> {
@@ -162,12 +162,12 @@ fn full_update_replaces_and_delta_adds_and_removes() {
     let mut presence = Presence::default();
     let (one, two) = ((PAT, Some(ROOM)), (EVE, Some(ROOM)));
     presence.link_up(&slot("s2"), Origin::new(1));
-    presence.told(&slot("s2"), update(true, &[one], &[]));
-    presence.told(&slot("s2"), update(false, &[two], &[]));
+    presence.apply_remote(&slot("s2"), update(true, &[one], &[]));
+    presence.apply_remote(&slot("s2"), update(false, &[two], &[]));
     assert_eq!((in_room(&presence, ROOM), presence.count_in(ROOM)), (vec![PAT, EVE], 2));
-    presence.told(&slot("s2"), update(false, &[], &[one]));
+    presence.apply_remote(&slot("s2"), update(false, &[], &[one]));
     assert_eq!(in_room(&presence, ROOM), [EVE]);
-    presence.told(&slot("s2"), update(true, &[one], &[]));
+    presence.apply_remote(&slot("s2"), update(true, &[one], &[]));
     assert_eq!(in_room(&presence, ROOM), [PAT]);
     assert_eq!(in_room(&presence, RoomId::new(2)), []);
 }
@@ -177,11 +177,11 @@ fn entries_per_server_are_bounded() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     let place = |n: u128| (AccountId::new(n), None);
-    let most = PLACES_KEPT_MAX as u128;
+    let most = ENTRIES_PER_SERVER_MAX as u128;
     let remote = presence.remote.values_mut().next().unwrap();
-    remote.places = (1..most).map(place).collect();
-    presence.told(&slot("s2"), update(false, &[place(most), place(most + 1)], &[]));
-    assert_eq!(presence.places(), PLACES_KEPT_MAX);
+    remote.entries = (1..most).map(place).collect();
+    presence.apply_remote(&slot("s2"), update(false, &[place(most), place(most + 1)], &[]));
+    assert_eq!(presence.entry_count(), ENTRIES_PER_SERVER_MAX);
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn room_counts_cover_all_servers_and_skip_known_users() {
     presence.link_up(&slot("s2"), Origin::new(1));
     let other = RoomId::new(2);
     let told = [(PAT, Some(other)), (EVE, Some(other)), (EVE, None)];
-    presence.told(&slot("s2"), update(true, &told, &[]));
+    presence.apply_remote(&slot("s2"), update(true, &told, &[]));
     presence.enter(PAT, Some(ROOM));
     presence.enter(EVE, Some(ROOM));
     presence.leave(EVE, Some(ROOM), Some(at(9).time));
@@ -199,27 +199,28 @@ fn room_counts_cover_all_servers_and_skip_known_users() {
     let known = |room, account| room == ROOM && account == PAT;
     let rest = [(ROOM, [EVE].into()), (other, [PAT, EVE].into())];
     assert_eq!(presence.room_counts(known), rest.into());
-    assert_eq!(presence.places(), 5);
+    assert_eq!(presence.entry_count(), 5);
 }
 
 #[test]
 fn large_updates_are_split_into_bounded_frames() {
-    let many: Vec<Place> = (0..PLACES_MAX as u128 + 1).map(|n| (AccountId::new(n), None)).collect();
-    let lengths = |here: &[Place], gone: &[Place], full| -> Vec<(bool, usize, usize)> {
+    let many: Vec<PresenceKey> =
+        (0..ENTRIES_PER_FRAME_MAX as u128 + 1).map(|n| (AccountId::new(n), None)).collect();
+    let lengths = |here: &[PresenceKey], gone: &[PresenceKey], full| -> Vec<(bool, usize, usize)> {
         let updates = updates(here, gone, full);
         updates.iter().map(|u| (u.full, u.here.len(), u.gone.len())).collect()
     };
-    let first = (true, PLACES_MAX, 0);
+    let first = (true, ENTRIES_PER_FRAME_MAX, 0);
     assert_eq!(lengths(&many, &[], true), [first, (false, 1, 0)]);
     assert_eq!(lengths(&[], &[], true), [(true, 0, 0)], "nobody is news, too");
-    assert_eq!(lengths(&[], &many, false), [(false, 0, PLACES_MAX), (false, 0, 1)]);
+    assert_eq!(lengths(&[], &many, false), [(false, 0, ENTRIES_PER_FRAME_MAX), (false, 0, 1)]);
 }
 
 /// The presence state under test, and the sessions that this server should have.
 #[derive(Default)]
 struct Model {
     presence: Presence,
-    sessions: Vec<Place>,
+    sessions: Vec<PresenceKey>,
     seconds: u64,
 }
 
@@ -243,9 +244,9 @@ impl Model {
             }
             4 => presence.link_up(&other, Origin::new(room)),
             5 => presence.link_down(now, &other),
-            6 => presence.told(&other, update(false, &[place], &[])),
-            7 => presence.told(&other, update(false, &[], &[place])),
-            8 => presence.told(&other, update(true, &[place, (PAT, None)], &[])),
+            6 => presence.apply_remote(&other, update(false, &[place], &[])),
+            7 => presence.apply_remote(&other, update(false, &[], &[place])),
+            8 => presence.apply_remote(&other, update(true, &[place, (PAT, None)], &[])),
             _ => presence.expire(now, GRACE),
         }
     }
@@ -269,14 +270,14 @@ fn offline_time_is_when_last_entry_ended() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     presence.enter(PAT, None);
-    presence.told(&slot("s2"), here((PAT, None)));
+    presence.apply_remote(&slot("s2"), here((PAT, None)));
     let since = |presence: &mut Presence, seconds| {
         presence.take_moved(at(seconds));
         presence.gone_since(PAT)
     };
     presence.leave(PAT, None, None);
     assert_eq!(since(&mut presence, 5), None, "he is at the other one");
-    presence.told(&slot("s2"), update(false, &[], &[(PAT, None)]));
+    presence.apply_remote(&slot("s2"), update(false, &[], &[(PAT, None)]));
     assert_eq!(since(&mut presence, 7), Some(7000));
     assert_eq!(since(&mut presence, 8), Some(7000));
     presence.enter(PAT, None);
@@ -288,9 +289,9 @@ fn lost_connection_or_repeated_update_is_no_change() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     presence.enter(PAT, Some(ROOM));
-    presence.told(&slot("s2"), update(true, &[(EVE, Some(ROOM))], &[]));
+    presence.apply_remote(&slot("s2"), update(true, &[(EVE, Some(ROOM))], &[]));
     assert_eq!(presence.take_moved(at(1)), [(PAT, Some(ROOM)), (EVE, Some(ROOM))].into());
     presence.leave(PAT, Some(ROOM), Some(at(30).time));
-    presence.told(&slot("s2"), update(true, &[(EVE, Some(ROOM)), (EVE, None)], &[]));
+    presence.apply_remote(&slot("s2"), update(true, &[(EVE, Some(ROOM)), (EVE, None)], &[]));
     assert_eq!(presence.take_moved(at(2)), [(EVE, None)].into());
 }

@@ -13,11 +13,11 @@ use crate::types::time::Key;
 use crate::types::token::AddressHash;
 
 /// How long a ban also applies to new accounts from the same address.
-pub(crate) const BARRED_MS: u64 = 86_400_000;
+pub(crate) const ADDRESS_BAN_MS: u64 = 86_400_000;
 
 /// A stored ban, which may have expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Banned {
+pub(crate) struct StoredBan {
     /// The expiry in Unix milliseconds; 0 means permanent.
     pub(crate) until_ms: u64,
     pub(crate) reason: String,
@@ -25,7 +25,7 @@ pub(crate) struct Banned {
     pub(crate) by: AccountId,
 }
 
-impl Banned {
+impl StoredBan {
     /// A user's ban, or `None` if there is none or it was lifted.
     pub(crate) fn of(rooms: &Rooms, (room, account): (RoomId, AccountId)) -> Option<Self> {
         let (value, by) = rooms.feature(BANS, room, account.bits())?;
@@ -35,19 +35,19 @@ impl Banned {
         Some(Self { until_ms, reason, by })
     }
 
-    pub(crate) const fn is_over(&self, now_ms: u64) -> bool {
+    pub(crate) const fn is_expired(&self, now_ms: u64) -> bool {
         self.until_ms > 0 && now_ms > self.until_ms
     }
 }
 
 /// Whether a ban overrides a membership that began with this event. Only a join after the ban ends
 /// counts.
-pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
+pub(crate) fn overrides_join(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
     if bug!(BanLosesToJoin) {
         return false;
     }
-    match Banned::of(rooms, whose) {
-        Some(ban) => !ban.is_over(joined.hlc.ms()),
+    match StoredBan::of(rooms, whose) {
+        Some(ban) => !ban.is_expired(joined.hlc.ms()),
         None => {
             let lifted = rooms.winner(&RegisterKey::Feature(BANS, whose.0, whose.1.bits()));
             lifted.is_some_and(|lifted| joined < lifted)
@@ -58,7 +58,7 @@ pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> 
 /// The part of a ban that applies to new accounts. It is stored as an `Option` after the ban in the
 /// same register value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct Barred {
+pub(crate) struct AddressBan {
     /// The banned user's address.
     pub(crate) address: AddressHash,
     /// When the ban was issued, in Unix milliseconds. Older accounts are assumed to belong to other
@@ -66,7 +66,7 @@ pub(crate) struct Barred {
     pub(crate) since_ms: u64,
 }
 
-impl Barred {
+impl AddressBan {
     /// Decodes it from a ban's value, after the expiry and reason. Returns `None` if the ban has
     /// expired or was lifted.
     pub(crate) fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
@@ -77,21 +77,21 @@ impl Barred {
         barred.filter(|_| until_ms == 0 || now_ms <= until_ms)
     }
 
-    pub(crate) const fn is_on(&self, now_ms: u64) -> bool {
-        now_ms < self.since_ms.saturating_add(BARRED_MS)
+    pub(crate) const fn is_active(&self, now_ms: u64) -> bool {
+        now_ms < self.since_ms.saturating_add(ADDRESS_BAN_MS)
     }
 
-    pub(crate) fn holds(&self, now_ms: u64, address: AddressHash, account: AccountId) -> bool {
-        self.is_on(now_ms) && self.address == address && account.made_ms() >= self.since_ms
+    pub(crate) fn applies_to(&self, now_ms: u64, address: AddressHash, account: AccountId) -> bool {
+        self.is_active(now_ms) && self.address == address && account.made_ms() >= self.since_ms
     }
 }
 
 /// An index of banned users' addresses by room. Every message from a new account is checked against
 /// it, and a room may have thousands of bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(crate) struct Bars(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
+pub(crate) struct AddressBanIndex(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
 
-impl Bars {
+impl AddressBanIndex {
     /// Updates the index after a ban's register has changed.
     pub(crate) fn replace(
         &mut self,
@@ -125,5 +125,5 @@ impl Bars {
 /// The address in a ban. Expiry is checked later, when a new account arrives from that address.
 fn address_of(ban: &Register) -> Option<AddressHash> {
     let Register::Feature { value, .. } = ban else { return None };
-    Barred::read(value, 0).map(|barred| barred.address)
+    AddressBan::read(value, 0).map(|barred| barred.address)
 }

@@ -17,12 +17,12 @@ pub enum Switch {
 }
 
 /// Whether a user was ever admitted.
-pub(crate) fn was_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+pub(crate) fn was_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     rooms.feature(INVITED, room, account.bits()).is_some()
 }
 
 /// Whether a user was admitted after their last membership change.
-pub(crate) fn is_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let invited = rooms.winner(&RegisterKey::Feature(INVITED, room, account.bits()));
     let was_in = rooms.membership(room, account).map(|(key, _)| key);
     invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))

@@ -54,6 +54,7 @@ pub(crate) fn owned_since(rooms: &Rooms) -> Option<(AccountId, Key)> {
     let of_others = grants(rooms).filter(|(_, grant)| grant.account != owner);
     let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about)).max();
     let since = grants(rooms).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
-    let event = |(about, _)| rooms.made_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about));
+    let event =
+        |(about, _)| rooms.written_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about));
     Some((owner, since.filter_map(event).min()?))
 }

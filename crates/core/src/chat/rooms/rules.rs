@@ -8,9 +8,9 @@ use crate::bugs::bug;
 use crate::chat::register_kinds::ROOM;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::name::fold;
+use crate::types::strings::name::fold;
 
-pub(crate) const DOOR: u128 = 1;
+pub(crate) const JOIN_POLICY: u128 = 1;
 pub(crate) const LISTING: u128 = 2;
 pub(crate) const WRITERS: u128 = 3;
 /// The subkey of the user to whom the room was transferred: see `transfer.rs`.
@@ -58,7 +58,7 @@ pub enum Writers {
 
 /// A room's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Rules {
+pub struct RoomRules {
     /// Who can join.
     pub door: Door,
     /// Who can discover the room. By default a public room is listed and a private one is hidden.
@@ -67,14 +67,14 @@ pub struct Rules {
     pub writers: Writers,
 }
 
-impl Default for Rules {
+impl Default for RoomRules {
     fn default() -> Self {
         let (door, writers) = (Door::default(), Writers::default());
         Self { door, listing: Listing::Listed, writers }
     }
 }
 
-impl Rules {
+impl RoomRules {
     /// Reads a room's settings. A value that this version cannot decode counts as the strictest
     /// one.
     ///
@@ -86,7 +86,7 @@ impl Rules {
         let (mut listing, mut writers) = (None, Writers::All);
         for (about, value, _) in rooms.features(ROOM, room) {
             match about {
-                DOOR => door = read(value).unwrap_or(Door::Invited),
+                JOIN_POLICY => door = read(value).unwrap_or(Door::Invited),
                 LISTING => listing = Some(read(value).unwrap_or(Listing::Hidden)),
                 WRITERS => writers = read(value).unwrap_or(Writers::Ops),
                 _ => {}
@@ -102,7 +102,7 @@ pub(crate) fn read<T: DeserializeOwned>(value: &[u8]) -> Option<T> {
 }
 
 /// The user to whom a room was last transferred.
-pub(crate) fn handed_to(rooms: &Rooms, room: RoomId) -> Option<AccountId> {
+pub(crate) fn transferred_to(rooms: &Rooms, room: RoomId) -> Option<AccountId> {
     read(rooms.feature(ROOM, room, FOUNDER)?.0)
 }
 
@@ -112,7 +112,7 @@ pub(crate) const fn is_name(about: u128) -> bool {
 }
 
 /// The subkey for a name, which is the same for all its spellings.
-pub(crate) fn about(name: &str) -> u128 {
+pub(crate) fn name_subkey(name: &str) -> u128 {
     let bits = first_sixteen(&blake3::hash(fold(name).as_bytes()));
     (bits & !NAME_BITS) | NAME
 }

@@ -13,113 +13,72 @@
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
 //! - `delivery`: fan-out, history pages, subscriptions, unread counts, long lists and send queues
 
-pub(super) mod accounts;
-pub(super) mod after;
-mod allowed;
-mod answers;
-mod asks;
-mod attach;
-mod brake;
-mod changes;
-pub(super) mod claims;
-mod cluster;
-mod coming;
-mod crowd;
-mod deliver;
-mod door;
-mod due;
-mod expected;
-mod follow;
-mod guests;
-mod here;
-mod lifetime;
-pub(super) mod lists;
-mod login;
-mod making;
-mod mentions;
-mod missed;
-mod names;
-mod opening;
-mod overtaken;
-mod owed;
-mod pages;
-mod past;
-mod queue;
-mod rate;
-mod reads;
-mod recent;
-mod refuse;
-mod requests;
-pub(crate) mod reset;
-mod send;
-mod shown;
-mod size;
-pub(super) mod turn;
+pub(crate) mod auth;
+pub(crate) mod request;
+pub(crate) mod rooms;
+pub(crate) mod connect;
+pub(crate) mod delivery;
+pub(crate) mod messages;
 #[cfg(test)]
 mod tests;
-mod tokens;
-mod verify;
-mod waits;
-mod welcome;
-mod write;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::config::{Config, Limits};
-use crate::store::Loaded;
+use crate::store::LoadedState;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::vector::Vector;
 
-use accounts::Credentials;
-use asks::Asks;
-use attach::Attaching;
-use claims::Claim;
-use coming::Coming;
-use crowd::Crowds;
-use door::Door;
-use due::Due;
-use expected::Knows;
-use follow::Followers;
-use here::Here;
-use owed::Owed;
-pub(crate) use pages::PAGE_BYTES_MAX;
-use past::Past;
-use queue::Told;
-use rate::{Bucket, Rates};
-use reads::Reads;
-use recent::Newest;
-use waits::Waits;
+use auth::credentials::Credentials;
+use auth::nick_claims::NickClaim;
+use connect::admission::ClientAdmission;
+use connect::attach::Attaching;
+use connect::session_index::SessionIndex;
+use delivery::causality::CausalPast;
+use delivery::follow::Followers;
+pub(crate) use delivery::pages::PAGE_BYTES_MAX;
+use delivery::pending::PendingOutput;
+use delivery::schedule::SessionSchedule;
+use delivery::send_queue::TrafficCounters;
+use delivery::subscriptions::Subscriptions;
+use messages::acks::PendingAcks;
+use messages::recent::RecentCaches;
+use request::disk_reads::PendingReads;
+use request::inbox::RequestState;
+use request::rate_limit::{RateLimits, TokenBucket};
+use request::uncommitted::Uncommitted;
+use rooms::legacy_ids::RoomAddressing;
 
 /// One attached client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Session {
     phase: Phase,
     account: AccountId,
-    client: Client,
+    client: ClientInfo,
     /// Whether it follows its account.
     follows: bool,
-    rooms: BTreeMap<RoomId, View>,
-    asks: Asks,
-    owed: Owed,
-    past: Past,
+    rooms: BTreeMap<RoomId, OpenRoom>,
+    requests: RequestState,
+    pending: PendingOutput,
+    causal: CausalPast,
     /// When it attached.
     attached_at: Time,
     /// The nickname that it was last sent.
     nick: String,
     /// Its unsettled nickname claim.
-    claim: Option<Claim>,
+    claim: Option<NickClaim>,
     credentials: Credentials,
 }
 
 /// How a client connected, and what it accepts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Client {
+struct ClientInfo {
     /// Its listener's policy and its address.
-    door: Door,
+    admission: ClientAdmission,
     /// How it identifies rooms.
-    knows: Knows,
+    addressing: RoomAddressing,
     /// Whether it receives direct messages.
     direct: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
@@ -142,7 +101,7 @@ enum Phase {
 
 /// A room that a session has open.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct View {
+pub(crate) struct OpenRoom {
     name: String,
     /// When it was opened. A later kick closes it.
     since: Hlc,
@@ -154,22 +113,22 @@ pub(crate) struct View {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Sessions {
     all: BTreeMap<SessionId, Session>,
-    here: Here,
+    index: SessionIndex,
     /// The total size of all queued requests, in bytes.
     inbox_bytes: usize,
-    told: Told,
-    reads: Reads,
-    newest: Newest,
+    traffic: TrafficCounters,
+    reads: PendingReads,
+    recent: RecentCaches,
     followers: Followers,
-    pub(crate) crowds: Crowds,
-    acks: Waits,
-    coming: Coming,
-    rates: Rates,
-    due: Due,
+    pub(crate) subscriptions: Subscriptions,
+    acks: PendingAcks,
+    uncommitted: Uncommitted,
+    rates: RateLimits,
+    schedule: SessionSchedule,
 }
 
 impl Sessions {
-    pub(crate) fn new(config: &Config, loaded: &Loaded, now: Now) -> Self {
+    pub(crate) fn new(config: &Config, loaded: &LoadedState, now: Now) -> Self {
         let durable: Vector = loaded.logs.iter().map(|log| (log.log, log.upto)).collect();
         let mids_floor = if durable.is_empty() {
             0
@@ -178,17 +137,17 @@ impl Sessions {
         };
         Self {
             all: BTreeMap::new(),
-            here: Here::default(),
+            index: SessionIndex::default(),
             inbox_bytes: 0,
-            told: Told::default(),
-            reads: Reads::new(),
-            newest: Newest::new(&config.limits, durable, mids_floor),
+            traffic: TrafficCounters::default(),
+            reads: PendingReads::new(),
+            recent: RecentCaches::new(&config.limits, durable, mids_floor),
             followers: Followers::default(),
-            crowds: Crowds::default(),
-            acks: Waits::default(),
-            coming: Coming::default(),
-            rates: Rates::new(&config.limits),
-            due: Due::default(),
+            subscriptions: Subscriptions::default(),
+            acks: PendingAcks::default(),
+            uncommitted: Uncommitted::default(),
+            rates: RateLimits::new(&config.limits),
+            schedule: SessionSchedule::default(),
         }
     }
 
@@ -203,12 +162,12 @@ impl Sessions {
     /// The number of sessions that have an account, which excludes those that only request the
     /// status.
     pub(crate) const fn attached(&self) -> usize {
-        self.here.attached()
+        self.index.attached()
     }
 
     /// The number of distinct attached accounts.
     pub(crate) fn accounts(&self) -> usize {
-        self.here.accounts()
+        self.index.accounts()
     }
 
     /// Up to `most` sessions that can move to another server unnoticed: attached long enough, idle,
@@ -223,24 +182,28 @@ impl Sessions {
         let is_idle = |(id, session): &(&SessionId, &Session)| {
             session.is_live()
                 && now.since(session.attached_at) >= settled
-                && session.waits_for_nothing(now)
+                && session.is_idle(now)
                 && !self.acks.has(**id)
                 && !left_alone(session.account)
         };
         let mut idle: Vec<(Time, SessionId, AccountId)> = (self.all.iter().filter(is_idle))
-            .map(|(id, session)| (session.asks.last, *id, session.account))
+            .map(|(id, session)| (session.requests.last, *id, session.account))
             .collect();
         idle.sort_unstable();
         idle.into_iter().take(most).map(|(_, id, account)| (id, account)).collect()
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let attaching = self.due.blocked.iter().filter_map(|id| match &self.all.get(id)?.phase {
-            Phase::Attaching(attaching) => attaching.deadline(),
-            _ => None,
-        });
-        let parts =
-            [self.acks.next_deadline(), self.followers.next_deadline(), self.due.next_deadline()];
+        let attaching =
+            self.schedule.blocked.iter().filter_map(|id| match &self.all.get(id)?.phase {
+                Phase::Attaching(attaching) => attaching.deadline(),
+                _ => None,
+            });
+        let parts = [
+            self.acks.next_deadline(),
+            self.followers.next_deadline(),
+            self.schedule.next_deadline(),
+        ];
         attaching.chain(parts.into_iter().flatten()).min()
     }
 
@@ -250,15 +213,17 @@ impl Sessions {
     }
 
     /// Opens a room in a session or replaces its state. Returns whether it was newly opened.
-    fn open(&mut self, id: SessionId, room: RoomId, view: View) -> bool {
+    fn open(&mut self, id: SessionId, room: RoomId, view: OpenRoom) -> bool {
         let Some(session) = self.all.get_mut(&id) else { return false };
-        self.here.open(room, id);
+        self.index.open(room, id);
         session.rooms.insert(room, view).is_none()
     }
 
     /// The presence entries of all sessions: their accounts and open rooms.
-    pub(crate) fn places(&self) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
-        let attached = self.here.all().map(|(account, _)| (account, None));
+    pub(crate) fn presence_entries(
+        &self,
+    ) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
+        let attached = self.index.all().map(|(account, _)| (account, None));
         let open = self
             .all
             .values()
@@ -268,61 +233,61 @@ impl Sessions {
 
     /// Drops a session's pending requests and responses, and marks it as closing.
     fn forget_all(&mut self, id: SessionId) {
-        self.here.expecting.remove(&id);
-        self.forget_asked(id);
+        self.index.with_aliases.remove(&id);
+        self.drop_requests(id);
         if let Some(session) = self.all.get_mut(&id) {
             session.phase = Phase::Closing;
-            session.owed.forget_held();
+            session.pending.forget_held();
         }
     }
 
-    fn close(&mut self, id: SessionId, room: RoomId) -> Option<View> {
+    fn close(&mut self, id: SessionId, room: RoomId) -> Option<OpenRoom> {
         let view = self.all.get_mut(&id)?.rooms.remove(&room)?;
-        self.crowds.unwatch(id, room);
-        self.here.close(room, id);
+        self.subscriptions.unwatch(id, room);
+        self.index.close(room, id);
         Some(view)
     }
 
     pub(crate) fn assert_invariants(&self, limits: &Limits) {
-        self.assert_asked(limits);
+        self.assert_inboxes(limits);
         self.assert_reads();
         for (id, session) in &self.all {
-            session.owed.assert_invariants(limits);
+            session.pending.assert_invariants(limits);
             for room in session.rooms.keys() {
-                let there = self.here.rooms.get(room).is_some_and(|ids| ids.contains(id));
+                let there = self.index.rooms.get(room).is_some_and(|ids| ids.contains(id));
                 assert!(there, "a room knows who has it open");
             }
         }
-        let (answers, lines) = self.untaken();
+        let (answers, lines) = self.unsent_bytes();
         assert!(answers <= limits.answers_bytes, "answers of all clients over their bound");
         assert!(lines <= limits.lines_bytes as u64, "lines of all clients over their bound");
-        self.here.assert_invariants();
+        self.index.assert_invariants();
         self.acks.assert_invariants();
         self.followers.assert_invariants();
         let follows = self.all.iter().filter(|(_, session)| session.follows);
         assert!(follows.map(|(id, _)| *id).eq(self.following()), "whoever follows is known");
-        self.newest.assert_invariants();
-        self.crowds.assert_invariants(&self.here.rooms);
-        self.rates.brake.assert_invariants();
+        self.recent.assert_invariants();
+        self.subscriptions.assert_invariants(&self.index.rooms);
+        self.rates.login_throttle.assert_invariants();
     }
 }
 
 impl Session {
-    fn new(rate: Bucket, now: Time) -> Self {
+    fn new(rate: TokenBucket, now: Time) -> Self {
         Self {
             phase: Phase::New,
             account: AccountId::new(0),
-            client: Client {
-                door: Door::default(),
-                knows: Knows::Ids,
+            client: ClientInfo {
+                admission: ClientAdmission::default(),
+                addressing: RoomAddressing::Ids,
                 direct: false,
                 unattended: false,
             },
             follows: false,
             rooms: BTreeMap::new(),
-            asks: Asks::new(rate, now),
-            owed: Owed::default(),
-            past: Past::default(),
+            requests: RequestState::new(rate, now),
+            pending: PendingOutput::default(),
+            causal: CausalPast::default(),
             attached_at: now,
             nick: String::new(),
             claim: None,
@@ -331,8 +296,8 @@ impl Session {
     }
 
     /// Whether it has no pending requests or responses.
-    fn waits_for_nothing(&self, now: Time) -> bool {
-        self.asks.is_quiet(now) && self.owed.holds_nothing()
+    fn is_idle(&self, now: Time) -> bool {
+        self.requests.is_idle(now) && self.pending.holds_nothing()
     }
 
     /// Whether it receives live events.

@@ -15,19 +15,19 @@ fn mid(n: u64) -> Mid {
 }
 
 /// Messages 1 to `n`, all of them with ids.
-fn named(n: u64) -> Outbox {
+fn with_ids(n: u64) -> Outbox {
     let mut outbox = Outbox::new();
     for n in 1..=n {
         let to = Target::Room("lobby".into());
         outbox.submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored).unwrap();
-        outbox.name(mid(n));
+        outbox.assign_id(mid(n));
     }
     outbox
 }
 
 /// Messages 1 to `n`, each sent with its number as the request id.
-fn asked(n: u64) -> Outbox {
-    let mut outbox = named(n);
+fn in_flight(n: u64) -> Outbox {
+    let mut outbox = with_ids(n);
     for n in 1..=n {
         assert_eq!(outbox.next(at(0), RequestId(n), 0).map(|send| send.mid), Some(mid(n)));
     }
@@ -54,16 +54,16 @@ fn group_message_keeps_its_room_across_restart() {
     outbox.submit(at(0), Ticket(1), (to, Some(group)), "psst".into(), Level::Stored).unwrap();
     let (_, notes) = outbox.take_notes().unwrap();
     next.restore(at(0), &notes.into_iter().collect());
-    next.name(mid(1));
+    next.assign_id(mid(1));
     let (batch, _) = next.take_notes().unwrap();
-    next.on_kept(batch);
+    next.on_persisted(batch);
     let send = next.next(at(0), RequestId(1), IDS_SINCE).unwrap();
     assert_eq!(send.to, Target::Room(by_id(group, "den")));
 }
 
 #[test]
 fn counts_unacknowledged_and_unreplicated_messages() {
-    let mut outbox = asked(2);
+    let mut outbox = in_flight(2);
     let to = Target::Room("lobby".into());
     outbox.submit(at(0), Ticket(3), (to, None), "3".into(), Level::Stored).unwrap();
     let counts = |outbox: &Outbox| (outbox.len(), outbox.unanswered());
@@ -75,7 +75,7 @@ fn counts_unacknowledged_and_unreplicated_messages() {
     assert_eq!(outbox.sent(&sent(1, 1, Level::Stored)), None, "answered once");
     assert_eq!(outbox.replicated(mid(1), 3).map(|s| s.ticket), Some(Ticket(1)));
     assert_eq!(counts(&outbox), (2, 2));
-    assert_eq!(outbox.refused(RequestId(2)), Some(Turned::New(Ticket(2), false)));
+    assert_eq!(outbox.refused(RequestId(2)), Some(RejectedMessage::New(Ticket(2), false)));
     assert_eq!(counts(&outbox), (1, 1));
     assert_eq!(outbox.drain(), [(Ticket(3), false)]);
     assert_eq!(counts(&outbox), (0, 0));
@@ -83,14 +83,14 @@ fn counts_unacknowledged_and_unreplicated_messages() {
 
 #[test]
 fn drain_returns_only_unacknowledged_messages() {
-    let mut outbox = asked(3);
+    let mut outbox = in_flight(3);
     outbox.sent(&sent(2, 2, Level::Stored));
     assert_eq!(outbox.drain(), [(Ticket(1), true), (Ticket(3), true)]);
 }
 
 #[test]
 fn unaccepted_id_is_regenerated_in_order() {
-    let mut outbox = named(3);
+    let mut outbox = with_ids(3);
     for n in 4..=5 {
         let to = Target::Room("lobby".into());
         outbox.submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored).unwrap();
@@ -106,9 +106,9 @@ fn unaccepted_id_is_regenerated_in_order() {
     assert_eq!(outbox.next_deadline(), Some(at(110)), "the clock is asked meanwhile");
     assert_eq!(outbox.next_step(at(109)), None);
     for n in 11..=15 {
-        assert_eq!(outbox.next_step(at(110)), Some(Step::Name));
+        assert_eq!(outbox.next_step(at(110)), Some(SendStep::AssignId));
         assert!(!outbox.is_paused());
-        outbox.name(mid(n));
+        outbox.assign_id(mid(n));
         let send = outbox.next(at(110), RequestId(n), 0).unwrap();
         assert_eq!((send.text, send.mid), ((n - 10).to_string(), mid(n)));
     }
@@ -116,10 +116,10 @@ fn unaccepted_id_is_regenerated_in_order() {
 
 #[test]
 fn possibly_accepted_id_is_retried_for_ten_seconds() {
-    let mut outbox = asked(1);
+    let mut outbox = in_flight(1);
     outbox.lost();
     let again = |outbox: &mut Outbox, ms: u64, request: u64| {
-        assert_eq!(outbox.next_step(at(ms)), Some(Step::Send), "at {ms}");
+        assert_eq!(outbox.next_step(at(ms)), Some(SendStep::Send), "at {ms}");
         outbox.next(at(ms), RequestId(request), 0).unwrap();
         outbox.too_early(at(ms), RequestId(request))
     };
@@ -135,7 +135,7 @@ fn possibly_accepted_id_is_retried_for_ten_seconds() {
 
 #[test]
 fn stored_message_is_retried_forever() {
-    let mut outbox = asked(1);
+    let mut outbox = in_flight(1);
     outbox.sent(&sent(1, 1, Level::Stored));
     outbox.lost();
     for nth in 0..100 {
@@ -148,7 +148,7 @@ fn stored_message_is_retried_forever() {
 
 #[test]
 fn only_possibly_accepted_id_older_than_a_minute_is_past() {
-    let mut outbox = asked(1);
+    let mut outbox = in_flight(1);
     assert!(!outbox.is_past(RequestId(1), u64::MAX), "no server can have taken it");
     outbox.lost();
     outbox.next(at(0), RequestId(2), 0);
@@ -159,7 +159,7 @@ fn only_possibly_accepted_id_older_than_a_minute_is_past() {
 
 #[test]
 fn halved_window_grows_with_every_response() {
-    let mut outbox = asked(256);
+    let mut outbox = in_flight(256);
     let to = Target::Room("lobby".into());
     outbox.submit(at(0), Ticket(257), (to, None), String::new(), Level::Stored).unwrap();
     outbox.busy(RequestId(1), at(10));
@@ -169,14 +169,14 @@ fn halved_window_grows_with_every_response() {
         assert_eq!(outbox.next_step(at(10)), None, "{} under way", 256 - n);
     }
     outbox.sent(&sent(65, 65, Level::Stored));
-    assert_eq!(outbox.next_step(at(10)), Some(Step::Send), "191 in a window of 192");
+    assert_eq!(outbox.next_step(at(10)), Some(SendStep::Send), "191 in a window of 192");
 }
 
 #[test]
 fn pacing_delays_sends_and_reports_deadline() {
-    let mut outbox = named(1000);
+    let mut outbox = with_ids(1000);
     let mut gone = 0;
-    while outbox.next_step(at(0)) == Some(Step::Send) {
+    while outbox.next_step(at(0)) == Some(SendStep::Send) {
         gone += 1;
         outbox.next(at(0), RequestId(gone), 0).unwrap();
         outbox.sent(&sent(gone, gone, Level::Replicated));
@@ -184,14 +184,14 @@ fn pacing_delays_sends_and_reports_deadline() {
     assert_eq!(gone, 901, "a second's worth, and the one that passes it");
     let until = outbox.next_deadline().unwrap();
     assert!((1..=3).contains(&(until.as_micros() / 1000)), "{until:?}");
-    assert_eq!(outbox.next_step(until), Some(Step::Send));
+    assert_eq!(outbox.next_step(until), Some(SendStep::Send));
 }
 
 #[test]
 fn at_limit_new_messages_wait_and_stored_ones_are_retained() {
-    let mut outbox = named(0);
-    for n in 1..=KEPT_MAX as u64 {
-        outbox.kept.insert(mid(n), Kept::new(n, Ticket(n), at(0), Level::Stored));
+    let mut outbox = with_ids(0);
+    for n in 1..=RETAINED_MAX as u64 {
+        outbox.retained.insert(mid(n), OutboxMessage::new(n, Ticket(n), at(0), Level::Stored));
         outbox.unanswered += 1;
         outbox.reached(mid(n), Level::Stored, 1);
     }
@@ -204,13 +204,13 @@ fn at_limit_new_messages_wait_and_stored_ones_are_retained() {
     assert_eq!(outbox.next_step(at(0)), None);
     // All are resent to another server, and free space once replicated.
     outbox.lost();
-    assert_eq!(outbox.next_step(at(0)), Some(Step::Send));
-    assert_eq!(outbox.unsent.len(), KEPT_MAX);
+    assert_eq!(outbox.next_step(at(0)), Some(SendStep::Send));
+    assert_eq!(outbox.unsent.len(), RETAINED_MAX);
     outbox.unsent.clear();
     outbox.replicated(mid(5), 2);
-    assert_eq!(outbox.next_step(at(0)), Some(Step::Name));
-    outbox.name(mid(100_000));
-    assert_eq!(outbox.kept.len(), KEPT_MAX);
+    assert_eq!(outbox.next_step(at(0)), Some(SendStep::AssignId));
+    outbox.assign_id(mid(100_000));
+    assert_eq!(outbox.retained.len(), RETAINED_MAX);
 }
 
 #[test]
@@ -222,30 +222,30 @@ fn ids_awaiting_journal_count_towards_window() {
         outbox.submit(at(0), Ticket(n), (to, None), String::new(), Level::Stored).unwrap();
     }
     for n in 1..=WINDOW_MAX as u64 {
-        assert_eq!(outbox.next_step(at(0)), Some(Step::Name));
-        outbox.name(mid(n));
+        assert_eq!(outbox.next_step(at(0)), Some(SendStep::AssignId));
+        outbox.assign_id(mid(n));
         if n == 9 {
             assert_eq!(outbox.take_notes().map(|(batch, _)| batch), Some(1));
         }
     }
     assert_eq!(outbox.next_step(at(0)), None, "handed over or not");
-    assert_eq!(outbox.on_kept(1).len(), WINDOW_MAX + 1, "all that was said");
+    assert_eq!(outbox.on_persisted(1).len(), WINDOW_MAX + 1, "all that was said");
     for n in 1..=9 {
-        assert_eq!(outbox.next_step(at(0)), Some(Step::Send));
+        assert_eq!(outbox.next_step(at(0)), Some(SendStep::Send));
         outbox.next(at(0), RequestId(n), 0).unwrap();
     }
     assert_eq!(outbox.next_step(at(0)), None, "asked or being kept");
     outbox.sent(&sent(1, 1, Level::Replicated));
-    assert_eq!(outbox.next_step(at(0)), Some(Step::Name));
+    assert_eq!(outbox.next_step(at(0)), Some(SendStep::AssignId));
 }
 
 #[test]
 fn halved_window_resets_at_next_server() {
-    let mut outbox = asked(256);
+    let mut outbox = in_flight(256);
     outbox.busy(RequestId(1), at(10));
     outbox.lost();
     for n in 1..=256 {
-        assert_eq!(outbox.next_step(at(10)), Some(Step::Send), "{n}");
+        assert_eq!(outbox.next_step(at(10)), Some(SendStep::Send), "{n}");
         outbox.next(at(10), RequestId(256 + n), 0).unwrap();
     }
 }

@@ -4,11 +4,11 @@ use super::*;
 use crate::wire::session::{Attach, CLIENT_MINOR};
 
 /// When a dial is retransmitted, as in QUIC.
-const SENT_AGAIN: [u64; 4] = [0, 1000, 3000, 7000];
+const RETRANSMITS: [u64; 4] = [0, 1000, 3000, 7000];
 
 /// How a server treats a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Does {
+enum ServerBehavior {
     /// It never responds.
     Silent,
     /// It refuses the connection immediately.
@@ -18,11 +18,11 @@ enum Does {
     /// It connects but does not answer the attach.
     Hangs,
     /// It connects after this many milliseconds and accepts the client.
-    Takes(u64),
+    Accepts(u64),
 }
 
 /// A packet on its way to or from a server.
-enum Comes {
+enum NetEvent {
     Dial(Conn),
     Answer(Input),
 }
@@ -31,20 +31,20 @@ enum Comes {
 struct Net {
     client: Client,
     now: u64,
-    does: [Does; 3],
+    does: [ServerBehavior; 3],
     order: u64,
-    way: BTreeMap<(u64, u64), Comes>,
+    way: BTreeMap<(u64, u64), NetEvent>,
     /// The server of each active dial.
     dials: BTreeMap<Conn, usize>,
 }
 
 impl Net {
-    fn new(does: [Does; 3]) -> Self {
+    fn new(does: [ServerBehavior; 3]) -> Self {
         let (way, dials) = Default::default();
         Self { client: Client::new(config(), 1), now: 0, does, order: 0, way, dials }
     }
 
-    fn later(&mut self, ms: u64, comes: Comes) {
+    fn later(&mut self, ms: u64, comes: NetEvent) {
         self.order += 1;
         self.way.insert((self.now + ms, self.order), comes);
     }
@@ -57,7 +57,7 @@ impl Net {
                     let server = server.unwrap();
                     assert!(!self.dials.values().any(|to| *to == server), "twice to {addr}");
                     self.dials.insert(conn, server);
-                    SENT_AGAIN.into_iter().for_each(|ms| self.later(ms, Comes::Dial(conn)));
+                    RETRANSMITS.into_iter().for_each(|ms| self.later(ms, NetEvent::Dial(conn)));
                 }
                 Output::Hangup(conn) => {
                     self.dials.remove(&conn);
@@ -66,13 +66,15 @@ impl Net {
                     let server = self.dials[&conn];
                     let (request, code) = (RequestId(0), Code::NotReady);
                     let item = match self.does[server] {
-                        Does::Takes(_) => Item::Welcome(welcome(["s1", "s2", "s3"][server])),
-                        Does::Hangs => continue,
+                        ServerBehavior::Accepts(_) => {
+                            Item::Welcome(welcome(["s1", "s2", "s3"][server]))
+                        }
+                        ServerBehavior::Hangs => continue,
                         _ => {
                             Item::Refused(Refused { request, code, reason: "".into(), retry_ms: 0 })
                         }
                     };
-                    self.later(1, Comes::Answer(Input::Item(conn, item)));
+                    self.later(1, NetEvent::Answer(Input::Item(conn, item)));
                 }
                 _ => {}
             }
@@ -100,24 +102,26 @@ impl Net {
         self.now
     }
 
-    fn comes(&mut self, comes: Comes) {
+    fn comes(&mut self, comes: NetEvent) {
         match comes {
-            Comes::Answer(input) => self.client.handle(at(self.now), input),
-            Comes::Dial(conn) => {
+            NetEvent::Answer(input) => self.client.handle(at(self.now), input),
+            NetEvent::Dial(conn) => {
                 let Some(server) = self.dials.get(&conn) else { return };
                 let does = self.does[*server];
-                if does != Does::Silent {
-                    self.way.retain(|_, comes| !matches!(comes, Comes::Dial(of) if *of == conn));
+                if does != ServerBehavior::Silent {
+                    self.way.retain(|_, comes| !matches!(comes, NetEvent::Dial(of) if *of == conn));
                 }
                 match does {
-                    Does::Silent => {}
-                    Does::Refuses => {
+                    ServerBehavior::Silent => {}
+                    ServerBehavior::Refuses => {
                         self.dials.remove(&conn);
                         self.client.handle(at(self.now), Input::Disconnected(conn, "no".into()));
                     }
-                    Does::Hangs => self.later(1, Comes::Answer(Input::Connected(conn))),
-                    Does::Starts(ms) | Does::Takes(ms) => {
-                        self.later(ms, Comes::Answer(Input::Connected(conn)));
+                    ServerBehavior::Hangs => {
+                        self.later(1, NetEvent::Answer(Input::Connected(conn)))
+                    }
+                    ServerBehavior::Starts(ms) | ServerBehavior::Accepts(ms) => {
+                        self.later(ms, NetEvent::Answer(Input::Connected(conn)));
                     }
                 }
             }
@@ -136,7 +140,8 @@ impl Net {
 
 #[test]
 fn silent_server_costs_one_second_per_failover() {
-    let mut net = Net::new([Does::Silent, Does::Takes(5), Does::Takes(5)]);
+    let mut net =
+        Net::new([ServerBehavior::Silent, ServerBehavior::Accepts(5), ServerBehavior::Accepts(5)]);
     let mut waited = Vec::new();
     for _ in 0..8 {
         let from = net.now;
@@ -150,11 +155,12 @@ fn silent_server_costs_one_second_per_failover() {
 #[test]
 fn restarted_server_is_found_while_others_are_silent() {
     for down in [2000, 8000, 15_000, 30_000] {
-        let mut net = Net::new([Does::Silent, Does::Silent, Does::Refuses]);
+        let mut net =
+            Net::new([ServerBehavior::Silent, ServerBehavior::Silent, ServerBehavior::Refuses]);
         net.go(down);
-        net.does[2] = Does::Starts(5);
+        net.does[2] = ServerBehavior::Starts(5);
         net.go(down * 2);
-        net.does[2] = Does::Takes(5);
+        net.does[2] = ServerBehavior::Accepts(5);
         let waited = net.go(down * 2 + 60_000) - down * 2;
         // Its own backoff, plus the turns of the other two.
         assert!(waited <= 7010, "{waited} ms after {down} ms");
@@ -164,9 +170,9 @@ fn restarted_server_is_found_while_others_are_silent() {
 #[test]
 fn restored_network_is_noticed_within_seconds() {
     for down in [500, 5500, 10_500, 33_000] {
-        let mut net = Net::new([Does::Silent; 3]);
+        let mut net = Net::new([ServerBehavior::Silent; 3]);
         net.go(down);
-        net.does = [Does::Takes(5); 3];
+        net.does = [ServerBehavior::Accepts(5); 3];
         let waited = net.go(down + 60_000) - down;
         assert!(waited <= 4010, "{waited} ms after {down} ms");
     }
@@ -176,7 +182,7 @@ fn restored_network_is_noticed_within_seconds() {
 fn distant_server_is_attached_at_first_dial() {
     // The handshake takes two round trips. Meanwhile the next server is dialled, and then
     // cancelled.
-    let mut net = Net::new([Does::Takes(1400); 3]);
+    let mut net = Net::new([ServerBehavior::Accepts(1400); 3]);
     assert_eq!(net.go(60_000), 1401);
     assert_eq!(net.client.server(), Some(&slot("s1")));
     assert_eq!(net.dials.len(), 1);
@@ -184,20 +190,26 @@ fn distant_server_is_attached_at_first_dial() {
 
 #[test]
 fn distant_server_is_reached_although_near_one_rejects_first() {
-    let mut net = Net::new([Does::Takes(1400), Does::Starts(5), Does::Starts(5)]);
+    let mut net = Net::new([
+        ServerBehavior::Accepts(1400),
+        ServerBehavior::Starts(5),
+        ServerBehavior::Starts(5),
+    ]);
     assert_eq!(net.go(60_000), 1401);
 }
 
 #[test]
 fn two_hanging_servers_do_not_block_the_third() {
-    let mut net = Net::new([Does::Hangs, Does::Hangs, Does::Takes(5)]);
+    let mut net =
+        Net::new([ServerBehavior::Hangs, ServerBehavior::Hangs, ServerBehavior::Accepts(5)]);
     let waited = net.go(60_000);
     assert!(waited <= 5020, "{waited} ms");
 }
 
 #[test]
 fn background_connection_waits_for_current_attach() {
-    let mut net = Net::new([Does::Takes(1400), Does::Hangs, Does::Hangs]);
+    let mut net =
+        Net::new([ServerBehavior::Accepts(1400), ServerBehavior::Hangs, ServerBehavior::Hangs]);
     // The second server, dialled after one second, gets two and a half seconds.
     assert_eq!(net.go(60_000), 1001 + 2500 + 1);
     assert_eq!(net.client.server(), Some(&slot("s1")));

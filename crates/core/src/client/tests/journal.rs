@@ -41,7 +41,7 @@ fn message_waits_until_text_and_id_are_journaled() {
     let (notes, _) = left(&mut client);
     assert_eq!(notes, [(1, vec![Note::Account(ME)])]);
 
-    say(&mut client, 5, "hello");
+    send_text(&mut client, 5, "hello");
     let (notes, sends) = left(&mut client);
     assert_eq!(sends, [], "not on disk yet");
     let [(2, noted)] = notes.as_slice() else { panic!("{notes:?}") };
@@ -65,7 +65,7 @@ fn message_waits_until_text_and_id_are_journaled() {
 fn journaled_messages_are_reported_after_client_ends() {
     let mut client = keeping(Journal::default());
     let conn = attach(&mut client);
-    say(&mut client, 5, "hello");
+    send_text(&mut client, 5, "hello");
     drain(&mut client);
     client.handle(at(2), Input::Item(conn, refuse(RequestId(0), Code::BadToken)));
     assert!(client.is_ended());
@@ -78,7 +78,7 @@ fn journaled_messages_are_reported_after_client_ends() {
 fn message_leaves_journal_only_when_replicated() {
     let mut client = keeping(Journal::default());
     let conn = attach(&mut client);
-    say(&mut client, 5, "hello");
+    send_text(&mut client, 5, "hello");
     client.handle(at(2), Input::Kept(2));
     let send = left(&mut client).1.pop().unwrap();
     client.handle(at(3), Input::Item(conn, sent(&send, Level::Stored)));
@@ -105,7 +105,7 @@ fn restored_messages_are_sent_first_with_their_ids() {
         Note::Done { nth: 1 },
     ];
     let mut client = keeping(notes.into_iter().collect());
-    say(&mut client, 5, "five");
+    send_text(&mut client, 5, "five");
     let conn = attach(&mut client);
     let (notes, sends) = left(&mut client);
     assert_eq!(
@@ -150,12 +150,12 @@ fn messages_of_another_account_are_never_sent() {
 fn messages_are_sent_after_journal_failure() {
     let mut client = keeping(Journal::default());
     attach(&mut client);
-    say(&mut client, 5, "hello");
+    send_text(&mut client, 5, "hello");
     assert_eq!(left(&mut client).1, []);
     client.handle(at(2), Input::Unkept("no space".into()));
     let (notes, sends) = left(&mut client);
     assert_eq!((notes.len(), sends.len()), (0, 1));
-    say(&mut client, 6, "hello again");
+    send_text(&mut client, 6, "hello again");
     let (notes, sends) = left(&mut client);
     assert_eq!((notes.len(), sends.len()), (0, 1));
 }
@@ -298,7 +298,7 @@ fn out_of_range_message_numbers_are_rejected() {
         let read = Note::decode(&Note::encode(&notes));
         assert_eq!(read.is_some(), sound, "{nth}");
         let mut client = keeping(read.into_iter().flatten().collect());
-        say(&mut client, 5, "two");
+        send_text(&mut client, 5, "two");
         attach(&mut client);
     }
 }
@@ -312,7 +312,7 @@ fn new_ids_follow_restored_ones_despite_early_request() {
     let mut client = keeping([said, Note::Named { nth: 1, mid: before }].into_iter().collect());
     ask(&mut client, 0, 4, Ask::Nick { nick: "anna".into() });
     attach(&mut client);
-    say(&mut client, 5, "two");
+    send_text(&mut client, 5, "two");
     let (notes, _) = left(&mut client);
     let named = notes.iter().flat_map(|(_, notes)| notes).find_map(|note| match note {
         Note::Named { nth: 2, mid } => Some(*mid),

@@ -1,9 +1,9 @@
 //! Logging in with a name and password.
 
 use super::*;
-use crate::chat::features::check_name::CheckName;
-use crate::chat::features::login::{LoggedIn, Login};
-use crate::chat::features::reset::ResetPassword;
+use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::login::{LoggedIn, Login};
+use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::{Feature as _, Tell as _};
 use crate::client::{Journal, Note};
 use crate::types::secret::Secret;
@@ -31,7 +31,7 @@ fn said(client: &mut Client) -> Vec<String> {
 }
 
 fn let_in(client: &mut Client, conn: Conn) {
-    let fact = LoggedIn { account: BOB, token: vec![5] }.fact();
+    let fact = LoggedIn { account: BOB, token: vec![5] }.to_fact();
     client.handle(at(2), Input::Item(conn, Item::Fact(fact)));
 }
 
@@ -115,7 +115,7 @@ fn pending_requests_do_not_apply_to_new_account() {
 #[test]
 fn login_is_refused_while_message_is_unreplicated() {
     let (mut client, _) = attached();
-    say(&mut client, 1, "hello");
+    send_text(&mut client, 1, "hello");
     let why = "your last message has not been replicated yet; try again in a moment";
     assert_eq!(client.log_in(at(2), login()), Err(Failure::Refused(Code::Busy, why.into())));
 }
@@ -124,19 +124,19 @@ fn login_is_refused_while_message_is_unreplicated() {
 fn login_is_refused_with_message_queued_before_first_attach() {
     let journal = Some([Note::Account(ME)].into_iter().collect());
     let mut client = Client::new(Config { journal, ..config() }, 1);
-    say(&mut client, 1, "hello");
+    send_text(&mut client, 1, "hello");
     assert!(client.log_in(at(2), login()).is_err());
 }
 
 #[test]
 fn login_with_token_is_refused_until_journal_is_sent() {
-    let journal = Some(left_by(Some(ME)));
+    let journal = Some(journal_of(Some(ME)));
     let mut client = Client::new(Config { journal, token: vec![1], ..config() }, 1);
     assert!(client.log_in(at(0), login()).is_err());
 }
 
 /// A journal with an unsent message, possibly from before there was an account.
-fn left_by(account: Option<AccountId>) -> Journal {
+fn journal_of(account: Option<AccountId>) -> Journal {
     let (to, text, level) = (Target::Room("lobby".into()), "hello".to_owned(), Level::Stored);
     let said = Note::Said { nth: 1, to, text, level };
     let named = Note::Named { nth: 1, mid: Mid::at(CLOCK_MS, 1) };
@@ -144,8 +144,8 @@ fn left_by(account: Option<AccountId>) -> Journal {
 }
 
 /// Bob logs in on a client with that journal.
-fn comes_where_a_line_was_left_by(account: Option<AccountId>) -> (Client, Conn) {
-    let journal = Some(left_by(account));
+fn log_in_with_journal_of(account: Option<AccountId>) -> (Client, Conn) {
+    let journal = Some(journal_of(account));
     let mut client = Client::new(Config { journal, ..config() }, 1);
     client.log_in(at(0), login()).unwrap();
     client.handle_timeout(at(0));
@@ -158,7 +158,7 @@ fn comes_where_a_line_was_left_by(account: Option<AccountId>) -> (Client, Conn) 
 #[test]
 fn journal_is_sent_after_logging_in_again() {
     for whose in [Some(BOB), None] {
-        let (mut client, conn) = comes_where_a_line_was_left_by(whose);
+        let (mut client, conn) = log_in_with_journal_of(whose);
         let welcome = Welcome { account: BOB, ..welcome("s1") };
         client.handle(at(3), Input::Item(conn, Item::Welcome(welcome)));
         let said: Vec<String> = sends(&mut client).into_iter().map(|send| send.text).collect();
@@ -168,7 +168,7 @@ fn journal_is_sent_after_logging_in_again() {
 
 #[test]
 fn login_with_foreign_journal_ends_client() {
-    let (mut client, _) = comes_where_a_line_was_left_by(Some(ME));
+    let (mut client, _) = log_in_with_journal_of(Some(ME));
     let told = events(&mut client);
     let conflict = |failure: &Failure| matches!(failure, Failure::Refused(Code::Conflict, _));
     assert!(

@@ -16,7 +16,7 @@ const SERVERS: usize = 3;
 #[derive(Clone, Debug)]
 enum Step {
     /// The application sends a message.
-    Say,
+    Submit,
     /// Another user sends a message at this server.
     Other(usize),
     /// The first server fetches what it lacks of the second one's log.
@@ -33,7 +33,7 @@ enum Step {
 
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
-        4 => Just(Step::Say),
+        4 => Just(Step::Submit),
         3 => (0..SERVERS).prop_map(Step::Other),
         4 => (0..SERVERS, 0..SERVERS).prop_map(|(a, b)| Step::Sync(a, b)),
         4 => (1..6usize).prop_map(Step::Serve),
@@ -239,7 +239,7 @@ impl World {
 
     fn step(&mut self, step: Step) {
         match step {
-            Step::Say => {
+            Step::Submit => {
                 self.said += 1;
                 let (ticket, to) = (Ticket(self.said), Target::Room("lobby".into()));
                 let (text, level) = (self.said.to_string(), Level::Stored);

@@ -6,7 +6,7 @@ use super::*;
 fn failover_resends_in_order_with_same_ids() {
     let (mut client, conn) = attached();
     for n in 0..5 {
-        say(&mut client, n, &n.to_string());
+        send_text(&mut client, n, &n.to_string());
     }
     let first = sends(&mut client);
     client.handle(at(5), Input::Item(conn, sent(&first[0], Level::Stored)));
@@ -23,7 +23,7 @@ fn failover_resends_in_order_with_same_ids() {
 fn each_level_is_reported_once_and_rejected_resend_revokes_nothing() {
     let (mut client, conn) = attached();
     for n in 1..=3 {
-        say(&mut client, n, "hello");
+        send_text(&mut client, n, "hello");
     }
     for send in sends(&mut client) {
         client.handle(at(4), Input::Item(conn, sent(&send, Level::Stored)));
@@ -52,14 +52,14 @@ fn each_level_is_reported_once_and_rejected_resend_revokes_nothing() {
 fn window_limits_in_flight_messages_and_drafts_are_bounded() {
     let (mut client, conn) = attached();
     for n in 0..WINDOW_MAX as u64 + 10 {
-        say(&mut client, n, "x");
+        send_text(&mut client, n, "x");
     }
     let first = sends(&mut client);
     assert_eq!((first.len(), client.sends_free()), (WINDOW_MAX, 0));
     client.handle(at(2), Input::Item(conn, sent(&first[0], Level::Stored)));
     assert_eq!(sends(&mut client).len(), 1);
     for n in 0..5000 {
-        say(&mut client, 1000 + n, "x");
+        send_text(&mut client, 1000 + n, "x");
     }
     let failed = |event: &ClientEvent| {
         matches!(event, ClientEvent::Failed { failure: Failure::Refused(Code::Busy, _), .. })
@@ -72,7 +72,7 @@ fn flood_is_paced_below_server_limit() {
     let (mut client, conn) = attached();
     let (mut sent_at, mut ms) = (Vec::new(), 1);
     for n in 0..1200 {
-        say(&mut client, n, "x");
+        send_text(&mut client, n, "x");
     }
     while sent_at.len() < 1200 && ms < 10_000 {
         for send in sends(&mut client) {
@@ -92,7 +92,7 @@ fn flood_is_paced_below_server_limit() {
 fn busy_server_is_retried_in_order_after_its_delay() {
     let (mut client, conn) = attached();
     for n in 0..3 {
-        say(&mut client, n, "x");
+        send_text(&mut client, n, "x");
     }
     let first = sends(&mut client);
     for send in &first[..2] {
@@ -100,7 +100,7 @@ fn busy_server_is_retried_in_order_after_its_delay() {
         let refused = Refused { request, code, reason: "slow".into(), retry_ms: 50 };
         client.handle(at(5), Input::Item(conn, Item::Refused(refused)));
     }
-    say(&mut client, 9, "later");
+    send_text(&mut client, 9, "later");
     assert_eq!(sends(&mut client), []);
     client.handle_timeout(at(55));
     let again: Vec<_> = sends(&mut client).into_iter().map(|send| send.mid).collect();
@@ -110,7 +110,7 @@ fn busy_server_is_retried_in_order_after_its_delay() {
 #[test]
 fn message_moves_on_from_server_that_cannot_write() {
     let (mut client, conn) = attached();
-    say(&mut client, 1, "x");
+    send_text(&mut client, 1, "x");
     let first = sends(&mut client);
     let request = first[0].request;
     let refused =
@@ -124,7 +124,7 @@ fn message_moves_on_from_server_that_cannot_write() {
 #[test]
 fn ids_wait_for_server_clock() {
     let mut client = Client::new(config(), 1);
-    say(&mut client, 1, "early");
+    send_text(&mut client, 1, "early");
     client.handle_timeout(at(1));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 5, conn, welcome("s1"));
@@ -158,7 +158,7 @@ fn resolved_nick_is_kept_after_failover() {
 fn burst_of_busy_rejections_counts_once() {
     let (mut client, conn) = attached();
     for n in 0..200 {
-        say(&mut client, n, "x");
+        send_text(&mut client, n, "x");
     }
     for send in sends(&mut client) {
         let (request, code) = (send.request, Code::Busy);
@@ -199,7 +199,7 @@ fn expired_message_is_rejected_permanently() {
 fn future_id_triggers_one_clock_check() {
     let (mut client, conn) = attached();
     for n in 0..2 {
-        say(&mut client, n, "x");
+        send_text(&mut client, n, "x");
     }
     for (nth, send) in sends(&mut client).into_iter().enumerate() {
         client.handle(at(3), Input::Item(conn, refuse(send.request, Code::BadMid)));

@@ -1,7 +1,7 @@
 //! Open rooms and their names across a failover.
 
 use super::*;
-use crate::chat::features::refused::RefusedFor;
+use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::chat::features::{Close, Tell as _};
 use crate::wire::session::{FEATURES_SINCE, IDS_SINCE, by_id};
 
@@ -30,7 +30,7 @@ fn pending_work_addresses_room_by_id() {
     open_lobby(&mut client, conn, vec![]);
     client.handle(at(3), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
-    say(&mut client, 1, "hello");
+    send_text(&mut client, 1, "hello");
     ask(&mut client, 3, 2, Ask::Close { room: "Lobby".into(), mode: CloseMode::Keep });
     let rooms = vec![OpenedRoom { name: "hall".into(), ..lobby() }];
     accept(&mut client, 4, conn, Welcome { minor: IDS_SINCE, rooms, ..welcome("s2") });
@@ -53,7 +53,7 @@ fn den(id: RoomId) -> OpenedRoom {
 
 /// A group member fails over to a server that knows a different room with that name. Also returns
 /// the client's requests.
-fn where_nobody_knows_the_group() -> (Client, Conn, Vec<Request>) {
+fn fail_over_to_unaware_server() -> (Client, Conn, Vec<Request>) {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 1, Ask::Open { room: "den".into(), last: 0, mode: Mode::Join });
     let [Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
@@ -68,14 +68,14 @@ fn where_nobody_knows_the_group() -> (Client, Conn, Vec<Request>) {
 
 #[test]
 fn group_traffic_never_reaches_namesake_room() {
-    let (mut client, conn, asked) = where_nobody_knows_the_group();
+    let (mut client, conn, asked) = fail_over_to_unaware_server();
     let [Request::Attach(_), Request::Close(close), Request::Open(open)] = &asked[..] else {
         panic!("{asked:?}")
     };
     let (close, open): (Close, Open) = (read(close), read(open));
     let (other, group) = (by_id(RoomId::public("den"), "den"), by_id(GROUP, "den"));
     assert_eq!((&close.room, &open.room), (&other, &group));
-    let told = RefusedFor { request: open.request, why: Why::NotHere }.fact();
+    let told = RefusalDetail { request: open.request, why: Why::NotHere }.to_fact();
     for item in [Item::Fact(told), refuse(open.request, Code::Unknown)] {
         client.handle(at(101), Input::Item(conn, item));
     }
@@ -89,7 +89,7 @@ fn group_traffic_never_reaches_namesake_room() {
 fn resent_message_addresses_room_per_server_version() {
     let (mut client, mut conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    say(&mut client, 1, "hello");
+    send_text(&mut client, 1, "hello");
     let mut said = sends(&mut client);
     for minor in [IDS_SINCE, FEATURES_SINCE] {
         let rooms = vec![lobby()];
@@ -105,7 +105,7 @@ fn resent_message_addresses_room_per_server_version() {
 fn unopened_room_is_addressed_by_name_until_acknowledged() {
     for is_taken in [false, true] {
         let (mut client, conn) = attached();
-        say(&mut client, 1, "hello");
+        send_text(&mut client, 1, "hello");
         let first = sends(&mut client).remove(0);
         if is_taken {
             client.handle(at(2), Input::Item(conn, sent(&first, Level::Stored)));
@@ -121,7 +121,7 @@ fn unopened_room_is_addressed_by_name_until_acknowledged() {
 fn leaving_renamed_room_waits_for_earlier_messages() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    say(&mut client, 1, "bye");
+    send_text(&mut client, 1, "bye");
     let rooms = vec![OpenedRoom { name: "hall".into(), ..lobby() }];
     let conn = fail_over(&mut client, conn, Welcome { rooms, ..welcome("s2") });
     let send = sends(&mut client).remove(0);
@@ -134,8 +134,8 @@ fn leaving_renamed_room_waits_for_earlier_messages() {
 #[test]
 fn leave_and_rejoin_wait_for_earlier_messages() {
     let (mut client, conn) = attached();
-    say(&mut client, 1, "good");
-    say(&mut client, 2, "bye");
+    send_text(&mut client, 1, "good");
+    send_text(&mut client, 2, "bye");
     ask(&mut client, 2, 3, Ask::Close { room: "Lobby".into(), mode: CloseMode::Leave });
     ask(&mut client, 2, 4, Ask::Open { room: "lobby".into(), last: 0, mode: Mode::Join });
     let conn = fail_over(&mut client, conn, welcome("s2"));
@@ -153,7 +153,7 @@ fn leave_and_rejoin_wait_for_earlier_messages() {
 #[test]
 fn messages_do_not_delay_requests_for_other_rooms() {
     let (mut client, _) = attached();
-    say(&mut client, 1, "bye");
+    send_text(&mut client, 1, "bye");
     let (to, text, level) = (Target::Room("attic".into()), "hello".to_owned(), Level::Stored);
     client.handle(at(1), Input::Command(Command::Send { ticket: Ticket(2), to, text, level }));
     drain(&mut client);
@@ -168,7 +168,7 @@ fn messages_do_not_delay_requests_for_other_rooms() {
 #[test]
 fn leave_is_sent_before_detach() {
     let (mut client, _) = attached();
-    say(&mut client, 1, "bye");
+    send_text(&mut client, 1, "bye");
     ask(&mut client, 2, 2, Ask::Close { room: "lobby".into(), mode: CloseMode::Leave });
     client.handle(at(3), Input::Command(Command::Detach));
     let asked = requests(&mut client);

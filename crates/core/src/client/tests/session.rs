@@ -1,14 +1,14 @@
 //! One session: its start and end, clock estimation and item handling.
 
 use super::*;
-use crate::chat::features::{Feature as _, Released};
-use crate::client::tip::Tip;
+use crate::chat::features::{Feature as _, LegacyRequest};
+use crate::client::server_clock::ServerClock;
 use crate::types::rng::Rng;
 use crate::wire::session::{Asked, FEATURES_SINCE};
 
 #[test]
 fn clock_estimate_adds_half_a_round_trip() {
-    let mut tip = Tip::default();
+    let mut tip = ServerClock::default();
     tip.learn(at(0), 1000, ms(101));
     assert_eq!(tip.clock_ms(at(0)), 1050);
     assert_eq!(tip.clock_ms(at(10)), 1060);
@@ -17,9 +17,9 @@ fn clock_estimate_adds_half_a_round_trip() {
 #[test]
 fn ids_increase_unless_last_came_from_wrong_clock() {
     let mut rng = Rng::new(1);
-    let mut tip = Tip::default();
+    let mut tip = ServerClock::default();
     tip.learn(at(0), CLOCK_MS, Duration::ZERO);
-    let last = |tip: &mut Tip, ms: u64| {
+    let last = |tip: &mut ServerClock, ms: u64| {
         let mid = Mid::at(CLOCK_MS + ms, 5);
         tip.used(mid);
         mid

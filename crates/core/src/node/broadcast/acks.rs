@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::{Broadcast, Frame, Now, Output, Peer};
 use crate::bugs::bug;
 use crate::io::{Severity, Standing};
-use crate::store::{Batch, Entry, Floors, SlotHolder, SweepAfter, Tidy};
+use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
 use crate::types::event::Identity;
 use crate::types::id::{
     AccountId, EventId, LinkId, Log, Mid, PersistToken, RoomId, ServerId, Slot,
@@ -28,16 +28,16 @@ impl Broadcast {
 
     /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
     /// `None` starts a new sweep once the previous one is finished.
-    pub fn sweep(&mut self, floors: Floors, after: SweepAfter) {
+    pub fn sweep(&mut self, floors: RetentionCutoffs, after: SweepAfter) {
         self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.floors, &floors)));
         self.floors = floors;
     }
 
     /// Makes the next write erase some superseded register writes, resuming at `after`.
-    pub fn tidy(&mut self, after: Option<Key>) {
+    pub fn compact(&mut self, after: Option<Key>) {
         let logs = self.logs.keys();
         let replicated = logs.map(|log| (*log, self.replicated_upto(*log))).collect();
-        self.writing.next.tidy = Some(Tidy { after, replicated: Arc::new(replicated) });
+        self.writing.next.compact = Some(Compaction { after, replicated: Arc::new(replicated) });
     }
 
     /// Handles a completed fsync: schedules announcements and returns the batch for delivery.
@@ -58,7 +58,7 @@ impl Broadcast {
                     link.ack_at.get_or_insert(now.time + self.timing.ack_tick);
                 } else if link.announce_at.is_none() {
                     link.announce_at = Some(now.time + self.timing.have_tick);
-                    link.ride_from = now.time + self.timing.have_tick / 2;
+                    link.piggyback_from = now.time + self.timing.have_tick / 2;
                 }
             }
         }
@@ -78,16 +78,17 @@ impl Broadcast {
         let mut telling: Vec<(LinkId, Vec<Log>)> = Vec::new();
         for (id, link) in &mut self.links {
             let goes = std::mem::take(&mut link.touched) || due(link.ack_at);
-            let logs: Vec<Log> = if due(link.announce_at) || (goes && link.ride_from <= now.time) {
-                (link.announce_at, link.ack_at) = (None, None);
-                std::mem::take(&mut link.unannounced).into_iter().collect()
-            } else if goes {
-                link.ack_at = None;
-                let origin = link.peer.origin;
-                link.unannounced.extract_if(.., |log| log.origin == origin).collect()
-            } else {
-                continue;
-            };
+            let logs: Vec<Log> =
+                if due(link.announce_at) || (goes && link.piggyback_from <= now.time) {
+                    (link.announce_at, link.ack_at) = (None, None);
+                    std::mem::take(&mut link.unannounced).into_iter().collect()
+                } else if goes {
+                    link.ack_at = None;
+                    let origin = link.peer.origin;
+                    link.unannounced.extract_if(.., |log| log.origin == origin).collect()
+                } else {
+                    continue;
+                };
             if !logs.is_empty() {
                 telling.push((*id, logs));
             }
@@ -144,7 +145,7 @@ impl Broadcast {
 
     /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
     pub(super) fn hold_slot(&mut self, peer: &Peer) {
-        let holder = SlotHolder {
+        let holder = NameHolder {
             slot: peer.slot.clone(),
             server: peer.server,
             generation: peer.generation,
@@ -188,7 +189,7 @@ impl Broadcast {
     /// different events under its numbers.
     pub fn on_disk_of(&self, slot: &Slot, log: Log) -> u64 {
         if *slot == self.members.me {
-            let counts = self.standing != Standing::RolledBack;
+            let counts = self.disk_health != Standing::RolledBack;
             return if counts { self.durable.upto(log) } else { 0 };
         }
         if self.is_forked(log) {
@@ -219,12 +220,12 @@ impl Broadcast {
     }
 
     /// The holder of each server name, as far as this server knows.
-    pub fn holders(&self) -> impl Iterator<Item = &SlotHolder> {
+    pub fn holders(&self) -> impl Iterator<Item = &NameHolder> {
         self.slots.values()
     }
 
     /// The minor version that a server spoke when it was last linked, in this or an earlier run.
-    pub(crate) fn spoke(&self, slot: &Slot) -> Option<u16> {
+    pub(crate) fn last_minor_version(&self, slot: &Slot) -> Option<u16> {
         self.slots.get(slot)?.minor
     }
 
@@ -248,13 +249,13 @@ impl Broadcast {
     }
 
     /// How many peers have announced what they hold.
-    pub fn links_told(&self) -> usize {
-        self.links.values().filter(|link| link.told).count()
+    pub fn links_announced(&self) -> usize {
+        self.links.values().filter(|link| link.has_announced).count()
     }
 
     /// Whether as many peers have announced as there are other servers.
-    pub(crate) fn all_told(&self) -> bool {
-        self.links_told() >= self.members.others().count()
+    pub(crate) fn all_announced(&self) -> bool {
+        self.links_announced() >= self.members.others().count()
     }
 
     /// Everything that live peers claim to hold, except forked logs, which are not fetched.
@@ -280,13 +281,13 @@ impl Broadcast {
 
     /// Whether another host creates events under this run's origin. Events created here would then
     /// reach nobody.
-    pub fn runs_twice(&self) -> bool {
+    pub fn is_own_log_forked(&self) -> bool {
         self.is_forked(self.own) && !bug!(TwinWrites)
     }
 
     /// When the current disk write started, if one is in progress.
     pub fn saving_since(&self) -> Option<Time> {
-        self.writing.under_way.as_ref().map(|_| self.writing.since)
+        self.writing.in_flight.as_ref().map(|_| self.writing.since)
     }
 
     /// This server's own disk.
@@ -298,7 +299,7 @@ impl Broadcast {
 /// Where a sweep starts after cutoffs have advanced: after the lowest old cutoff. Everything below
 /// that is erased, and nothing new was stored there. Otherwise each sweep would scan all that other
 /// rooms retain forever.
-fn erased_upto(before: &Floors, now: &Floors) -> SweepAfter {
+fn erased_upto(before: &RetentionCutoffs, now: &RetentionCutoffs) -> SweepAfter {
     let floor_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
     let risen = now.iter().map(|(room, ms)| (floor_before(room), *ms)).filter(|(old, ms)| old < ms);
     let lowest = risen.map(|(old, _)| old).min().filter(|old| *old > 0)?;

@@ -19,7 +19,7 @@ use crate::wire::frame::{Class, Lagging, Push, Want};
 
 /// Who pushes one log to us, and to whom we do not.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(super) struct Feeding {
+pub(super) struct FeedState {
     /// Links seen to push it to us, best first.
     feeds: Vec<Feed>,
     /// Links we told to stop.
@@ -45,7 +45,7 @@ struct Feed {
     link: LinkId,
 }
 
-impl Feeding {
+impl FeedState {
     pub(super) fn is_muted(&self, link: LinkId) -> bool {
         self.muted.contains(&link)
     }
@@ -108,7 +108,7 @@ impl Feeding {
 
 /// Support for `untimed.rs`.
 #[cfg(any(test, feature = "models"))]
-impl Feeding {
+impl FeedState {
     pub(super) fn is_pruned(&self, link: LinkId) -> bool {
         self.pruned.contains(&link)
     }
@@ -194,7 +194,7 @@ impl Broadcast {
             if let Some(state) = self.logs.get_mut(log) {
                 state.feeding.muted.insert(link);
             } else if let Some(link) = self.links.get_mut(&link) {
-                link.early.remove(log);
+                link.early_grafts.remove(log);
             }
         }
     }
@@ -207,7 +207,7 @@ impl Broadcast {
                 state.feeding.forget(link);
             }
             self.regraft(now, log);
-            self.reask(now, log, link);
+            self.redirect_wants(now, log, link);
         }
     }
 

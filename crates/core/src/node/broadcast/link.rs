@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 #[cfg(any(test, feature = "models"))]
-use super::lossy::Proof;
-use super::serve::Serving;
+use super::lossy::Confirmation;
+use super::serve::ServeQueue;
 use crate::io::Peer;
 use crate::types::id::Log;
 use crate::types::time::Time;
@@ -22,32 +22,32 @@ pub(super) struct Link {
     /// The deadline for announcing them.
     pub(super) announce_at: Option<Time>,
     /// From when they are piggybacked on any other frame to the peer.
-    pub(super) ride_from: Time,
+    pub(super) piggyback_from: Time,
     /// The deadline for acknowledging the peer's own log, which it needs to answer its clients.
     pub(super) ack_at: Option<Time>,
     /// Logs that the peer wants pushed but that are not known here yet.
-    pub(super) early: BTreeSet<Log>,
+    pub(super) early_grafts: BTreeSet<Log>,
     /// Whether the peer has ever dropped its queue for us.
     pub(super) lagged: bool,
     /// Whether a frame is sent, or must be sent, to the peer in this tick.
     pub(super) touched: bool,
     /// Bytes of live frames that are still queued.
     pub(super) live_queued: usize,
-    pub(super) serving: Serving,
+    pub(super) serving: ServeQueue,
     /// Whether the peer is silent. Repair asks the nearest peers first and silent ones last.
     pub(super) suspect: bool,
     pub(super) rtt_micros: u64,
     /// Whether the peer has announced everything that it holds.
-    pub(super) told: bool,
+    pub(super) has_announced: bool,
     /// Whether the peer was told that its disk holds less than it announced.
     pub(super) accused: bool,
     /// The last digest sent to the peer, and the vector that it summarizes.
-    pub(super) asked: Option<(u64, Arc<Vector>)>,
+    pub(super) pending_digest: Option<(u64, Arc<Vector>)>,
     /// The parts of the peer's full vector received so far.
     pub(super) vector: BTreeMap<Log, u64>,
     /// What the peer still has to confirm, if links are lossy.
     #[cfg(any(test, feature = "models"))]
-    pub(super) proof: Proof,
+    pub(super) proof: Confirmation,
 }
 
 impl Link {

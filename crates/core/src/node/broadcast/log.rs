@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use super::feeds::Feeding;
+use super::feeds::FeedState;
 use super::repair::Repair;
 use crate::store::{Entry, LoadedLog};
 use crate::types::event::{CHAIN_START, Event};
@@ -25,7 +25,7 @@ pub(super) struct LogState {
     pub(super) buffer: BTreeMap<u64, (Arc<Event>, Option<u64>)>,
     pub(super) buffer_bytes: usize,
     /// Who pushes it.
-    pub(super) feeding: Feeding,
+    pub(super) feeding: FeedState,
     /// What is missing.
     pub(super) repair: Repair,
     /// Whether two different events were seen under one id. A forked log is neither accepted nor
@@ -44,7 +44,7 @@ impl LogState {
             tail: VecDeque::new(),
             buffer: BTreeMap::new(),
             buffer_bytes: 0,
-            feeding: Feeding::default(),
+            feeding: FeedState::default(),
             repair: Repair::default(),
             forked: false,
         }
@@ -69,7 +69,7 @@ impl LogState {
     }
 
     /// Appends the next event and updates `tails_bytes`, the total size of the caches.
-    pub(super) fn take(&mut self, entry: Entry, tail_max: usize, tails_bytes: &mut usize) {
+    pub(super) fn append(&mut self, entry: Entry, tail_max: usize, tails_bytes: &mut usize) {
         self.chain = entry.chain;
         self.next += 1;
         *tails_bytes += entry.event.cost();

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Broadcast, Frame, Link, Now, Time};
-use crate::config::{Config, Links};
+use crate::config::{Config, LinkReliability};
 use crate::types::id::LinkId;
 use crate::types::vector::Vector;
 use crate::wire::frame::{HAVES_MAX, Have, Haves};
@@ -27,7 +27,7 @@ use crate::wire::frame::{HAVES_MAX, Have, Haves};
 /// How many silent peers are updated when one peer turns out to have lost something. The number is
 /// small because it may have been a single frame and not a partition. Those peers update others in
 /// turn.
-const SIGNS_MAX: usize = 4;
+const HEAL_FANOUT: usize = 4;
 
 /// The interval between probes, multiplied by the number of links. A mesh of any size thus probes
 /// about four links a second. One frame that gets through triggers the rest.
@@ -41,7 +41,7 @@ const MARKS_MAX: usize = 16;
 
 /// What a peer has yet to confirm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(super) struct Proof {
+pub(super) struct Confirmation {
     /// What was durable here at the given time. More is required only once this is confirmed, so a
     /// peer that always lags slightly still passes.
     owed: Option<(Time, Arc<Vector>)>,
@@ -50,18 +50,18 @@ pub(super) struct Proof {
     /// Since when there has been unannounced news for it.
     news: Option<Time>,
     /// When the announcement and own events were last resent.
-    retold: Time,
+    resent_at: Time,
     /// Whether a resend is due.
     again: bool,
 }
 
-impl Proof {
+impl Confirmation {
     /// Since when a proof has been owed, if both that and the last resend are too old for a
     /// response to be in flight.
     fn overdue(&self, now: Now, patience: Duration) -> Option<Time> {
         let (since, _) = self.owed.as_ref()?;
         let is_old = |at: Time| at + patience <= now.time;
-        (is_old(*since) && is_old(self.retold) && !self.again).then_some(*since)
+        (is_old(*since) && is_old(self.resent_at) && !self.again).then_some(*since)
     }
 
     /// When to announce news if there is no traffic in either direction.
@@ -72,33 +72,33 @@ impl Proof {
 
 /// The additional state for lossy links.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Losses {
+pub(super) struct LossyState {
     /// Whether links lose frames.
     pub(super) expected: bool,
-    sent: Sent,
+    sent: OwnLogProgress,
     /// When any frame last arrived.
     heard: Time,
     /// When the next peer that owes a proof may be probed.
     probe_at: Time,
 }
 
-impl Losses {
+impl LossyState {
     pub(super) fn new(config: &Config, now: Now) -> Self {
-        let expected = config.mesh.links == Links::Lossy;
-        Self { expected, sent: Sent::default(), heard: now.time, probe_at: now.time }
+        let expected = config.mesh.links == LinkReliability::Lossy;
+        Self { expected, sent: OwnLogProgress::default(), heard: now.time, probe_at: now.time }
     }
 }
 
 /// How much of the own log every responsive peer should have.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-struct Sent {
+struct OwnLogProgress {
     /// How much was durable when, the oldest first.
     marks: VecDeque<(Time, u64)>,
     /// How much was durable so long ago that an answer would have come by now.
     old: u64,
 }
 
-impl Sent {
+impl OwnLogProgress {
     fn mark(&mut self, now: Now, upto: u64) {
         if self.marks.len() >= MARKS_MAX {
             self.marks.pop_back(); // somewhat later is early enough
@@ -153,17 +153,17 @@ impl Broadcast {
             Some(_) => lacks |= link.proof.overdue(now, patience).is_some(),
             None => {}
         }
-        if !lacks || now.time < link.proof.retold + patience {
+        if !lacks || now.time < link.proof.resent_at + patience {
             return;
         }
         link.proof.again = true;
-        for id in self.owing(now).into_iter().take(SIGNS_MAX) {
-            self.tell_again(id);
+        for id in self.overdue_links(now).into_iter().take(HEAL_FANOUT) {
+            self.schedule_resend(id);
         }
     }
 
     /// The links whose proof is overdue, oldest first.
-    fn owing(&self, now: Now) -> Vec<LinkId> {
+    fn overdue_links(&self, now: Now) -> Vec<LinkId> {
         let patience = self.timing.want_retry_min;
         let owing = |(id, link): (&LinkId, &Link)| Some((link.proof.overdue(now, patience)?, *id));
         let mut owing: Vec<(Time, LinkId)> = self.links.iter().filter_map(owing).collect();
@@ -171,7 +171,7 @@ impl Broadcast {
         owing.into_iter().map(|(_, id)| id).collect()
     }
 
-    fn tell_again(&mut self, id: LinkId) {
+    fn schedule_resend(&mut self, id: LinkId) {
         if let Some(link) = self.links.get_mut(&id) {
             link.proof.again = true;
         }
@@ -183,7 +183,7 @@ impl Broadcast {
         let (own, upto) = (self.own, self.durable.upto(self.own));
         let mut lacking = Vec::new();
         for (id, link) in self.links.iter_mut().filter(|(_, link)| link.proof.again) {
-            (link.proof.again, link.proof.retold, link.touched) = (false, now.time, true);
+            (link.proof.again, link.proof.resent_at, link.touched) = (false, now.time, true);
             let from = link.has(own).saturating_add(1);
             if from <= upto {
                 link.serving.queue.insert(own, (from, upto));
@@ -274,7 +274,7 @@ impl Broadcast {
         let patience = self.timing.want_retry_min;
         let of = |link: &Link| {
             let (since, _) = link.proof.owed.as_ref()?;
-            Some((*since).max(link.proof.retold) + patience)
+            Some((*since).max(link.proof.resent_at) + patience)
         };
         let owing = self.links.values().filter_map(of).min();
         owing.map(|at| at.max(self.losses.probe_at))
@@ -283,8 +283,8 @@ impl Broadcast {
     /// Treats a peer whose proof is long overdue as partitioned.
     pub(super) fn check_proofs(&mut self, now: Now) {
         if self.probe_deadline().is_some_and(|at| at <= now.time) {
-            if let Some(id) = self.owing(now).first() {
-                self.tell_again(*id);
+            if let Some(id) = self.overdue_links(now).first() {
+                self.schedule_resend(*id);
             }
             let links = u32::try_from(self.links.len()).unwrap_or(u32::MAX);
             self.losses.probe_at = now.time + PROBE_LINK.saturating_mul(links);

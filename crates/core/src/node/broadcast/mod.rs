@@ -39,19 +39,19 @@ mod receive;
 mod repair;
 mod serve;
 #[cfg(any(test, feature = "models"))]
-mod simulated;
-mod standing;
-mod tails;
+mod inspect;
+mod disk_health;
+mod cache;
 #[cfg(any(test, feature = "models"))]
 mod untimed;
-mod writing;
+mod write_queue;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::config::{Config, Feeds, Limits, Members, Start, Timing};
+use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
 use crate::io::{Output, Peer, Standing};
-use crate::store::{Entry, Floors, Loaded, SavedTime, SlotHolder};
+use crate::store::{Entry, LoadedState, NameHolder, RetentionCutoffs, SavedTime};
 use crate::types::event::Event;
 use crate::types::id::{LinkId, Log, ReadToken, ServerId, Slot};
 use crate::types::rng::Rng;
@@ -63,13 +63,13 @@ use crate::wire::frame::{Frame, Logs, SERVER_MINOR};
 use link::Link;
 use log::LogState;
 #[cfg(any(test, feature = "models"))]
-use lossy::{Losses, Proof};
-use plan::Known;
-use push::Pushing;
-use serve::Serving;
+use lossy::{Confirmation, LossyState};
+use plan::LogKnown;
+use push::PendingPush;
+use serve::ServeQueue;
 #[cfg(any(test, feature = "models"))]
-pub use untimed::{Restarts, Spent, Timer};
-use writing::Writing;
+pub use untimed::{Redundancy, Restarts, Timer};
+use write_queue::WriteQueue;
 
 /// The maximum number of logs. There is one for every process start in the cluster's life. A peer
 /// that announces more is disconnected.
@@ -78,7 +78,7 @@ pub const LOGS_MAX: usize = 1 << 20;
 /// Counters for benchmarks and the tests' cost gates. Released programs count too, because it costs
 /// almost nothing and ten `cfg` attributes would clutter the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
-pub struct Counts {
+pub struct BroadcastStats {
     /// Copies of events pushed to links.
     pub payload_sends: u64,
     /// Copies of events sent on request.
@@ -102,7 +102,7 @@ pub struct Broadcast {
     server: ServerId,
     pub(super) members: Members,
     feeds: Feeds,
-    start: Start,
+    start: InitialPush,
     timing: Timing,
     limits: Limits,
     rng: Rng,
@@ -114,33 +114,33 @@ pub struct Broadcast {
     durable: Arc<Vector>,
     /// What other disks hold, as announced by their servers.
     disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
-    slots: BTreeMap<Slot, SlotHolder>,
+    slots: BTreeMap<Slot, NameHolder>,
     /// The health of this server's disk.
-    standing: Standing,
+    disk_health: Standing,
     /// Disks that hold less than they announced.
     rolled_back: BTreeSet<ServerId>,
     /// The retention cutoffs.
-    floors: Floors,
-    pushing: Vec<Pushing>,
-    writing: Writing,
+    floors: RetentionCutoffs,
+    pushing: Vec<PendingPush>,
+    writing: WriteQueue,
     last_read: u64,
     /// The link that each pending read serves.
     reads: BTreeMap<ReadToken, LinkId>,
     digest_at: Time,
     /// The state for lossy links.
     #[cfg(any(test, feature = "models"))]
-    losses: Losses,
+    losses: LossyState,
     buffers_bytes: usize,
     tails_bytes: usize,
     /// The timestamps of events applied since the last `take_received`.
     received: Vec<Hlc>,
-    counts: Counts,
+    counts: BroadcastStats,
     out: VecDeque<Output>,
 }
 
 impl Broadcast {
     /// Creates the broadcast layer from the state loaded from disk.
-    pub fn new(config: &Config, loaded: &Loaded, seed: u64, now: Now) -> Self {
+    pub fn new(config: &Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
         let own = Log::of(config.me.origin);
         let mut logs: BTreeMap<_, _> =
             loaded.logs.iter().map(|l| (l.log, LogState::new(Some(l)))).collect();
@@ -164,20 +164,20 @@ impl Broadcast {
             durable: Arc::new(loaded.logs.iter().map(|l| (l.log, l.upto)).collect()),
             disks,
             slots: loaded.slots.iter().map(|h| (h.slot.clone(), h.clone())).collect(),
-            standing: loaded.standing,
+            disk_health: loaded.disk_health,
             rolled_back: BTreeSet::new(),
-            floors: Floors::default(),
+            floors: RetentionCutoffs::default(),
             pushing: Vec::new(),
-            writing: Writing::default(),
+            writing: WriteQueue::default(),
             last_read: 0,
             reads: BTreeMap::new(),
             digest_at: now.time,
             #[cfg(any(test, feature = "models"))]
-            losses: Losses::new(config, now),
+            losses: LossyState::new(config, now),
             buffers_bytes: 0,
             tails_bytes: 0,
             received: Vec::new(),
-            counts: Counts::default(),
+            counts: BroadcastStats::default(),
             out: VecDeque::new(),
         };
         broadcast.digest_at = now.time + broadcast.timing.digest_period;
@@ -186,7 +186,7 @@ impl Broadcast {
             generation: config.me.generation,
             server: config.me.server,
             origin: config.me.origin,
-            standing: loaded.standing,
+            standing: loaded.disk_health,
             minor: SERVER_MINOR,
         });
         broadcast
@@ -202,8 +202,8 @@ impl Broadcast {
         debug_assert_eq!(event.seq, state.next, "own events are numbered without holes");
         let limits = &self.limits;
         let entry = Entry { log: own, chain: event.chain(state.chain), event: Arc::new(event) };
-        state.take(entry.clone(), limits.tail_events, &mut self.tails_bytes);
-        self.trim_tails();
+        state.append(entry.clone(), limits.tail_events, &mut self.tails_bytes);
+        self.trim_caches();
         self.writing.add(entry.clone());
         self.push_later(own, entry.clone(), 0, None);
         entry
@@ -235,10 +235,10 @@ impl Broadcast {
     pub fn link_up(&mut self, peer: Peer, link: LinkId) {
         self.hold_slot(&peer);
         let log = Log::of(peer.origin);
-        let known = if self.logs.contains_key(&log) { Known::Before } else { Known::Now };
+        let known = if self.logs.contains_key(&log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(log);
         if peer.standing == Standing::RolledBack {
-            self.says_rolled_back(&peer);
+            self.on_peer_reports_rollback(&peer);
         }
         self.links.insert(
             link,
@@ -247,21 +247,21 @@ impl Broadcast {
                 has: BTreeMap::new(),
                 unannounced: BTreeSet::new(),
                 announce_at: None,
-                ride_from: Time::from_micros(0),
+                piggyback_from: Time::from_micros(0),
                 ack_at: None,
-                early: BTreeSet::new(),
+                early_grafts: BTreeSet::new(),
                 lagged: false,
                 touched: self.is_lossy(),
                 live_queued: 0,
-                serving: Serving::default(),
+                serving: ServeQueue::default(),
                 suspect: false,
                 rtt_micros: 0,
-                told: false,
+                has_announced: false,
                 accused: false,
-                asked: None,
+                pending_digest: None,
                 vector: BTreeMap::new(),
                 #[cfg(any(test, feature = "models"))]
-                proof: Proof::default(),
+                proof: Confirmation::default(),
             },
         );
         self.plan(link, known);
@@ -309,8 +309,12 @@ impl Broadcast {
         match frame {
             Frame::Events(events) => self.on_events(now, link, events),
             Frame::Range(range) => self.on_range(now, link, range),
-            Frame::Have(haves) => self.on_haves(now, link, &haves.haves, repair::Told::Growth),
-            Frame::Vector(haves) => self.on_haves(now, link, &haves.haves, repair::Told::Whole),
+            Frame::Have(haves) => {
+                self.on_haves(now, link, &haves.haves, repair::Announcement::Incremental)
+            }
+            Frame::Vector(haves) => {
+                self.on_haves(now, link, &haves.haves, repair::Announcement::Full)
+            }
             Frame::Digest(digest) => {
                 self.on_digest(link, digest.hash);
                 Ok(())
@@ -465,7 +469,7 @@ impl Broadcast {
             buffers += bytes;
             state.feeding.assert_invariants(self.feeds.max());
         }
-        self.assert_tails();
+        self.assert_caches();
         assert_eq!(buffers, self.buffers_bytes, "all buffered bytes are counted");
         assert!(buffers <= self.limits.buffers_bytes, "buffers over their bound");
         for (id, link) in &self.links {

@@ -1,18 +1,18 @@
 //! The initial assignment of feeds in a full mesh.
 //!
 //! After two floods of a log, pruning leaves the log's own server as everyone's feed, plus one
-//! other server for each additional feed. In a known mesh ([`Start::Pruned`]) both ends of a link
+//! other server for each additional feed. In a known mesh ([`InitialPush::Pruned`]) both ends of a link
 //! can compute this in advance and skip the floods. The plan is only an expectation. A link that
 //! pushes anyway is an ordinary feed. One that fails to push is detected by `Have` and replaced by
 //! `Want`, like any other feed.
 
 use super::Broadcast;
-use crate::config::Start;
+use crate::config::InitialPush;
 use crate::types::id::{LinkId, Log, Slot};
 
 /// Whether a log was already known when its server's link came up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Known {
+pub(super) enum LogKnown {
     Before,
     Now,
 }
@@ -34,8 +34,8 @@ impl Broadcast {
 
     /// Applies the plan to a new link and its log: mutes the links that the plan does not push to,
     /// and marks as idle those that it does not receive from.
-    pub(super) fn plan(&mut self, link: LinkId, known: Known) {
-        if self.start == Start::Flooded {
+    pub(super) fn plan(&mut self, link: LinkId, known: LogKnown) {
+        if self.start == InitialPush::Flooded {
             return;
         }
         let Some(peer) = self.links.get(&link).map(|link| link.peer.clone()) else { return };
@@ -44,7 +44,7 @@ impl Broadcast {
         let logs: Vec<(Log, Slot)> = linked.chain([own]).collect();
         // The new link, for the logs of all linked servers.
         for (log, of) in &logs {
-            self.plan_one(*log, of, link, &peer.slot, Known::Now);
+            self.plan_one(*log, of, link, &peer.slot, LogKnown::Now);
         }
         // The new log, for all other links. A server that has already requested it keeps receiving
         // it.
@@ -55,13 +55,13 @@ impl Broadcast {
         }
     }
 
-    fn plan_one(&mut self, log: Log, of: &Slot, link: LinkId, peer: &Slot, known: Known) {
+    fn plan_one(&mut self, log: Log, of: &Slot, link: LinkId, peer: &Slot, known: LogKnown) {
         let me = &self.members.me;
         let (gives, gets) = (self.is_planned(of, me, peer), self.is_planned(of, peer, me));
         let own = log == self.own;
-        let asked = self.links.get(&link).is_some_and(|link| link.early.contains(&log));
+        let asked = self.links.get(&link).is_some_and(|link| link.early_grafts.contains(&log));
         let Some(state) = self.logs.get_mut(&log) else { return };
-        if !gives && !asked && known == Known::Now {
+        if !gives && !asked && known == LogKnown::Now {
             state.feeding.mute(link);
         }
         if !gets && !own {

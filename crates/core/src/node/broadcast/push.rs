@@ -10,7 +10,7 @@ use crate::wire::frame::{Class, EVENTS_BYTES_MAX, Events, Frame};
 
 /// Events applied in this tick, to be pushed at its end.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Pushing {
+pub(super) struct PendingPush {
     log: Log,
     entries: Vec<Entry>,
     hops: u8,
@@ -25,11 +25,11 @@ impl Broadcast {
             last.entries.push(entry);
             return;
         }
-        self.pushing.push(Pushing { log, entries: vec![entry], hops, from });
+        self.pushing.push(PendingPush { log, entries: vec![entry], hops, from });
     }
 
-    pub(super) fn push(&mut self, pushing: &Pushing) {
-        let Pushing { log, entries, hops, from } = pushing;
+    pub(super) fn push(&mut self, pushing: &PendingPush) {
+        let PendingPush { log, entries, hops, from } = pushing;
         let Some(last) = entries.last() else { return };
         let Some(state) = self.logs.get(log) else { return };
         if state.forked {

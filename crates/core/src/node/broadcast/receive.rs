@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::repair::{Answer, Repair};
+use super::repair::{RangeStatus, Repair};
 use super::{Broadcast, LOGS_MAX, LogState};
 use crate::bugs::bug;
 use crate::io::{Output, Severity};
@@ -41,9 +41,9 @@ impl Broadcast {
     pub(super) fn on_range(&mut self, now: Now, link: LinkId, frame: Range) -> Result<(), String> {
         let Range { log, base, events, chain, done } = frame;
         let answer = match (done, events.is_empty()) {
-            (_, true) => Answer::Nothing,
-            (true, false) => Answer::Done,
-            (false, false) => Answer::Piece,
+            (_, true) => RangeStatus::Empty,
+            (true, false) => RangeStatus::Done,
+            (false, false) => RangeStatus::Partial,
         };
         if !events.is_empty() {
             let last = self.check(log, base, &events)?;
@@ -144,8 +144,8 @@ impl Broadcast {
     fn apply(&mut self, entry: Entry, hops: u8, from: LinkId) {
         let log = entry.log;
         let Some(state) = self.logs.get_mut(&log) else { return };
-        state.take(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
-        self.trim_tails();
+        state.append(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
+        self.trim_caches();
         self.received.push(entry.event.hlc);
         self.writing.add(entry.clone());
         self.push_later(log, entry, hops, Some(from));

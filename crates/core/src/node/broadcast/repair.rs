@@ -24,11 +24,11 @@ pub(super) struct Repair {
     /// When to ask for a hole.
     hole: Option<(Time, LinkId)>,
     /// The outstanding request.
-    asked: Option<Asked>,
+    pending: Option<PendingWant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Asked {
+struct PendingWant {
     link: LinkId,
     until: Time,
     backoff: Duration,
@@ -36,21 +36,21 @@ struct Asked {
 
 /// How a `Range` relates to the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum RangeStatus {
     /// More follows.
-    Piece,
+    Partial,
     /// The last of a window.
     Done,
     /// It is empty: the peer cannot serve what it claimed.
-    Nothing,
+    Empty,
 }
 
 /// Whether a peer announced only what grew, or everything that it holds. A full announcement is
 /// authoritative even if it is less than before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Told {
-    Growth,
-    Whole,
+pub(super) enum Announcement {
+    Incremental,
+    Full,
 }
 
 impl Repair {
@@ -59,7 +59,7 @@ impl Repair {
     pub(super) fn set_deadlines(&mut self, then: Time) {
         self.announced = self.announced.map(|(_, target)| (then, target));
         self.hole = self.hole.map(|(_, link)| (then, link));
-        self.asked = self.asked.map(|asked| Asked {
+        self.pending = self.pending.map(|asked| PendingWant {
             until: then,
             backoff: Duration::from_micros(1),
             ..asked
@@ -68,7 +68,7 @@ impl Repair {
 
     pub(super) fn deadline(&self) -> Option<Time> {
         // While a request is outstanding, the other timers wait for it.
-        match self.asked {
+        match self.pending {
             Some(asked) => Some(asked.until),
             None => {
                 let announced = self.announced.map(|(at, _)| at);
@@ -86,7 +86,7 @@ impl Broadcast {
         now: Now,
         link: LinkId,
         haves: &[Have],
-        told: Told,
+        told: Announcement,
     ) -> Result<(), String> {
         if haves.len() > HAVES_MAX {
             return Err(format!("more than {HAVES_MAX} prefixes in one frame"));
@@ -101,7 +101,7 @@ impl Broadcast {
                 return Err(format!("more than {} logs", super::LOGS_MAX));
             }
             self.link_has(link, have.log, have.upto);
-            if told == Told::Growth {
+            if told == Announcement::Incremental {
                 self.count_disk(server, have.log, have.upto);
             }
             let Some(state) = self.logs.get_mut(&have.log) else { continue };
@@ -119,8 +119,8 @@ impl Broadcast {
             // Request what a new peer holds immediately. Incrementally announced events are
             // probably in flight.
             let delay = match told {
-                Told::Growth => self.timing.ihave_timeout,
-                Told::Whole => Duration::ZERO,
+                Announcement::Incremental => self.timing.ihave_timeout,
+                Announcement::Full => Duration::ZERO,
             };
             let at = now.time + delay;
             match &mut state.repair.announced {
@@ -132,7 +132,7 @@ impl Broadcast {
             }
             self.waiting.insert(have.log);
         }
-        if told == Told::Whole {
+        if told == Announcement::Full {
             self.gather_vector(link, haves);
         }
         Ok(())
@@ -141,7 +141,7 @@ impl Broadcast {
     pub(super) fn send_digest(&mut self, link: LinkId) {
         let digest = self.digest();
         if let Some(link) = self.links.get_mut(&link) {
-            link.asked = Some((digest.hash, self.durable.clone()));
+            link.pending_digest = Some((digest.hash, self.durable.clone()));
         }
         self.send_control(link, Frame::Digest(digest));
     }
@@ -151,7 +151,8 @@ impl Broadcast {
         let Some(from) = self.links.get_mut(&link) else { return };
         // Equal hashes are as good as the full vector: the peer's disk holds what ours does, or did
         // when we sent the digest.
-        let asked = from.asked.take_if(|(asked, _)| *asked == hash).map(|(_, vector)| vector);
+        let asked =
+            from.pending_digest.take_if(|(asked, _)| *asked == hash).map(|(_, vector)| vector);
         let held = if hash == now { Some(self.durable.clone()) } else { asked };
         let Some(held) = held else {
             self.send_vector(link);
@@ -159,7 +160,7 @@ impl Broadcast {
         };
         held.iter().for_each(|(log, upto)| from.raise_has(log, upto));
         // The peer must learn this too, once, although neither side sends its vector.
-        let first = !from.told;
+        let first = !from.has_announced;
         let held: BTreeMap<Log, u64> = held.iter().collect();
         let server = from.peer.server;
         let more = |(log, upto): (&Log, &u64)| held.get(log).is_none_or(|held| held < upto);
@@ -212,10 +213,10 @@ impl Broadcast {
                 state.repair.announced.get_or_insert((now.time + timeout, most));
             }
         }
-        if let Some(asked) = &mut state.repair.asked {
+        if let Some(asked) = &mut state.repair.pending {
             asked.backoff = self.timing.want_retry_min;
             if most < next {
-                state.repair.asked = None;
+                state.repair.pending = None;
             }
         }
         self.note_timers(log);
@@ -237,7 +238,7 @@ impl Broadcast {
     pub(super) fn repair(&mut self, now: Now, log: Log) {
         let (most, full) = (self.most_held(log), self.is_full());
         let Some(state) = self.logs.get_mut(&log) else { return };
-        let last = state.repair.asked.take();
+        let last = state.repair.pending.take();
         state.repair.announced = None;
         let hole = state.repair.hole.take();
         if bug!(TwoWants) && last.is_some_and(|asked| asked.backoff > self.timing.want_retry_min) {
@@ -270,12 +271,12 @@ impl Broadcast {
             asked.backoff.saturating_mul(2).min(self.timing.want_retry_max)
         });
         if let Some(link) = link {
-            self.ask(now, log, link, backoff);
+            self.send_want(now, log, link, backoff);
         }
         self.note_timers(log);
     }
 
-    fn ask(&mut self, now: Now, log: Log, link: LinkId, backoff: Duration) {
+    fn send_want(&mut self, now: Now, log: Log, link: LinkId, backoff: Duration) {
         let jitter = Duration::from_micros(
             self.rng.below(u64::try_from(backoff.as_micros()).unwrap_or(u64::MAX) / 4 + 1),
         );
@@ -289,7 +290,7 @@ impl Broadcast {
         } else {
             Push::Unchanged
         };
-        state.repair.asked = Some(Asked { link, until, backoff });
+        state.repair.pending = Some(PendingWant { link, until, backoff });
         self.counts.wants += 1;
         self.send_control(link, Frame::Want(Want { log, from, to, push }));
         self.waiting.insert(log);
@@ -303,39 +304,45 @@ impl Broadcast {
     }
 
     /// Handles a part of the response to a `Want`.
-    pub(super) fn on_range_answer(&mut self, now: Now, link: LinkId, log: Log, answer: Answer) {
+    pub(super) fn on_range_answer(
+        &mut self,
+        now: Now,
+        link: LinkId,
+        log: Log,
+        answer: RangeStatus,
+    ) {
         let most = self.most_held(log);
         let retry = self.timing.want_retry_min;
         let round_trip = self.round_trip(link);
         let Some(state) = self.logs.get_mut(&log) else { return };
         let next = state.next;
-        let Some(asked) = state.repair.asked.filter(|asked| asked.link == link) else { return };
-        if answer == Answer::Piece {
+        let Some(asked) = state.repair.pending.filter(|asked| asked.link == link) else { return };
+        if answer == RangeStatus::Partial {
             let until = now.time + round_trip + retry.saturating_mul(4);
-            state.repair.asked = Some(Asked { until, ..asked });
+            state.repair.pending = Some(PendingWant { until, ..asked });
             return;
         }
         let has = self.links.get(&link).map_or(0, |l| l.has(log));
         let full = self.is_full();
-        if has >= next && !full && answer == Answer::Done {
+        if has >= next && !full && answer == RangeStatus::Done {
             // The peer has more, so request the next window from it.
-            self.ask(now, log, link, retry);
+            self.send_want(now, log, link, retry);
         } else if most >= next {
             // Other peers have more, this one sent nothing, or the disk must catch up first.
             if let Some(state) = self.logs.get_mut(&log) {
-                state.repair.asked = Some(Asked { until: now.time + retry, ..asked });
+                state.repair.pending = Some(PendingWant { until: now.time + retry, ..asked });
             }
         } else if let Some(state) = self.logs.get_mut(&log) {
-            state.repair.asked = None;
+            state.repair.pending = None;
         }
         self.note_timers(log);
     }
 
     /// Redirects the requests of a lost link to another one.
-    pub(super) fn reask(&mut self, now: Now, log: Log, link: LinkId) {
+    pub(super) fn redirect_wants(&mut self, now: Now, log: Log, link: LinkId) {
         let Some(state) = self.logs.get_mut(&log) else { return };
-        if state.repair.asked.is_some_and(|asked| asked.link == link) {
-            state.repair.asked = None;
+        if state.repair.pending.is_some_and(|asked| asked.link == link) {
+            state.repair.pending = None;
             self.repair(now, log);
         } else if state.repair.hole.is_some_and(|(_, from)| from == link) {
             state.repair.hole = None;

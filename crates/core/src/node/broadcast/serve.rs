@@ -16,22 +16,22 @@ use crate::wire::frame::{Class, EVENTS_BYTES_MAX, Push, Range, Want};
 
 /// The maximum number of unknown logs that one link may ask to have pushed: as many as a mesh has
 /// servers. Further logs are requested again once they are announced.
-const EARLY_MAX: usize = 1024;
+const EARLY_GRAFTS_MAX: usize = 1024;
 /// The maximum bytes of events read from disk or memory at once, for several frames.
 const READ_BYTES_MAX: usize = 256 * 1024;
 
 /// The requests of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(super) struct Serving {
+pub(super) struct ServeQueue {
     /// Unanswered requests, as `(from, to)`.
     pub(super) queue: BTreeMap<Log, (u64, u64)>,
-    active: Option<Active>,
+    active: Option<ActiveRange>,
     /// Bytes of ranges that are still queued.
     queued: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Active {
+struct ActiveRange {
     log: Log,
     next: u64,
     to: u64,
@@ -39,7 +39,7 @@ struct Active {
     reading: bool,
 }
 
-impl Serving {
+impl ServeQueue {
     pub(super) const fn wrote(&mut self, bytes: usize) {
         self.queued = self.queued.saturating_sub(bytes);
     }
@@ -54,9 +54,12 @@ impl Broadcast {
         let Some(state) = self.logs.get_mut(&log) else {
             // Either an earlier run of this server claimed the log, or the peer linked to the log's
             // origin before this server did.
-            let asker = self.links.get_mut(&link).filter(|asker| asker.early.len() < EARLY_MAX);
+            let asker = self
+                .links
+                .get_mut(&link)
+                .filter(|asker| asker.early_grafts.len() < EARLY_GRAFTS_MAX);
             if let Some(asker) = asker.filter(|_| push == Push::Start) {
-                asker.early.insert(log);
+                asker.early_grafts.insert(log);
             }
             return Ok(());
         };
@@ -98,7 +101,9 @@ impl Broadcast {
             let active = match serving.active {
                 Some(active) => active,
                 None => match serving.queue.pop_first() {
-                    Some((log, (next, to))) => Active { log, next, to, sent: 0, reading: false },
+                    Some((log, (next, to))) => {
+                        ActiveRange { log, next, to, sent: 0, reading: false }
+                    }
                     None => return,
                 },
             };
@@ -107,19 +112,19 @@ impl Broadcast {
                 return;
             }
             if active.next > active.to {
-                self.range(id, active, &[]); // nothing of it is here
+                self.send_range(id, active, &[]); // nothing of it is here
                 continue;
             }
             let bytes_max = READ_BYTES_MAX.min(window.saturating_sub(active.sent).max(1));
             match self.in_memory(active, bytes_max) {
-                Some(entries) => self.range(id, active, &entries),
+                Some(entries) => self.send_range(id, active, &entries),
                 None => self.read_range(id, active, bytes_max),
             }
         }
     }
 
     /// The wanted events, if the first is still in memory.
-    fn in_memory(&self, active: Active, bytes_max: usize) -> Option<Vec<Entry>> {
+    fn in_memory(&self, active: ActiveRange, bytes_max: usize) -> Option<Vec<Entry>> {
         let tail = &self.logs.get(&active.log)?.tail;
         let first = tail.front()?.event.seq;
         let skip = usize::try_from(active.next.checked_sub(first)?).ok()?;
@@ -133,14 +138,14 @@ impl Broadcast {
         chunks(&entries, bytes_max).next().map(<[Entry]>::to_vec)
     }
 
-    fn read_range(&mut self, id: LinkId, active: Active, bytes_max: usize) {
+    fn read_range(&mut self, id: LinkId, active: ActiveRange, bytes_max: usize) {
         self.last_read += 2; // even: the broadcast's reads
         let token = ReadToken(self.last_read);
         self.reads.insert(token, id);
         if let Some(link) = self.links.get_mut(&id) {
-            link.serving.active = Some(Active { reading: true, ..active });
+            link.serving.active = Some(ActiveRange { reading: true, ..active });
         }
-        let Active { log, next: from, to, .. } = active;
+        let ActiveRange { log, next: from, to, .. } = active;
         self.out.push_back(Output::Read(token, Query::Events { log, from, to, bytes_max }));
     }
 
@@ -149,7 +154,7 @@ impl Broadcast {
         let Some(id) = self.reads.remove(&token) else { return };
         let Some(link) = self.links.get_mut(&id) else { return };
         let Some(active) = link.serving.active else { return };
-        let active = Active { reading: false, ..active };
+        let active = ActiveRange { reading: false, ..active };
         let entries = match rows {
             Rows::Events(entries) => entries,
             Rows::Page(..)
@@ -165,12 +170,12 @@ impl Broadcast {
                 Vec::new()
             }
         };
-        self.range(id, active, &entries);
+        self.send_range(id, active, &entries);
         self.pump(id);
     }
 
     /// Sends the entries found, one frame per chunk. An empty frame ends the response.
-    fn range(&mut self, id: LinkId, mut active: Active, entries: &[Entry]) {
+    fn send_range(&mut self, id: LinkId, mut active: ActiveRange, entries: &[Entry]) {
         let window = self.limits.range_window_bytes;
         let mut pieces = chunks(entries, EVENTS_BYTES_MAX);
         let mut next = Some(pieces.next().unwrap_or_default());

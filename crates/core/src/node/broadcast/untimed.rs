@@ -8,14 +8,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::config::Start;
+use crate::config::InitialPush;
 use crate::types::id::{LinkId, Log, PersistToken, ServerId};
 use crate::types::rng::Rng;
 use crate::types::time::{Now, Time};
 use crate::wire::frame::Frame;
 
-use super::writing::keep_newest;
-use super::{Broadcast, Counts, Link, LogState};
+use super::write_queue::keep_newest;
+use super::{Broadcast, BroadcastStats, Link, LogState};
 
 /// Later than every moment.
 const LATER: Time = Time::from_micros(u64::MAX);
@@ -42,11 +42,11 @@ pub enum Restarts {
 
 /// How little a frame would change if it were handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Spent {
+pub enum Redundancy {
     /// It changes only what is counted for the sender's disk.
-    ButCounted,
+    ExceptDiskCount,
     /// It changes nothing.
-    Wholly,
+    Total,
 }
 
 impl Broadcast {
@@ -92,17 +92,17 @@ impl Broadcast {
         for link in self.links.values_mut() {
             link.announce_at = link.announce_at.map(|_| LATER);
             link.ack_at = link.ack_at.map(|_| LATER);
-            link.ride_from = Time::from_micros(0);
+            link.piggyback_from = Time::from_micros(0);
         }
         self.digest_at = LATER;
         self.writing.since = Time::default();
         self.rng = Rng::new(0);
-        self.counts = Counts::default();
+        self.counts = BroadcastStats::default();
         if self.reads.is_empty() {
             self.last_read = 0;
         }
         self.writing.last = 0;
-        if let Some((token, ..)) = &mut self.writing.under_way {
+        if let Some((token, ..)) = &mut self.writing.in_flight {
             self.writing.last = 1;
             *token = PersistToken(1);
         }
@@ -120,7 +120,7 @@ impl Broadcast {
     ///   one message. They are written together.
     ///
     /// Call this after [`Self::forget_time`].
-    pub fn forget_spent(&mut self, restarts: Restarts) {
+    pub fn forget_redundant(&mut self, restarts: Restarts) {
         for link in self.links.values_mut() {
             let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
             link.has.retain(|log, upto| *upto > held(log));
@@ -130,7 +130,7 @@ impl Broadcast {
                 state.feeding.forget_feeds(&self.links);
             }
         }
-        let under_way = self.writing.under_way.as_mut();
+        let under_way = self.writing.in_flight.as_mut();
         let under_way = under_way.filter(|(_, b, _)| !b.disks.is_empty() || b.entries.len() > 1);
         let under_way = under_way.map(|(_, batch, _)| Arc::make_mut(batch));
         for batch in under_way.into_iter().chain([&mut self.writing.next]) {
@@ -147,15 +147,15 @@ impl Broadcast {
 
     /// Forgets the vector behind the last digest sent on a link. Call this when no more digests
     /// will arrive on that link, since nothing else is compared with it.
-    pub fn forget_asked(&mut self, link: LinkId) {
+    pub fn forget_pending_digest(&mut self, link: LinkId) {
         if let Some(link) = self.links.get_mut(&link) {
-            link.asked = None;
+            link.pending_digest = None;
         }
     }
 
     /// Whether such a vector is stored for the link.
-    pub fn has_asked(&self, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|link| link.asked.is_some())
+    pub fn has_pending_digest(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| link.pending_digest.is_some())
     }
 
     /// Forgets the counts for an unlinked server's disk where that disk still holds the events. On
@@ -180,7 +180,7 @@ impl Broadcast {
     }
 
     /// What the next announcement on a link will report for each log.
-    pub fn untold(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> {
+    pub fn unannounced(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> {
         let logs = self.links.get(&link).into_iter().flat_map(|link| &link.unannounced);
         logs.map(|log| (*log, self.durable.upto(*log)))
     }
@@ -193,16 +193,17 @@ impl Broadcast {
     /// Whether every link of every server may be a feed, so that it does not matter who pushes or
     /// over how many hops.
     pub fn has_feeds_for_all(&self) -> bool {
-        self.start == Start::Flooded && self.members.all.len() <= self.feeds.max().saturating_add(1)
+        self.start == InitialPush::Flooded
+            && self.members.all.len() <= self.feeds.max().saturating_add(1)
     }
 
     /// Whether a frame contains only known information, whenever it arrives and whatever precedes
     /// it. Handling it then changes at most what is counted for the sender's disk.
-    pub fn is_spent(&self, link: LinkId, frame: &Frame) -> Option<Spent> {
+    pub fn redundancy(&self, link: LinkId, frame: &Frame) -> Option<Redundancy> {
         match frame {
             Frame::Events(events) if self.has_feeds_for_all() => {
                 let last = events.base + events.events.len() as u64 - 1;
-                self.holds(events.log, last).then_some(Spent::Wholly)
+                self.holds(events.log, last).then_some(Redundancy::Total)
             }
             Frame::Have(haves) | Frame::Vector(haves) => {
                 if !haves.haves.iter().all(|have| self.holds(have.log, have.upto)) {
@@ -212,7 +213,7 @@ impl Broadcast {
                 let counted = |log| disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0);
                 let known = haves.haves.iter().all(|have| have.upto <= counted(have.log));
                 let news = !known || matches!(frame, Frame::Vector(_));
-                Some(if news { Spent::ButCounted } else { Spent::Wholly })
+                Some(if news { Redundancy::ExceptDiskCount } else { Redundancy::Total })
             }
             _ => None,
         }

@@ -16,13 +16,13 @@ const fn after(ms: u64) -> Time {
 
 const START: Time = after(0);
 
-fn boot_with(loaded: &Loaded, wall_ms: u64) -> ClusterTime {
+fn boot_with(loaded: &LoadedState, wall_ms: u64) -> ClusterTime {
     ClusterTime::new(loaded, 3, SKEW, Now { time: START, wall_ms })
 }
 
 fn boot(wall_ms: u64, agreed_ms: u64, stamped_ms: u64) -> ClusterTime {
     let time = Some(SavedTime { agreed_ms, stamped_ms });
-    boot_with(&Loaded { time, ..Loaded::default() }, wall_ms)
+    boot_with(&LoadedState { time, ..LoadedState::default() }, wall_ms)
 }
 
 /// The servers ping each other for a few rounds. Returns their cluster times.
@@ -56,7 +56,7 @@ fn without_a_saved_time_a_clock_is_behind_if_all_logs_end_in_its_future() {
         chain: 0,
         hlc: Hlc::at_ms(ms),
     };
-    let loaded = Loaded { logs: vec![log(T - DAY), log(T)], ..Loaded::default() };
+    let loaded = LoadedState { logs: vec![log(T - DAY), log(T)], ..LoadedState::default() };
     assert_eq!(boot_with(&loaded, EPOCH).now(START).wall_ms, T);
     assert_eq!(boot_with(&loaded, T - HOUR).now(START).wall_ms, T - HOUR, "one log may be wrong");
 }

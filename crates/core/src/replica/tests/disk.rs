@@ -28,7 +28,7 @@ fn write_failure_and_recovery_are_logged() {
 #[test]
 fn full_disk_is_logged_and_still_replicates() {
     let mut replica = linked();
-    let full = || Input::Room(Err("full".into()));
+    let full = || Input::DiskSpace(Err("full".into()));
     replica.handle(at(3), full());
     replica.handle(at(3), full());
     assert_eq!(replica.state(), ServerState::ReadOnly);
@@ -39,7 +39,7 @@ fn full_disk_is_logged_and_still_replicates() {
     assert!(save(&mut replica).is_some_and(|batch| batch.entries.len() == 1));
     assert_eq!(replica.state(), ServerState::ReadOnly, "a write that is done proves no room");
 
-    replica.handle(at(5), Input::Room(Ok(())));
+    replica.handle(at(5), Input::DiskSpace(Ok(())));
     assert_eq!(replica.state(), ServerState::Ready);
     let what = "the disk has free space again: accepting writes";
     assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, what)]);
@@ -47,11 +47,11 @@ fn full_disk_is_logged_and_still_replicates() {
 
 #[test]
 fn full_disk_redirects_clients_once_if_peers_exist() {
-    let full = || Input::Room(Err("full".into()));
+    let full = || Input::DiskSpace(Err("full".into()));
     let mut replica = linked();
     replica.handle(at(2), Input::SessionUp(SessionId(1)));
     // Repeated reports of the same state have no effect.
-    let lines = [(Input::Room(Ok(())), (0, 0)), (full(), (1, 1)), (full(), (0, 0))];
+    let lines = [(Input::DiskSpace(Ok(())), (0, 0)), (full(), (1, 1)), (full(), (0, 0))];
     for (input, (sent, said)) in lines {
         let words = format!("{input:?}");
         replica.handle(at(3), input);
@@ -59,7 +59,7 @@ fn full_disk_redirects_clients_once_if_peers_exist() {
         assert_eq!(leaving(&mut replica), sent, "{words}");
         assert_eq!(logged(&outputs(&mut other)).len(), said, "{words}");
     }
-    replica.handle(at(4), Input::Room(Ok(())));
+    replica.handle(at(4), Input::DiskSpace(Ok(())));
     replica.handle(at(4), Input::LinkDown(LINK));
     replica.handle(at(4), full());
     assert_eq!(leaving(&mut replica), 0, "nobody is linked");
@@ -70,7 +70,7 @@ fn repaired_disk_counts_once_all_peers_announced() {
     let standing = |links: &[u8]| {
         let mut replica = of_three(Standing::Lossy, links);
         replica.handle_timeout(at(100));
-        replica.node.broadcast.standing()
+        replica.node.broadcast.disk_health()
     };
     assert_eq!(standing(&[3]), Standing::Lossy);
     assert_eq!(standing(&[2, 3]), Standing::Sound);

@@ -18,7 +18,7 @@ fn drain_waits_for_peer_acknowledgement() {
     let have = |upto| Have { log: Log::of(replica.node.config.me.origin), upto, chain: last.chain };
     let haves = vec![have(2)];
     replica.handle(at(4), Input::Frame(LINK, Frame::Have(Haves { haves })));
-    assert_eq!(replica.drain(), Drain::default());
+    assert_eq!(replica.drain(), DrainStatus::default());
     assert!(replica.drain().is_done());
 
     // An unlinked server is listed, but not waited for if it has everything.
@@ -56,11 +56,14 @@ fn drain_ignores_later_events_of_peers() {
 #[test]
 fn drain_completes_without_clients_or_missing_events() {
     let missing = vec![(slot(2), 1)];
-    assert!(Drain::default().is_done());
-    assert!(!Drain { sessions: 1, ..Drain::default() }.is_done());
-    assert!(!Drain { missing, ..Drain::default() }.is_done());
+    assert!(DrainStatus::default().is_done());
+    assert!(!DrainStatus { sessions: 1, ..DrainStatus::default() }.is_done());
+    assert!(!DrainStatus { missing, ..DrainStatus::default() }.is_done());
     let unreachable = vec![slot(2)];
-    assert!(Drain { unreachable, ..Drain::default() }.is_done(), "nobody is waited for");
+    assert!(
+        DrainStatus { unreachable, ..DrainStatus::default() }.is_done(),
+        "nobody is waited for"
+    );
 }
 
 #[test]

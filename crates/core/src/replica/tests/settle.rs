@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::*;
-use crate::chat::features::register::Register;
-use crate::chat::features::{Nick, Released as _};
+use crate::chat::features::account::register::RegisterAccount;
+use crate::chat::features::{LegacyRequest as _, Nick};
 use crate::kit::{self, Disk};
 use crate::types::event;
 use crate::types::id::RequestId;
@@ -56,28 +56,28 @@ impl Servers {
 
     fn pass(&mut self, ms: u64) {
         for _ in 0..ms / 10 {
-            self.all.pass(Duration::from_millis(10));
+            self.all.advance(Duration::from_millis(10));
             self.turn();
         }
     }
 
     /// Attaches a user to a server without waiting for the response.
-    fn comes(&mut self, n: usize, nick: Option<&str>, token: Vec<u8>) -> SessionId {
+    fn attach(&mut self, n: usize, nick: Option<&str>, token: Vec<u8>) -> SessionId {
         self.sessions.push(n);
         let id = SessionId(self.sessions.len() as u64);
-        self.all.give(n, Input::SessionUp(id));
+        self.all.input(n, Input::SessionUp(id));
         let (nick, direct) = (nick.map(str::to_string), Direct::Ignore);
         let (cursor, rooms) = (Vector::new(), Vec::new());
         let attach = Attach { minor: CLIENT_MINOR, token, nick, cursor, rooms, direct };
-        self.all.give(n, Input::Request(id, Request::Attach(attach)));
+        self.all.input(n, Input::Request(id, Request::Attach(attach)));
         id
     }
 
     /// Attaches a guest under this name and returns their session and token.
     fn guest(&mut self, n: usize, nick: &str) -> (SessionId, Vec<u8>) {
-        let id = self.comes(n, Some(nick), Vec::new());
+        let id = self.attach(n, Some(nick), Vec::new());
         self.turn();
-        let welcome = self.all.told.iter().find_map(|told| match &*told.item {
+        let welcome = self.all.delivered.iter().find_map(|told| match &*told.item {
             Item::Welcome(welcome) if told.sessions.contains(&id) => Some(welcome.token.clone()),
             _ => None,
         });
@@ -88,20 +88,20 @@ impl Servers {
     }
 
     /// Requests the name zoe.
-    fn asks(&mut self, id: SessionId) {
+    fn request_name(&mut self, id: SessionId) {
         let nick = Nick { request: RequestId(7), nick: "zoe".into() };
-        let asked = nick.named(RequestId(7), Mid::at(WALL_MS, id.0.into()));
-        self.all.give(self.sessions[id.0 as usize - 1], Input::Request(id, asked));
+        let asked = nick.with_mid(RequestId(7), Mid::at(WALL_MS, id.0.into()));
+        self.all.input(self.sessions[id.0 as usize - 1], Input::Request(id, asked));
     }
 
     fn heard(&mut self, id: SessionId) -> Vec<String> {
-        let heard = self.all.told.extract_if(.., |told| told.sessions.contains(&id));
+        let heard = self.all.delivered.extract_if(.., |told| told.sessions.contains(&id));
         heard.filter_map(|told| words(&told.item)).collect()
     }
 
     /// How many names each server granted provisionally.
-    fn given_for_now(&self) -> Vec<u64> {
-        self.replicas().map(Replica::given_for_now).collect()
+    fn provisional_names(&self) -> Vec<u64> {
+        self.replicas().map(Replica::provisional_names).collect()
     }
 }
 
@@ -114,13 +114,13 @@ fn two() -> Servers {
 fn exactly_one_concurrent_name_request_succeeds() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
-    servers.asks(ann);
-    servers.asks(bob);
+    servers.request_name(ann);
+    servers.request_name(bob);
     servers.turn();
     assert_eq!([ann, bob].map(|id| servers.heard(id)), [["zoe"], [TAKEN]]);
     let goes_by_it = |replica: &Replica| replica.rooms().account("bob").is_some();
     assert!(servers.replicas().all(goes_by_it), "he goes by his own name again");
-    assert_eq!(servers.given_for_now(), [0, 0]);
+    assert_eq!(servers.provisional_names(), [0, 0]);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn name_granted_elsewhere_is_rejected() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     for id in [bob, ann] {
-        servers.asks(id);
+        servers.request_name(id);
         servers.turn();
     }
     assert_eq!([ann, bob].map(|id| servers.heard(id)), [[TAKEN], ["zoe"]]);
@@ -137,7 +137,7 @@ fn name_granted_elsewhere_is_rejected() {
 #[test]
 fn second_concurrent_guest_gets_a_suffix() {
     let mut servers = two();
-    let ids = [0, 1].map(|n| servers.comes(n, Some("zoe"), Vec::new()));
+    let ids = [0, 1].map(|n| servers.attach(n, Some("zoe"), Vec::new()));
     servers.turn();
     let [first, second] = ids.map(|id| servers.heard(id).concat());
     assert_eq!((first.as_str(), second.split('~').next()), ("zoe", Some("zoe")));
@@ -150,9 +150,9 @@ fn exactly_one_concurrent_registration_succeeds() {
     let ids = [(0, "ann"), (1, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     for (n, id) in ids.into_iter().enumerate() {
         let (name, password) = ("zoe".to_string(), Secret::new("correct horse"));
-        let what = Register { name, password, device: "laptop".into() };
-        let asked = kit::asked(RequestId(8), Mid::at(WALL_MS, id.0.into()), &what);
-        servers.all.give(n, Input::Request(id, asked));
+        let what = RegisterAccount { name, password, device: "laptop".into() };
+        let asked = kit::feature_request(RequestId(8), Mid::at(WALL_MS, id.0.into()), &what);
+        servers.all.input(n, Input::Request(id, asked));
     }
     servers.turn();
     assert_eq!(ids.map(|id| servers.heard(id)), [vec!["zoe", "done"], vec![TAKEN]]);
@@ -162,14 +162,14 @@ fn exactly_one_concurrent_registration_succeeds() {
 fn silent_server_is_awaited_for_250_ms() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
-    servers.all.is_cut = true;
-    [ann, bob].into_iter().for_each(|id| servers.asks(id));
+    servers.all.is_partitioned = true;
+    [ann, bob].into_iter().for_each(|id| servers.request_name(id));
     servers.pass(240);
     assert_eq!([ann, bob].map(|id| servers.heard(id).len()), [0, 0]);
     servers.pass(10);
     assert_eq!([ann, bob].map(|id| servers.heard(id)), [["zoe"], ["zoe"]], "for now");
-    assert_eq!(servers.given_for_now(), [1, 1]);
-    servers.all.is_cut = false;
+    assert_eq!(servers.provisional_names(), [1, 1]);
+    servers.all.is_partitioned = false;
     servers.pass(100);
     assert_eq!(servers.heard(ann), [] as [&str; 0]);
     assert!(servers.heard(bob).concat().starts_with("zoe~"), "as after any partition");
@@ -179,20 +179,20 @@ fn silent_server_is_awaited_for_250_ms() {
 fn lost_server_is_not_awaited() {
     let mut servers = two();
     let (ann, _) = servers.guest(0, "ann");
-    servers.all.is_cut = true;
-    servers.asks(ann);
+    servers.all.is_partitioned = true;
+    servers.request_name(ann);
     servers.turn();
     assert_eq!(servers.heard(ann), [] as [&str; 0]);
     servers.all.unlink(1);
     servers.turn();
-    assert_eq!((servers.heard(ann), servers.given_for_now()), (vec!["zoe".into()], vec![1, 0]));
+    assert_eq!((servers.heard(ann), servers.provisional_names()), (vec!["zoe".into()], vec![1, 0]));
 }
 
 #[test]
 fn partitioned_users_both_get_name_provisionally() {
     let mut servers = Servers::new(3, SERVER_MINOR, &[(0, 1), (0, 2)]);
     let ids = [(1, "ann"), (2, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
-    ids.into_iter().for_each(|id| servers.asks(id));
+    ids.into_iter().for_each(|id| servers.request_name(id));
     servers.pass(500);
     let [first, second] = ids.map(|id| servers.heard(id));
     assert_eq!((first.concat().as_str(), second[0].as_str()), ("zoe", "zoe"));
@@ -203,10 +203,10 @@ fn partitioned_users_both_get_name_provisionally() {
 fn server_without_settling_peers_answers_immediately() {
     let alone = Servers::new(1, SERVER_MINOR, &[]);
     let mut among_older = Servers::new(2, SETTLES_FROM - 1, &[(0, 1)]);
-    among_older.all.is_cut = true;
+    among_older.all.is_partitioned = true;
     for mut servers in [alone, among_older] {
         let (ann, _) = servers.guest(0, "ann");
-        servers.asks(ann);
+        servers.request_name(ann);
         servers.turn();
         assert_eq!(servers.heard(ann), ["zoe"]);
     }
@@ -216,12 +216,12 @@ fn server_without_settling_peers_answers_immediately() {
 fn retry_at_next_server_makes_one_claim() {
     let mut servers = two();
     let (ann, token) = servers.guest(0, "ann");
-    servers.asks(ann);
+    servers.request_name(ann);
     servers.turn();
-    let again = servers.comes(1, None, token);
+    let again = servers.attach(1, None, token);
     let nick = Nick { request: RequestId(9), nick: "zoe".into() };
-    let asked = nick.named(RequestId(9), Mid::at(WALL_MS, ann.0.into()));
-    servers.all.give(1, Input::Request(again, asked));
+    let asked = nick.with_mid(RequestId(9), Mid::at(WALL_MS, ann.0.into()));
+    servers.all.input(1, Input::Request(again, asked));
     servers.turn();
     assert_eq!(servers.heard(again), ["zoe", "zoe"], "as he comes, and as the answer");
     let events = servers.all.disks[1].logs.values().flatten().map(|entry| &entry.event);

@@ -1,7 +1,7 @@
 //! Mixed-version clusters: which servers may link, and when feature changes are written.
 
 use super::*;
-use crate::chat::features::LATER;
+use crate::chat::features::FUTURE_FEATURE;
 use crate::kit::Disk;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::{Change, Merge};
@@ -10,7 +10,7 @@ use crate::wire::frame::{CHANGES_FROM, Events, PresenceUpdate, SERVER_MINOR};
 
 const NEW: u16 = CHANGES_FROM;
 const OLD: u16 = CHANGES_FROM - 1;
-/// The next release, which has the feature [`LATER`].
+/// The next release, which has the feature [`FUTURE_FEATURE`].
 const NEXT: u16 = SERVER_MINOR + 1;
 /// A feature of some release after that.
 const UNKNOWN: u16 = 999;
@@ -81,7 +81,7 @@ fn change_rejection_names_blocking_servers() {
 
 #[test]
 fn changes_wait_until_all_servers_support_them() {
-    let may = |minor| linked_with(&[(2, minor), (3, NEW)]).node.may_use_changes();
+    let may = |minor| linked_with(&[(2, minor), (3, NEW)]).node.check_changes_supported();
     let why = "s2 runs an older version of chatty-server; upgrade it";
     assert_eq!([OLD, NEW].map(may), [Err(why.into()), Ok(())]);
 }
@@ -103,12 +103,12 @@ fn run(disk: &mut Disk, met: &[(u8, u16)]) -> Replica {
     for (n, minor) in met {
         replica.handle(at(1), Input::LinkUp(LinkId((*n).into()), peer(*n, *minor)));
     }
-    write_down(&mut replica, disk);
+    persist_to(&mut replica, disk);
     replica
 }
 
 /// Commits the pending writes to the disk.
-fn write_down(replica: &mut Replica, disk: &mut Disk) {
+fn persist_to(replica: &mut Replica, disk: &mut Disk) {
     while let Some((token, batch)) = persist(&outputs(replica)) {
         replica.handle(at(2), Input::Persisted(token, disk.commit(&batch)));
     }
@@ -159,27 +159,27 @@ fn users_of_disconnected_server_expire_after_grace() {
 }
 
 /// The state of a disk with a change of this feature.
-fn changed_disk(feature: u16) -> Loaded {
+fn changed_disk(feature: u16) -> LoadedState {
     let (key, by) = (Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 }, ABOUT.1);
     let value = Register::Feature { key, merge: Merge::Last, value: vec![3], by };
     let registers = vec![(RegisterKey::Feature(feature, ABOUT.0, 2), value)];
-    Loaded { registers, ..Loaded::default() }
+    LoadedState { registers, ..LoadedState::default() }
 }
 
 #[test]
 fn an_older_server_is_refused_once_a_disk_has_changes() {
-    let admits = |loaded: &Loaded, minor| {
+    let admits = |loaded: &LoadedState, minor| {
         Replica::new(config(1, 3), loaded, 1, at(0)).admits(&peer(2, minor))
     };
-    assert_eq!(admits(&Loaded::default(), OLD), Ok(()));
+    assert_eq!(admits(&LoadedState::default(), OLD), Ok(()));
     assert_eq!([OLD, NEW].map(|minor| admits(&changed_disk(1), minor)), [Err(too_old(2)), Ok(())]);
-    let later = changed_disk(LATER);
+    let later = changed_disk(FUTURE_FEATURE);
     assert_eq!([NEW, NEXT].map(|minor| admits(&later, minor)), [Err(too_old(2)), Ok(())]);
 }
 
 #[test]
 fn disk_and_replica_report_use_of_changes() {
-    for (disk, changed) in [(Loaded::default(), false), (changed_disk(1), true)] {
+    for (disk, changed) in [(LoadedState::default(), false), (changed_disk(1), true)] {
         let replica = Replica::new(config(1, 3), &disk, 1, at(0));
         assert_eq!([disk.uses_changes(), replica.uses_changes()], [changed; 2]);
     }
@@ -189,9 +189,9 @@ fn disk_and_replica_report_use_of_changes() {
 fn new_feature_waits_for_all_servers_but_old_ones_do_not() {
     let mut replica = linked_with(&[(2, NEW), (3, NEXT)]);
     let why = "s2 runs an older version of chatty-server; upgrade it";
-    let written = [1, LATER].map(|feature| write_of(&mut replica, feature));
+    let written = [1, FUTURE_FEATURE].map(|feature| write_of(&mut replica, feature));
     assert_eq!(written, [Ok(()), Err(why.into())]);
-    assert_eq!(write_of(&mut linked_with(&[(2, NEXT), (3, NEXT)]), LATER), Ok(()));
+    assert_eq!(write_of(&mut linked_with(&[(2, NEXT), (3, NEXT)]), FUTURE_FEATURE), Ok(()));
 }
 
 #[test]
@@ -205,7 +205,10 @@ fn first_use_disconnects_only_servers_lacking_the_feature() {
         (closed, replica.admits(&peer(3, NEW)))
     };
     assert_eq!(after(1), (vec![], Ok(())));
-    assert_eq!(after(LATER), (vec![Output::Close(LinkId(3), too_old(3))], Err(too_old(3))));
+    assert_eq!(
+        after(FUTURE_FEATURE),
+        (vec![Output::Close(LinkId(3), too_old(3))], Err(too_old(3)))
+    );
 }
 
 /// How often a server logs that it is too old.
@@ -228,7 +231,7 @@ fn outdated_server_warns_once_per_run_and_keeps_links() {
         (told, replica.node.links.len())
     };
     assert_eq!([told(1), told(UNKNOWN)], [([0, 0], 2), ([1, 0], 2)]);
-    let starts = |disk: Loaded| advice(&mut Replica::new(config(1, 3), &disk, 1, at(0)));
+    let starts = |disk: LoadedState| advice(&mut Replica::new(config(1, 3), &disk, 1, at(0)));
     assert_eq!([1, UNKNOWN].map(|feature| starts(changed_disk(feature))), [0, 1]);
 }
 
@@ -237,7 +240,7 @@ fn unknown_features_changes_are_kept_for_upgrade() {
     let mut disk = Disk::default();
     let mut replica = run(&mut disk, &[(2, NEXT), (3, NEXT)]);
     replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(UNKNOWN)));
-    write_down(&mut replica, &mut disk);
+    persist_to(&mut replica, &mut disk);
     assert_eq!(disk.load().features().collect::<Vec<_>>(), [UNKNOWN]);
 }
 
@@ -246,13 +249,13 @@ fn recovered_change_disconnects_no_older_server() {
     let mut replica = linked_with(&[(2, OLD), (3, NEW)]);
     let other = Event { kind: 60_000, body: Vec::new(), ..changed() };
     let set_aside = vec![Arc::new(changed()), Arc::new(other)];
-    replica.handle(at(3), Input::Anew(set_aside));
+    replica.handle(at(3), Input::Recovered(set_aside));
     // The log's boot event and the event that is not a change.
     assert_eq!(replica.node.broadcast.next_seq() - 1, 2);
     assert_eq!((replica.uses_changes(), replica.node.links.len()), (false, 2));
 
     replica.handle(at(3), Input::LinkDown(LinkId(2)));
     replica.handle(at(3), Input::LinkUp(LinkId(4), peer(2, NEW)));
-    replica.handle(at(3), Input::Anew(vec![Arc::new(changed())]));
+    replica.handle(at(3), Input::Recovered(vec![Arc::new(changed())]));
     assert_eq!((replica.uses_changes(), replica.node.broadcast.next_seq() - 1), (true, 3));
 }

@@ -2,7 +2,7 @@
 
 use super::disk::*;
 use crate::kit::Disk;
-use crate::store::{Count, Query, Rows};
+use crate::store::{Query, RetentionCount, Rows};
 use crate::types::event::Event;
 use crate::types::id::{Log, Mid};
 use crate::types::time::Hlc;
@@ -10,14 +10,14 @@ use crate::types::time::Hlc;
 /// Runs a count to completion. Returns the id time from which messages are retained, in
 /// milliseconds after [`MS`], and the number of steps.
 fn stays_from(disk: &Disk, keep: u64) -> (Option<u64>, usize) {
-    let (mut count, mut pieces) = (Count::begin(keep, 0), 0);
-    while !count.is_over {
+    let (mut count, mut pieces) = (RetentionCount::new(keep, 0), 0);
+    while !count.is_finished {
         let Rows::Counted(next) = disk.read(&Query::Count { room: ROOM, count }) else {
             panic!("not counted")
         };
         (count, pieces) = (next, pieces + 1);
     }
-    (count.stays_from().map(|ms| ms - MS), pieces)
+    (count.retained_from().map(|ms| ms - MS), pieces)
 }
 
 /// Message `n`, with a timestamp at or after the time in its id.

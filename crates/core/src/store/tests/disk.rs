@@ -69,7 +69,7 @@ pub(super) fn scrubbed(disk: &Disk) -> (u64, Option<String>) {
         let query = Query::Scrub { at: next, within: within.clone(), rooms: rooms.clone().into() };
         let Rows::Scrubbed(piece) = disk.read(&query) else { panic!("no piece") };
         events += piece.events;
-        if let Some(wrong) = piece.wrong() {
+        if let Some(wrong) = piece.problem() {
             return (events, Some(wrong.to_string()));
         }
         at = piece.next;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::disk::*;
 use crate::kit::Disk;
-use crate::store::scrub::{self, At, Piece, RoomAt};
+use crate::store::scrub::{self, RoomPosition, ScrubPosition, ScrubStep};
 use crate::types::event::{Body, Event, Msg};
 use crate::types::id::RoomId;
 use crate::types::vector::Vector;
@@ -33,10 +33,10 @@ fn a_scrub_reads_every_log_and_then_every_room() {
     let mut way = Vec::new();
     let mut at = scrub::start(&within, &rooms);
     while let Some(next) = at {
-        let Ok(piece) = scrub::piece(&disk, &next, &within, &rooms);
+        let Ok(piece) = scrub::step(&disk, &next, &within, &rooms);
         way.push(match next {
-            At::Log(log, from, _) => format!("{} of {}", from, log.origin.bits()),
-            At::Room(at) => format!("room {} after {}", at.room, at.found.messages),
+            ScrubPosition::Log(log, from, _) => format!("{} of {}", from, log.origin.bits()),
+            ScrubPosition::Room(at) => format!("room {} after {}", at.room, at.found.messages),
         });
         at = piece.next;
     }
@@ -46,7 +46,10 @@ fn a_scrub_reads_every_log_and_then_every_room() {
     let pieces = ["1 of 1", "1 of 2", "1 of 3", &second, &more[0], &more[1], &last];
     assert_eq!(way, pieces);
     assert_eq!(scrub::start(&Vector::new(), &[]), None);
-    assert_eq!(scrub::start(&Vector::new(), &[ROOM]), Some(At::Room(RoomAt::begin(ROOM))));
+    assert_eq!(
+        scrub::start(&Vector::new(), &[ROOM]),
+        Some(ScrubPosition::Room(RoomPosition::start_of(ROOM)))
+    );
 }
 
 #[test]
@@ -57,15 +60,15 @@ fn long_log_is_read_in_steps() {
         Event { body: body.encode(), ..message(n, n, n) }
     };
     disk.append(&(1..=40).map(|n| (log(1), long(n))).collect::<Vec<_>>());
-    let Ok(piece) = scrub::piece(
+    let Ok(piece) = scrub::step(
         &disk,
-        &At::Log(log(1), 1, crate::types::event::CHAIN_START),
+        &ScrubPosition::Log(log(1), 1, crate::types::event::CHAIN_START),
         &disk.within(),
         &[ROOM],
     );
     let chain = disk.logs[&log(1)][17].chain;
-    let next = Some(At::Log(log(1), 19, chain));
-    assert_eq!(piece, Piece { next, events: 18, ..Piece::default() }, "over 256 KiB");
+    let next = Some(ScrubPosition::Log(log(1), 19, chain));
+    assert_eq!(piece, ScrubStep { next, events: 18, ..ScrubStep::default() }, "over 256 KiB");
     assert_sound(&disk);
 }
 
@@ -92,9 +95,9 @@ fn scrub_detects_corruption() {
         let mut disk = whole.clone();
         let within = disk.within();
         disk.logs.get_mut(&log(3)).unwrap().pop();
-        let Ok(piece) = scrub::piece(
+        let Ok(piece) = scrub::step(
             &disk,
-            &At::Log(log(3), 1, crate::types::event::CHAIN_START),
+            &ScrubPosition::Log(log(3), 1, crate::types::event::CHAIN_START),
             &within,
             &[ROOM],
         );

@@ -7,11 +7,12 @@ use proptest::prelude::*;
 use super::disk::*;
 use crate::kit::Disk;
 use crate::store::{
-    Batch, Committed, Floors, Outcome, Query, Rows, SlotHolder, Sum, Swept, line_hash,
+    Batch, Committed, NameHolder, Outcome, Query, RetentionCutoffs, RoomChecksum, Rows, Swept,
+    entry_hash,
 };
+use crate::types::disk_health::Standing;
 use crate::types::event::{Body, Event, Identity, Topic, VOID};
 use crate::types::id::{AccountId, Log, Mid, RoomId, ServerId, Slot};
-use crate::types::standing::Standing;
 use crate::types::time::{Hlc, Key};
 
 #[test]
@@ -22,9 +23,9 @@ fn smallest_key_of_a_message_is_its_entry() {
     // A later batch with a smaller key moves the entry.
     let done = disk.append(&[(log(2), message(1, 10, 1)), (log(2), message(2, 25, 2))]);
     assert_eq!(done.outcomes, [Outcome::Moved { from: key(1, 1, 20) }, Outcome::New]);
-    let line = line_hash(key(2, 1, 10), &message(1, 10, 1));
-    let other = line_hash(key(2, 2, 25), &message(2, 25, 2));
-    let sum = Sum { messages: 2, digest: line.wrapping_add(other) };
+    let line = entry_hash(key(2, 1, 10), &message(1, 10, 1));
+    let other = entry_hash(key(2, 2, 25), &message(2, 25, 2));
+    let sum = RoomChecksum { messages: 2, digest: line.wrapping_add(other) };
     assert_eq!((done.sums, disk.sums[&ROOM]), (vec![(ROOM, sum)], sum));
     assert_eq!(disk.keys[&identity(1)], [key(2, 1, 10), key(1, 1, 20), key(1, 2, 30)]);
     assert_eq!(page(&disk), ["message 1", "message 2"]);
@@ -52,13 +53,13 @@ fn entry_hash_covers_key_identity_and_content() {
     let other = |change: fn(&mut Event)| {
         let mut event = event.clone();
         change(&mut event);
-        line_hash(place, &event)
+        entry_hash(place, &event)
     };
     let all = [
-        line_hash(place, &event),
-        line_hash(key(1, 1, 21), &event),
-        line_hash(key(2, 1, 20), &event),
-        line_hash(key(1, 2, 20), &event),
+        entry_hash(place, &event),
+        entry_hash(key(1, 1, 21), &event),
+        entry_hash(key(2, 1, 20), &event),
+        entry_hash(key(1, 2, 20), &event),
         other(|event| event.actor = AccountId::new(2)),
         other(|event| event.mid = Mid::new(2)),
         other(|event| event.kind = 3),
@@ -130,7 +131,7 @@ fn messages_expire_by_id_not_timestamp() {
     disk.append(&[(log(1), floor(1, 50, MS + 2))]);
     let late = Hlc::at_ms(MS + 99).bits();
     let written = disk.append(&[(log(1), message(2, late, 2)), (log(1), message(3, 1, 3))]);
-    assert_eq!(written.outcomes, [Outcome::Below, Outcome::New]);
+    assert_eq!(written.outcomes, [Outcome::Expired, Outcome::New]);
     assert_eq!(page(&disk), ["message 3"]);
     assert_eq!(disk.sums[&ROOM].messages, 1);
     // An existing message is hidden, but stays until it is erased.
@@ -143,16 +144,16 @@ fn messages_expire_by_id_not_timestamp() {
         chain: event.chain(disk.logs[&log(1)][3].chain),
         event: Arc::new(event),
     });
-    let floors = Floors::new([(ROOM, MS + 3)].into());
+    let floors = RetentionCutoffs::new([(ROOM, MS + 3)].into());
     let done = disk.commit(&Batch { entries: entries.into(), floors, ..Batch::default() });
-    assert_eq!(done.outcomes, [Outcome::Below]);
+    assert_eq!(done.outcomes, [Outcome::Expired]);
     assert_eq!(disk.logs[&log(1)][4].event.kind, VOID);
     assert_ne!(disk.logs[&log(1)][1].event.kind, VOID);
     assert_sound(&disk);
 }
 
 fn sweep(disk: &mut Disk, ms: u64) -> Vec<Option<Swept>> {
-    let floors = Floors::new([(ROOM, ms)].into());
+    let floors = RetentionCutoffs::new([(ROOM, ms)].into());
     let mut after = None;
     let mut said = Vec::new();
     loop {
@@ -201,7 +202,7 @@ fn late_expired_message_is_erased_by_next_sweep() {
     disk.append(&[(log(1), floor(1, 10, MS + 5))]);
     // Three events of one message get no timeline entry, and their content stays for now.
     let done = disk.append(&[(log(1), message(2, 50, 3)), (log(2), message(1, 20, 3))]);
-    assert_eq!(done.outcomes, [Outcome::Below, Outcome::Below]);
+    assert_eq!(done.outcomes, [Outcome::Expired, Outcome::Expired]);
     disk.append(&[(log(2), message(2, 40, 3))]);
     assert!(disk.places.is_empty());
     assert_eq!(disk.keys[&identity(3)], [key(2, 1, 20), key(2, 2, 40), key(1, 2, 50)]);
@@ -218,7 +219,7 @@ fn late_expired_message_is_erased_by_next_sweep() {
 #[test]
 fn new_holder_drops_counts_of_old_disk() {
     let mut disk = Disk::default();
-    let slot = |server| SlotHolder {
+    let slot = |server| NameHolder {
         slot: Slot::new("s2").unwrap(),
         server: ServerId::new(server),
         generation: 0,
@@ -228,7 +229,7 @@ fn new_holder_drops_counts_of_old_disk() {
     disk.commit(&Batch { disks: vec![(ServerId::new(2), log(1), 5)], ..of(2) });
     disk.commit(&of(2));
     assert_eq!(disk.disks.len(), 1);
-    disk.commit(&Batch { standing: Some(Standing::Lossy), ..of(3) });
+    disk.commit(&Batch { disk_health: Some(Standing::Lossy), ..of(3) });
     assert_eq!(disk.disks.len(), 0);
     assert_eq!(disk.slots[&Slot::new("s2").unwrap()], slot(3));
     assert_eq!(disk.standing, Standing::Lossy);

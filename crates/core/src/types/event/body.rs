@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Rank, Retention};
 use crate::types::id::{AccountId, EventId, Generation, Origin, ServerId, Slot};
-use crate::types::manner::Manner;
+use crate::types::message_style::Manner;
 use crate::types::vector::Vector;
 
 /// The maximum length of a message's text, in bytes.
@@ -55,7 +55,7 @@ macro_rules! bodies {
             /// The bytes written in [`Event::body`](super::Event::body).
             pub fn encode(&self) -> Vec<u8> {
                 match self {
-                    $(Self::$name(body) => crate::types::written(body),)*
+                    $(Self::$name(body) => crate::types::to_bytes(body),)*
                 }
             }
 
@@ -177,9 +177,9 @@ bodies! {
 }
 
 /// The kind and the bytes of an event's body.
-pub(crate) struct Encoded(pub(crate) u16, pub(crate) Vec<u8>);
+pub(crate) struct EncodedBody(pub(crate) u16, pub(crate) Vec<u8>);
 
-impl From<&Body> for Encoded {
+impl From<&Body> for EncodedBody {
     fn from(body: &Body) -> Self {
         Self(body.kind(), body.encode())
     }
@@ -187,8 +187,8 @@ impl From<&Body> for Encoded {
 
 impl Kick {
     /// Encodes the kick that accompanies a ban. A flag follows its fields, which older programs ignore.
-    pub(crate) fn as_ban(&self) -> Encoded {
-        Encoded(Self::KIND, crate::types::written(&(self, true)))
+    pub(crate) fn as_ban(&self) -> EncodedBody {
+        EncodedBody(Self::KIND, crate::types::to_bytes(&(self, true)))
     }
 }
 
@@ -217,13 +217,13 @@ pub struct Besides {
 impl Besides {
     /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
     pub fn encode(&self) -> Vec<u8> {
-        let mut bytes = crate::types::written(&self.mentions);
+        let mut bytes = crate::types::to_bytes(&self.mentions);
         let is_said = self.manner == Manner::Said;
         if !(self.access.is_empty() && is_said) {
-            bytes.extend(crate::types::written(&self.access));
+            bytes.extend(crate::types::to_bytes(&self.access));
         }
         if !is_said {
-            bytes.extend(crate::types::written(&self.manner));
+            bytes.extend(crate::types::to_bytes(&self.manner));
         }
         bytes
     }

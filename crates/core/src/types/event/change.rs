@@ -29,7 +29,7 @@ impl Change {
 
     /// The bytes written in [`Event::body`](super::Event::body).
     pub fn encode(&self) -> Vec<u8> {
-        crate::types::written(self)
+        crate::types::to_bytes(self)
     }
 
     /// The feature number in an encoded change, or 0 (no feature) if it is malformed.

@@ -17,7 +17,7 @@ use crate::wire::wire;
 wire! {
     /// An item sent to a client. Responses from the first release, including those of features,
     /// have their own types here, because the server inspects them on their way
-    /// (`chat/sessions/expected.rs`) and applications receive them unchanged. Everything newer is
+    /// (`chat/sessions/rooms/legacy_ids.rs`) and applications receive them unchanged. Everything newer is
     /// an [`Item::Fact`].
     pub enum Item {
         /// The answer to the attach.

@@ -11,20 +11,20 @@
 //! - `report.rs`: the same as JSON for scripts
 //! - `reasons.rs`: rejection reasons
 
-mod names;
+mod validation;
 mod requests;
 mod items;
 mod status;
 mod report;
-mod why;
+mod reasons;
 
 pub use crate::types::server::{LinkState, ServerAddr, ServerState};
 pub use items::*;
-pub use names::*;
+pub use reasons::Why;
 pub use report::*;
 pub use requests::*;
 pub use status::*;
-pub use why::Why;
+pub use validation::*;
 
 /// Minor version of the protocol between servers and clients; unknown kinds are skipped.
 pub const CLIENT_MINOR: u16 = 4;

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::disk_health::Standing;
 use crate::types::id::{Origin, RequestId, ServerId, Slot};
 use crate::types::server::{LinkState, ServerState};
-use crate::types::standing::Standing;
 use crate::types::vector::Vector;
 
 /// A server's status.

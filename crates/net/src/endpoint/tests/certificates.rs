@@ -11,7 +11,7 @@ async fn peers_know_each_other_by_their_certificates() {
     let authority = authority(1);
     let ((a, _), (b, b_address)) = (server(&authority, 1), server(&authority, 2));
 
-    let (dialled, accepted) = tokio::join!(a.dial_peer(b_address, PATIENCE), soon(b.accept()));
+    let (dialled, accepted) = tokio::join!(a.dial_peer(b_address, TIMEOUT), soon(b.accept()));
 
     assert_eq!(dialled.unwrap().1, identity(authority.cluster(), 2));
     let Some(Accepted::Peer { identity: of_a, .. }) = accepted else { panic!("{accepted:?}") };
@@ -35,8 +35,7 @@ async fn a_client_refuses_every_authority_but_the_pinned_one() {
     let (ours, other) = (authority(1), authority(1));
     let (_endpoint, address) = server(&other, 1);
     let client = Endpoint::client().unwrap();
-    let error =
-        client.dial_server(address, &trust(ours.fingerprint()), PATIENCE).await.unwrap_err();
+    let error = client.dial_server(address, &trust(ours.fingerprint()), TIMEOUT).await.unwrap_err();
     assert!(matches!(error, DialError::WrongCluster { .. }), "{error:?}");
 }
 
@@ -54,7 +53,7 @@ async fn client_rejects_a_foreign_certificate_presented_with_the_pinned_authorit
 
     let client = Endpoint::client().unwrap();
     let pinned = trust(ours.fingerprint());
-    let error = client.dial_server(address, &pinned, PATIENCE).await.unwrap_err();
+    let error = client.dial_server(address, &pinned, TIMEOUT).await.unwrap_err();
 
     assert!(matches!(error, DialError::WrongCluster { .. }), "{error:?}");
     accepting.await.unwrap().unwrap_err();
@@ -99,10 +98,10 @@ async fn peer_with_a_foreign_certificate_learns_why_it_is_refused() {
 async fn a_peer_of_another_cluster_is_not_dialled() {
     let (one, two) = (authority(1), authority(2));
     let ((a, _), (_b, b_address)) = (server(&one, 1), server(&two, 1));
-    let error = a.dial_peer(b_address, PATIENCE).await.unwrap_err();
+    let error = a.dial_peer(b_address, TIMEOUT).await.unwrap_err();
     assert!(matches!(error, DialError::WrongCluster { .. }), "{error:?}");
     let client = Endpoint::client().unwrap();
-    assert_eq!(client.dial_peer(b_address, PATIENCE).await.unwrap_err(), DialError::NotAServer);
+    assert_eq!(client.dial_peer(b_address, TIMEOUT).await.unwrap_err(), DialError::NotAServer);
 }
 
 fn bind_error(config: ServerEndpointConfig) -> BindError {
@@ -153,10 +152,10 @@ async fn reloaded_certificate_is_used_in_both_directions() {
 
     a.reload(&credentials, authority.cert_pem()).unwrap();
 
-    let (_, accepted) = tokio::join!(a.dial_peer(b_address, PATIENCE), soon(b.accept()));
+    let (_, accepted) = tokio::join!(a.dial_peer(b_address, TIMEOUT), soon(b.accept()));
     let Some(Accepted::Peer { identity: shown, .. }) = accepted else { panic!("{accepted:?}") };
     assert_eq!(shown, renewed);
-    let (_, shown) = b.dial_peer(a_address, PATIENCE).await.unwrap();
+    let (_, shown) = b.dial_peer(a_address, TIMEOUT).await.unwrap();
     assert_eq!(shown, renewed);
     let others = config(&authority, 3).credentials;
     let certificate = ServerId::new(3);
@@ -177,7 +176,7 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     // Validity has a resolution of one second, and dials succeed until it ends.
     let refused = soon(async {
         loop {
-            match late.dial_peer(good_address, PATIENCE).await {
+            match late.dial_peer(good_address, TIMEOUT).await {
                 Ok((connection, _)) => connection.close(0u32.into(), b""),
                 Err(error) => return error,
             }
@@ -194,8 +193,8 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     assert!(reason.contains("expired"), "{reason}");
     assert!(error.to_string().contains("renew it"), "{error}");
 
-    let error = good.dial_peer(late_address, PATIENCE).await.unwrap_err();
-    assert!(matches!(error, DialError::OutOfTime { .. }), "{error:?}");
+    let error = good.dial_peer(late_address, TIMEOUT).await.unwrap_err();
+    assert!(matches!(error, DialError::CertificateExpired { .. }), "{error:?}");
     assert!(error.to_string().contains("renew"), "{error}");
 }
 
@@ -234,7 +233,7 @@ async fn renewed_certificate_keeps_the_key_and_extends_the_validity() {
     endpoint.reload(&both, authority.cert_pem()).unwrap();
 
     let (other, _) = server(&authority, 2);
-    assert_eq!(other.dial_peer(address, PATIENCE).await.unwrap().1, identity);
+    assert_eq!(other.dial_peer(address, TIMEOUT).await.unwrap().1, identity);
 }
 
 #[tokio::test]
@@ -254,14 +253,14 @@ async fn two_authorities_of_one_cluster_are_trusted_while_one_replaces_the_other
     // A client that pinned either finds the servers that it signed.
     let client = Endpoint::client().unwrap();
     for (address, authority) in [(a_address, &old), (b_address, &new)] {
-        client.dial_server(address, &trust(authority.fingerprint()), PATIENCE).await.unwrap();
+        client.dial_server(address, &trust(authority.fingerprint()), TIMEOUT).await.unwrap();
     }
-    let error = client.dial_server(a_address, &trust(new.fingerprint()), PATIENCE).await;
+    let error = client.dial_server(a_address, &trust(new.fingerprint()), TIMEOUT).await;
     assert!(matches!(error, Err(DialError::WrongCluster { .. })), "{error:?}");
 
     // With the old one gone from the file, its servers are refused.
     let credentials = config(&new, 2).credentials;
     b.reload(&credentials, new.cert_pem()).unwrap();
-    let error = b.dial_peer(a_address, PATIENCE).await.unwrap_err();
+    let error = b.dial_peer(a_address, TIMEOUT).await.unwrap_err();
     assert!(matches!(error, DialError::WrongCluster { .. }), "{error:?}");
 }

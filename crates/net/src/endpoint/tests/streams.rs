@@ -166,10 +166,15 @@ async fn both_sides_are_asked_to_acknowledge_less_often() {
 }
 
 /// Where packets go, once it is known.
-type Whom = Arc<OnceLock<SocketAddr>>;
+type SharedAddress = Arc<OnceLock<SocketAddr>>;
 
 /// Relays packets with a delay of 100 ms, and every other one with 80 ms more.
-async fn pass_on(from: Arc<UdpSocket>, to: Arc<UdpSocket>, whom: Whom, sender: Whom) {
+async fn relay_packets(
+    from: Arc<UdpSocket>,
+    to: Arc<UdpSocket>,
+    whom: SharedAddress,
+    sender: SharedAddress,
+) {
     let mut bytes = vec![0; 2048];
     for nth in 0_u64.. {
         let Ok((len, address)) = from.recv_from(&mut bytes).await else { return };
@@ -183,13 +188,13 @@ async fn pass_on(from: Arc<UdpSocket>, to: Arc<UdpSocket>, whom: Whom, sender: W
 }
 
 /// Returns the address of a relay that adds latency and reordering.
-async fn far_from(server: SocketAddr) -> SocketAddr {
+async fn reordering_relay(server: SocketAddr) -> SocketAddr {
     let front = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let back = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let here = front.local_addr().unwrap();
-    let (server, dialler) = (Whom::new(server.into()), Whom::default());
-    tokio::spawn(pass_on(front.clone(), back.clone(), server.clone(), dialler.clone()));
-    tokio::spawn(pass_on(back, front, dialler, server));
+    let (server, dialler) = (SharedAddress::new(server.into()), SharedAddress::default());
+    tokio::spawn(relay_packets(front.clone(), back.clone(), server.clone(), dialler.clone()));
+    tokio::spawn(relay_packets(back, front, dialler, server));
     here
 }
 
@@ -199,7 +204,7 @@ async fn reordering_on_a_long_path_does_not_shrink_the_window() {
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
-    let relay = far_from(address).await;
+    let relay = reordering_relay(address).await;
     let (dialled, connection) = attached(&client, &pinned, (&endpoint, relay)).await;
     let (mut to_server, _from_server) = dialled.open_bi().await.unwrap();
 

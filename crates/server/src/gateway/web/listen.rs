@@ -7,21 +7,21 @@ use std::time::Duration;
 use socket2::{Domain, Protocol, SockRef, Socket, TcpKeepalive, Type};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::Door;
+use super::WebGateway;
 
 /// The listen backlog.
-const WAITING: i32 = 1024;
+const BACKLOG: i32 = 1024;
 /// The delay before retrying a listener that failed to bind or is suspended.
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 64 << 10;
 /// The part of it that may be unsent.
 const UNSENT_BYTES: u32 = 16 << 10;
 /// The TCP keepalive interval.
-const ASK_EVERY: Duration = Duration::from_secs(10);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// The kernel drops a client that accepts no data for this long. A slow client may need a minute to
 /// open its window.
-const STUCK_MAX: Duration = Duration::from_secs(90);
+const USER_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Binds one of the web listen addresses. `[::]` also covers IPv4, unless `all` has an IPv4 address
 /// with the same port.
@@ -46,7 +46,7 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
     // Connections of an earlier process may still be closing.
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
-    socket.listen(WAITING)?;
+    socket.listen(BACKLOG)?;
     socket.set_nonblocking(true)?;
     Ok(socket.into())
 }
@@ -57,16 +57,16 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
 /// A browser only tries a name's next address if the connection fails. So a server that shares its
 /// name stops listening while it accepts no clients. Native clients know each server individually
 /// and fail over by themselves.
-pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdListener>) {
+pub(super) async fn run(door: WebGateway, address: SocketAddr, bound: io::Result<StdListener>) {
     let mut listener = listen(&door, address, bound).await;
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
-            () = door.0.refuses.notified() => {
+            () = door.0.suspend.notified() => {
                 drop(listener);
                 tracing::info!("stopped listening on {address} (TCP), so that browsers use the other servers");
-                while door.takes_clients().await.is_err() {
-                    tokio::time::sleep(AGAIN).await;
+                while door.accepts_clients().await.is_err() {
+                    tokio::time::sleep(RETRY_DELAY).await;
                 }
                 let bound = bind(address, &door.0.web.listen);
                 listener = listen(&door, address, bound).await;
@@ -92,7 +92,7 @@ pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdLi
 
 /// Retries until the address can be bound. The server keeps running without its web app meanwhile.
 async fn listen(
-    door: &Door,
+    door: &WebGateway,
     address: SocketAddr,
     mut bound: io::Result<StdListener>,
 ) -> TcpListener {
@@ -112,7 +112,7 @@ async fn listen(
                 }
             }
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
         bound = bind(address, &door.0.web.listen);
     }
 }
@@ -121,11 +121,13 @@ fn tune(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
     socket.set_send_buffer_size(SEND_BYTES)?;
-    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(ASK_EVERY).with_interval(ASK_EVERY))?;
+    socket.set_tcp_keepalive(
+        &TcpKeepalive::new().with_time(KEEPALIVE_INTERVAL).with_interval(KEEPALIVE_INTERVAL),
+    )?;
     #[cfg(target_os = "linux")]
     {
         socket.set_tcp_notsent_lowat(UNSENT_BYTES)?;
-        socket.set_tcp_user_timeout(Some(STUCK_MAX))?;
+        socket.set_tcp_user_timeout(Some(USER_TIMEOUT))?;
     }
     Ok(())
 }

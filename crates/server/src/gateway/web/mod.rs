@@ -2,28 +2,28 @@
 //! TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
 //! unencrypted connections from this machine.
 
-mod answers;
-mod descriptors;
+mod routes;
+mod file_limit;
 mod invitation;
 mod listen;
-mod live;
+mod dashboard;
 mod origin;
-mod pages;
-mod pass;
-mod programs;
-mod silence;
-mod socket;
+mod assets;
+mod dashboard_token;
+mod native;
+mod idle;
+mod websocket;
 mod tls;
 mod trust;
 mod upgrade;
-mod window;
+mod flow_control;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::id::Slot;
-use chatty_core::io::Came;
+use chatty_core::io::ClientSource;
 use chatty_net::Fingerprint;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -33,53 +33,53 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-use super::addresses::Addresses;
-use super::sessions::{LAST_LIMIT, Sessions, Terms};
+use super::address_limit::AddressLimiter;
+use super::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
 use crate::config::{Config, Web};
-use crate::credentials::Proof;
-use crate::inbox::Doors;
-use live::Live;
+use crate::identity::credentials::ServerCredentials;
+use crate::runtime::inbox::InboxSender;
+use assets::Assets;
+use dashboard::Dashboard;
+use dashboard_token::DashboardTokens;
 use origin::Origins;
-use pages::Pages;
-use pass::Passes;
-use tls::Asked;
+use tls::TlsClient;
 
 pub(crate) use listen::bind;
 pub(crate) use tls::Certificates;
-pub(crate) use trust::distrust;
+pub(crate) use trust::trust_problem;
 
 /// The timeout for the TLS handshake and the request headers.
 const HELLO_LIMIT: Duration = Duration::from_secs(5);
 /// The timeout for a session's first request, which makes 10 s in total.
 const ATTACH_LIMIT: Duration = Duration::from_secs(5);
 /// The maximum number of connections that are not sessions yet, or only load the web app.
-const VISITS_MAX: usize = 4096;
+const HTTP_CONNECTIONS_MAX: usize = 4096;
 /// The maximum number of those from one address. A browser opens up to six.
-const ADDRESS_VISITS_MAX: usize = 512;
+const ADDRESS_CONNECTIONS_MAX: usize = 512;
 /// The first byte of a TLS connection.
-const TLS: u8 = 22;
+const TLS_HANDSHAKE: u8 = 22;
 
 /// The TCP gateway. Clones share its state.
 #[derive(Clone)]
-pub(crate) struct Door(Arc<Inner>);
+pub(crate) struct WebGateway(Arc<Inner>);
 
 struct Inner {
     name: Slot,
     web: Web,
     sessions: Sessions,
-    doors: Doors,
+    inbox: InboxSender,
     origins: Origins,
-    pages: Pages,
+    assets: Assets,
     certificates: Certificates,
-    live: Option<Live>,
-    passes: Passes,
+    dashboard: Option<Dashboard>,
+    tokens: DashboardTokens,
     /// Whether other servers share this one's host name. It is assumed if the configuration has
     /// fewer web addresses than servers.
     shares_name: bool,
     /// Signals the listeners to close, so that browsers try the other servers with the same name.
-    refuses: Notify,
-    visits: Arc<Semaphore>,
-    visitors: Addresses,
+    suspend: Notify,
+    http_connections: Arc<Semaphore>,
+    http_addresses: AddressLimiter,
 }
 
 /// Who is at the other end of a connection.
@@ -89,40 +89,46 @@ struct Caller {
     from: IpAddr,
     /// The local address of the connection.
     local: SocketAddr,
-    way: Way,
+    exposure: Exposure,
 }
 
 /// Whether third parties can read the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum Exposure {
     /// No: it is encrypted.
-    Closed,
+    Encrypted,
     /// No: it comes from this machine or from a trusted proxy.
-    Near,
+    Local,
     /// Yes.
-    Open,
+    Plaintext,
 }
 
-impl Door {
+impl WebGateway {
     /// Creates the gateway for this configuration.
-    pub(crate) fn new(config: &Config, proof: &Proof, sessions: Sessions, doors: Doors) -> Self {
+    pub(crate) fn new(
+        config: &Config,
+        proof: &ServerCredentials,
+        sessions: Sessions,
+        doors: InboxSender,
+    ) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
-        let live = authority
-            .and_then(|authority| Live::new(&config.servers, Fingerprint::of(&authority)).ok());
+        let live = authority.and_then(|authority| {
+            Dashboard::new(&config.servers, Fingerprint::of(&authority)).ok()
+        });
         Self(Arc::new(Inner {
             name: config.name.clone(),
             web: config.web.clone(),
             sessions,
-            doors,
+            inbox: doors,
             origins: Origins::new(config),
-            pages: Pages::new(&config.web.pages),
+            assets: Assets::new(&config.web.pages),
             certificates: Certificates::new(config.web.certificate.clone(), proof),
-            live,
-            passes: Passes::new(proof.live_secret),
+            dashboard: live,
+            tokens: DashboardTokens::new(proof.live_secret),
             shares_name: config.web.pages.len() < config.servers.len(),
-            refuses: Notify::new(),
-            visits: Arc::new(Semaphore::new(VISITS_MAX)),
-            visitors: Addresses::new(ADDRESS_VISITS_MAX),
+            suspend: Notify::new(),
+            http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
+            http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
         }))
     }
 
@@ -132,9 +138,9 @@ impl Door {
     }
 
     /// Starts listening, for up to this many sessions.
-    pub(crate) fn open(&self, sessions: usize, tasks: &mut JoinSet<()>) {
+    pub(crate) fn start_listening(&self, sessions: usize, tasks: &mut JoinSet<()>) {
         if !self.0.web.listen.is_empty() {
-            descriptors::allow(sessions.saturating_add(VISITS_MAX));
+            file_limit::raise(sessions.saturating_add(HTTP_CONNECTIONS_MAX));
         }
         let all = &self.0.web.listen;
         for address in all {
@@ -151,15 +157,15 @@ impl Door {
         let page = self.0.web.pages.first().filter(|_| !self.0.web.listen.is_empty());
         let page =
             page.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
-        Ok(format!("{page}/live#{}", self.0.passes.issue(SystemTime::now())))
+        Ok(format!("{page}/live#{}", self.0.tokens.issue(SystemTime::now())))
     }
 
     /// Serves a connection to its end.
     async fn serve(self, stream: TcpStream, from: SocketAddr) {
         let from = from.ip().to_canonical();
         let is_proxy = self.0.web.trusted_proxies.contains(&from);
-        let Ok(visit) = self.0.visits.clone().try_acquire_owned() else { return };
-        let here = self.0.visitors.take(from);
+        let Ok(visit) = self.0.http_connections.clone().try_acquire_owned() else { return };
+        let here = self.0.http_addresses.acquire(from);
         if here.is_none() && !is_proxy {
             return;
         }
@@ -168,46 +174,48 @@ impl Door {
         let mut first = [0];
         // Silently drop a connection that closes or sends nothing in time.
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
-        if first != [TLS] {
-            let way = if from.is_loopback() || is_proxy { Way::Near } else { Way::Open };
-            return self.answer_all(stream, Caller { from, local, way }, by).await;
+        if first != [TLS_HANDSHAKE] {
+            let way =
+                if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
+            return self.serve_http(stream, Caller { from, local, exposure: way }, by).await;
         }
         match timeout_at(by, self.0.certificates.accept(stream)).await {
-            Ok(Ok(Asked::Browser(stream))) => {
-                self.answer_all(stream, Caller { from, local, way: Way::Closed }, by).await;
+            Ok(Ok(TlsClient::Browser(stream))) => {
+                self.serve_http(stream, Caller { from, local, exposure: Exposure::Encrypted }, by)
+                    .await;
             }
-            Ok(Ok(Asked::Program(stream))) => {
+            Ok(Ok(TlsClient::Native(stream))) => {
                 drop((visit, here));
-                self.serve_program(stream, from).await;
+                self.serve_native(stream, from).await;
             }
             Ok(Err(why)) => tracing::debug!(%from, "TLS handshake failed: {why}"),
             Err(_) => tracing::debug!(%from, "TLS handshake timed out"),
         }
     }
 
-    async fn serve_program<S>(&self, stream: S, from: IpAddr)
+    async fn serve_native<S>(&self, stream: S, from: IpAddr)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send,
     {
-        match self.0.sessions.place(from) {
+        match self.0.sessions.acquire(from) {
             // Native clients get the same guest policy as over QUIC.
             Ok(_place) => {
-                let came = self.0.sessions.by_program(self.known(from));
-                let terms = Terms { came, ..self.terms(from) };
-                programs::serve(stream, &self.0.sessions, terms).await;
+                let came = self.0.sessions.native_source(self.client_address(from));
+                let terms = SessionOptions { source: came, ..self.session_options(from) };
+                native::serve(stream, &self.0.sessions, terms).await;
             }
-            Err(full) => programs::refuse(stream, &full).await,
+            Err(full) => native::refuse(stream, &full).await,
         }
     }
 
     /// Returns the options for a session from this address that starts now.
-    fn terms(&self, from: IpAddr) -> Terms {
-        let came = Came { guests: self.0.web.guests, from: self.known(from) };
-        Terms { by: Some(Instant::now() + ATTACH_LIMIT), came }
+    fn session_options(&self, from: IpAddr) -> SessionOptions {
+        let came = ClientSource { guests: self.0.web.guests, from: self.client_address(from) };
+        SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source: came }
     }
 
     /// Returns the address, unless it is that of a proxy that did not identify its client.
-    fn known(&self, from: IpAddr) -> Option<IpAddr> {
+    fn client_address(&self, from: IpAddr) -> Option<IpAddr> {
         (!self.0.web.trusted_proxies.contains(&from)).then_some(from)
     }
 }
@@ -225,5 +233,5 @@ where
             while matches!(stream.read(&mut rest).await, Ok(1..)) {}
         }
     };
-    let _ = tokio::time::timeout(LAST_LIMIT, heard).await;
+    let _ = tokio::time::timeout(CLOSE_LIMIT, heard).await;
 }

@@ -18,7 +18,7 @@ const FORWARDED_FOR: &str = "x-forwarded-for";
 pub(super) struct Origins {
     name: Slot,
     hosts: BTreeSet<String>,
-    pages: BTreeSet<String>,
+    origins: BTreeSet<String>,
 }
 
 impl Origins {
@@ -29,7 +29,7 @@ impl Origins {
         Self {
             name: config.name.clone(),
             hosts: hosts.map(|host| host_of(host).to_ascii_lowercase()).collect(),
-            pages: config.web.pages.iter().map(|page| plain(page)).collect(),
+            origins: config.web.pages.iter().map(|page| normalize(page)).collect(),
         }
     }
 
@@ -43,7 +43,8 @@ impl Origins {
         headers: &'a HeaderMap,
         local: SocketAddr,
     ) -> Result<&'a str, String> {
-        let host = only(headers, HOST).ok_or("the request must have exactly one `Host` header")?;
+        let host = single_header(headers, HOST)
+            .ok_or("the request must have exactly one `Host` header")?;
         let name = host_of(host).to_ascii_lowercase();
         let local = local.ip().to_canonical();
         let is_local = name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local);
@@ -61,7 +62,7 @@ impl Origins {
     ///
     /// # Errors
     /// Why the request is refused.
-    pub(super) fn page<'a>(
+    pub(super) fn origin<'a>(
         &self,
         headers: &'a HeaderMap,
         host: &str,
@@ -69,13 +70,16 @@ impl Origins {
         if !headers.contains_key(ORIGIN) {
             return Ok(None); // no browser
         }
-        let page = only(headers, ORIGIN).unwrap_or_default();
+        let page = single_header(headers, ORIGIN).unwrap_or_default();
         // This server serves plain HTTP only to its own machine.
         let is_own = |scheme: &str| {
             let own = page.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://"));
             own.is_some_and(|own| own.eq_ignore_ascii_case(host))
         };
-        if is_own("https") || is_here(host) && is_own("http") || self.pages.contains(&plain(page)) {
+        if is_own("https")
+            || is_loopback_authority(host) && is_own("http")
+            || self.origins.contains(&normalize(page))
+        {
             return Ok(Some(page));
         }
         Err(format!(
@@ -87,7 +91,7 @@ impl Origins {
 }
 
 /// Returns the client's address: that of the connection, or the one that a trusted proxy reports.
-pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> IpAddr {
+pub(super) fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> IpAddr {
     let mut client = peer.to_canonical();
     let values = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
     let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
@@ -114,14 +118,14 @@ pub(super) fn is_forwarded(headers: &HeaderMap) -> bool {
 }
 
 /// Returns the value of a header that occurs exactly once.
-fn only(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
+fn single_header(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     let mut values = headers.get_all(name).iter();
     let value = values.next()?.to_str().ok()?;
     values.next().is_none().then_some(value)
 }
 
 /// Whether a host, with or without a port, is loopback.
-pub(super) fn is_here(authority: &str) -> bool {
+pub(super) fn is_loopback_authority(authority: &str) -> bool {
     is_loopback(&host_of(authority).to_ascii_lowercase())
 }
 
@@ -134,7 +138,7 @@ pub(super) fn host_of(authority: &str) -> &str {
 }
 
 /// Normalizes an origin, treating all loopback names as the same.
-fn plain(page: &str) -> String {
+fn normalize(page: &str) -> String {
     let page = page.to_ascii_lowercase();
     let Some((scheme, authority)) = page.split_once("://") else { return page };
     let host = host_of(authority);
@@ -201,7 +205,7 @@ mod tests {
         let here = origins("127.0.0.1:7400", "");
         let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
         let may = |origins: &Origins, host: &str, page: &str| {
-            origins.page(&headers(&[("origin", page)]), host).is_ok()
+            origins.origin(&headers(&[("origin", page)]), host).is_ok()
         };
         let others = ["http://127.0.0.1:7401", "http://localhost:7401", "http://[::1]:7400"];
         for page in ["http://127.0.0.1:7400"].into_iter().chain(others) {
@@ -214,7 +218,7 @@ mod tests {
             assert!(!may(&here, "127.0.0.1:7400", page), "{page}");
             assert!(!may(&there, "chat.example.org", page), "{page}");
         }
-        assert_eq!(here.page(&headers(&[]), "127.0.0.1:7400"), Ok(None), "programs have no page");
+        assert_eq!(here.origin(&headers(&[]), "127.0.0.1:7400"), Ok(None), "programs have no page");
     }
 
     #[test]
@@ -226,7 +230,7 @@ mod tests {
         trusted.add("127.0.0.0/8").unwrap();
         let client = |peer: IpAddr, said: &[&str]| {
             let said: Vec<_> = said.iter().map(|said| (FORWARDED_FOR, *said)).collect();
-            client(peer, &headers(&said), &trusted).to_string()
+            client_address(peer, &headers(&said), &trusted).to_string()
         };
         assert_eq!(client(stranger, &["192.0.2.1"]), "10.0.0.8");
         assert_eq!(client(proxy, &["192.0.2.1"]), "192.0.2.1");

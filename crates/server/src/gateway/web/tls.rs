@@ -17,13 +17,13 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use crate::config::Certificate;
-use crate::credentials::Proof;
-use crate::files;
+use crate::identity::credentials::ServerCredentials;
+use crate::system::files;
 
 /// The ALPN protocol of native clients, the same as over QUIC.
-const PROGRAMS: &[u8] = b"chatty-c/1";
+const ALPN_NATIVE: &[u8] = b"chatty-c/1";
 /// The ALPN protocol of browsers.
-const BROWSERS: &[u8] = b"http/1.1";
+const ALPN_HTTP: &[u8] = b"http/1.1";
 
 /// The current certificates. Clones share them.
 #[derive(Clone)]
@@ -31,13 +31,13 @@ pub(crate) struct Certificates(Arc<Inner>);
 
 struct Inner {
     files: Option<Certificate>,
-    shown: RwLock<Shown>,
+    configs: RwLock<TlsConfigs>,
 }
 
 #[derive(Clone, Default)]
-struct Shown {
-    to_programs: Option<Arc<ServerConfig>>,
-    to_browsers: Option<Arc<ServerConfig>>,
+struct TlsConfigs {
+    native: Option<Arc<ServerConfig>>,
+    browser: Option<Arc<ServerConfig>>,
     /// The validity of the certificate for browsers.
     validity: Option<Validity>,
     /// The last loaded contents of its files.
@@ -45,19 +45,19 @@ struct Shown {
 }
 
 /// An accepted connection, by kind of client.
-pub(super) enum Asked {
+pub(super) enum TlsClient {
     /// A browser, or whoever speaks HTTP.
     Browser(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
-    Program(Box<TlsStream<TcpStream>>),
+    Native(Box<TlsStream<TcpStream>>),
 }
 
 impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
-    pub(crate) fn new(files: Option<Certificate>, proof: &Proof) -> Self {
-        let this = Self(Arc::new(Inner { files, shown: RwLock::default() }));
-        this.show_cluster(proof);
+    pub(crate) fn new(files: Option<Certificate>, proof: &ServerCredentials) -> Self {
+        let this = Self(Arc::new(Inner { files, configs: RwLock::default() }));
+        this.set_cluster_certificate(proof);
         if let Err(why) = this.reload() {
             tracing::error!("{why}");
         }
@@ -65,15 +65,15 @@ impl Certificates {
     }
 
     /// Presents this cluster certificate to native clients from now on.
-    pub(crate) fn show_cluster(&self, proof: &Proof) {
+    pub(crate) fn set_cluster_certificate(&self, proof: &ServerCredentials) {
         let authorities = CertificateDer::pem_slice_iter(proof.authority_pem.as_bytes());
         let chain = CertificateDer::pem_slice_iter(proof.credentials.cert_pem.as_bytes()).take(1);
         let chain = chain.chain(authorities).collect::<Result<Vec<_>, _>>();
         let shown = chain.map_err(|_| "no certificate".to_owned()).and_then(|chain| {
-            certified(chain, &proof.credentials.key_pem).and_then(|key| config(key, PROGRAMS))
+            certified(chain, &proof.credentials.key_pem).and_then(|key| config(key, ALPN_NATIVE))
         });
         match shown {
-            Ok(config) => self.change(|shown| shown.to_programs = Some(config)),
+            Ok(config) => self.change(|shown| shown.native = Some(config)),
             // Unlikely, since the QUIC endpoint just accepted it.
             Err(why) => tracing::error!("cannot offer TLS over TCP to native clients: {why}"),
         }
@@ -86,7 +86,7 @@ impl Certificates {
     pub(crate) fn reload(&self) -> Result<Option<String>, String> {
         let Some(paths) = &self.0.files else { return Ok(None) };
         let goes_on = || {
-            let is_shown = self.shown().to_browsers.is_some();
+            let is_shown = self.configs().browser.is_some();
             if is_shown {
                 "the web app keeps its current certificate"
             } else {
@@ -96,13 +96,13 @@ impl Certificates {
         let wrong = |what: String| format!("{what}; {}", goes_on());
         let read = |path: &Path| files::read(path).map_err(|error| wrong(error.to_string()));
         let read = (read(&paths.chain)?, read(&paths.key)?);
-        if self.shown().read.as_ref() == Some(&read) {
+        if self.configs().read.as_ref() == Some(&read) {
             return Ok(None);
         }
         let (config, validity) = for_browsers(&read.0, &read.1)
             .map_err(|why| wrong(format!("{}: {why}", paths.chain.display())))?;
         self.change(|shown| {
-            shown.to_browsers = Some(config);
+            shown.browser = Some(config);
             shown.validity = validity;
             shown.read = Some(read);
         });
@@ -111,34 +111,34 @@ impl Certificates {
 
     /// Returns the validity of the certificate for browsers, if there is one.
     pub(crate) fn validity(&self) -> Option<Validity> {
-        self.shown().validity
+        self.configs().validity
     }
 
-    fn shown(&self) -> Shown {
-        self.0.shown.read().unwrap_or_else(PoisonError::into_inner).clone()
+    fn configs(&self) -> TlsConfigs {
+        self.0.configs.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn change(&self, change: impl FnOnce(&mut Shown)) {
-        change(&mut self.0.shown.write().unwrap_or_else(PoisonError::into_inner));
+    fn change(&self, change: impl FnOnce(&mut TlsConfigs)) {
+        change(&mut self.0.configs.write().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// Performs a handshake, choosing the certificate by the client's ALPN protocols.
     ///
     /// # Errors
     /// Why the handshake failed.
-    pub(super) async fn accept(&self, stream: TcpStream) -> Result<Asked, String> {
+    pub(super) async fn accept(&self, stream: TcpStream) -> Result<TlsClient, String> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await;
         let hello = hello.map_err(|error| error.to_string())?;
         let is_program = hello
             .client_hello()
             .alpn()
-            .is_some_and(|mut protocols| protocols.any(|protocol| protocol == PROGRAMS));
-        let shown = self.shown();
-        let config = if is_program { shown.to_programs } else { shown.to_browsers };
+            .is_some_and(|mut protocols| protocols.any(|protocol| protocol == ALPN_NATIVE));
+        let shown = self.configs();
+        let config = if is_program { shown.native } else { shown.browser };
         let config = config.ok_or("there is no certificate for browsers")?;
         let stream = hello.into_stream(config).await.map_err(|error| error.to_string())?;
         let stream = Box::new(stream);
-        Ok(if is_program { Asked::Program(stream) } else { Asked::Browser(stream) })
+        Ok(if is_program { TlsClient::Native(stream) } else { TlsClient::Browser(stream) })
     }
 }
 
@@ -177,7 +177,7 @@ pub(super) fn certified(
 fn for_browsers(pem: &str, key: &str) -> Result<(Arc<ServerConfig>, Option<Validity>), String> {
     let chain = chain(pem)?;
     let validity = chain.first().and_then(|leaf| Validity::of(leaf).ok());
-    Ok((config(certified(chain, key)?, BROWSERS)?, validity))
+    Ok((config(certified(chain, key)?, ALPN_HTTP)?, validity))
 }
 
 fn config(key: CertifiedKey, protocol: &[u8]) -> Result<Arc<ServerConfig>, String> {

@@ -11,11 +11,11 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::tls::{certified, chain};
 use crate::config::Web;
-use crate::files;
+use crate::system::files;
 
 /// Returns why remote browsers cannot open the web app, if they cannot. A reverse proxy's
 /// certificate is not checked.
-pub(crate) fn distrust(web: &Web) -> Option<String> {
+pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     if web.listen.is_empty() {
         return Some("disabled: set listen in [web]".to_owned());
     }
@@ -30,7 +30,9 @@ pub(crate) fn distrust(web: &Web) -> Option<String> {
     };
     let read = [&certificate.chain, &certificate.key].map(|path| files::read(path));
     let why = match read {
-        [Ok(chain), Ok(key)] => judge(&chain, &key, address, SystemTime::now()).err()?,
+        [Ok(chain), Ok(key)] => {
+            check_certificate(&chain, &key, address, SystemTime::now()).err()?
+        }
         [Err(error), _] | [_, Err(error)] => {
             return Some(format!("browsers do not trust it: {error}"));
         }
@@ -40,18 +42,18 @@ pub(crate) fn distrust(web: &Web) -> Option<String> {
 
 /// Checks that a browser would accept a certificate for this address at this time, as far as
 /// possible without its root store.
-fn judge(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), String> {
+fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), String> {
     let chain = chain(pem)?;
     certified(chain.clone(), key)?;
     let Some(leaf) = chain.first() else { return Err("it is empty".to_owned()) };
-    if !names(leaf, address) {
+    if !matches_host(leaf, address) {
         return Err(format!("the certificate is not for {address}"));
     }
     let validity = Validity::of(leaf).map_err(|error| error.to_string())?;
-    if now < validity.begins() {
+    if now < validity.not_before() {
         return Err("the certificate is not valid yet; is this machine's clock right?".to_owned());
     }
-    if validity.left(now).is_zero() {
+    if validity.remaining(now).is_zero() {
         return Err("the certificate has expired".to_owned());
     }
     let (_, parsed) =
@@ -66,7 +68,7 @@ fn judge(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), Str
     Ok(())
 }
 
-fn names(leaf: &CertificateDer<'_>, address: &str) -> bool {
+fn matches_host(leaf: &CertificateDer<'_>, address: &str) -> bool {
     let authority = address.split_once("://").map_or(address, |(_, authority)| authority);
     let host = super::origin::host_of(authority).trim_matches(['[', ']']);
     let Ok(name) = ServerName::try_from(host) else { return false };
@@ -108,19 +110,22 @@ mod tests {
         let now = SystemTime::now();
         let (leaf, authority, key) = issued("chat.example.org");
         let whole = format!("{leaf}{authority}");
-        assert_eq!(judge(&whole, &key, PAGE, now), Ok(()));
+        assert_eq!(check_certificate(&whole, &key, PAGE, now), Ok(()));
 
         let own_key = KeyPair::generate().unwrap();
         let own = params("chat.example.org").self_signed(&own_key).unwrap().pem();
         let (late, early) = (now + Duration::from_secs(7200), now - Duration::from_secs(7200));
         let bad = [
-            (judge(&whole, &key, "https://other.example", now), "not for https://other.example"),
-            (judge(&whole, &own_key.serialize_pem(), PAGE, now), "key does not match"),
-            (judge(&whole, &key, PAGE, late), "has expired"),
-            (judge(&whole, &key, PAGE, early), "not valid yet"),
-            (judge(&own, &own_key.serialize_pem(), PAGE, now), "self-signed"),
-            (judge(&leaf, &key, PAGE, now), "use fullchain.pem"),
-            (judge("rubbish", &key, PAGE, now), "no PEM certificate"),
+            (
+                check_certificate(&whole, &key, "https://other.example", now),
+                "not for https://other.example",
+            ),
+            (check_certificate(&whole, &own_key.serialize_pem(), PAGE, now), "key does not match"),
+            (check_certificate(&whole, &key, PAGE, late), "has expired"),
+            (check_certificate(&whole, &key, PAGE, early), "not valid yet"),
+            (check_certificate(&own, &own_key.serialize_pem(), PAGE, now), "self-signed"),
+            (check_certificate(&leaf, &key, PAGE, now), "use fullchain.pem"),
+            (check_certificate("rubbish", &key, PAGE, now), "no PEM certificate"),
         ];
         for (judged, told) in bad {
             let why = judged.unwrap_err();
@@ -147,12 +152,12 @@ mod tests {
         };
         let far = web(&["0.0.0.0:443"]);
         let whole = Web { certificate: certificate(format!("{leaf}{authority}")), ..far.clone() };
-        assert_eq!([distrust(&whole), distrust(&web(&["127.0.0.1:7400"]))], [None, None]);
+        assert_eq!([trust_problem(&whole), trust_problem(&web(&["127.0.0.1:7400"]))], [None, None]);
         let alone = Web { certificate: certificate(leaf.clone()), ..far.clone() };
         for (web, told) in
             [(web(&[]), "disabled"), (far, "set certificate and key"), (alone, "use fullchain.pem")]
         {
-            let why = distrust(&web).unwrap();
+            let why = trust_problem(&web).unwrap();
             assert!(why.contains(told), "{told}: {why}");
         }
     }

@@ -11,8 +11,8 @@ use hyper::{HeaderMap, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
-use super::pages::{Answer, empty, put, say};
-use super::{Caller, Door, origin, socket};
+use super::assets::{HttpResponse, empty, plain_text, set_header};
+use super::{Caller, WebGateway, origin, websocket};
 
 /// The subprotocol: the client protocol, major version 1.
 const PROTOCOL: &str = "chatty-c.1";
@@ -24,26 +24,27 @@ const MAGIC: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 /// # Errors
 /// The request is for something else.
 pub(super) fn upgrade(
-    door: &Door,
+    door: &WebGateway,
     request: &mut Request<Incoming>,
     caller: Caller,
-) -> Result<Answer, Answer> {
-    let accepted = accept(request.headers()).map_err(|why| say(StatusCode::BAD_REQUEST, why))?;
-    let from = origin::client(caller.from, request.headers(), &door.0.web.trusted_proxies);
+) -> Result<HttpResponse, HttpResponse> {
+    let accepted =
+        accept(request.headers()).map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
+    let from = origin::client_address(caller.from, request.headers(), &door.0.web.trusted_proxies);
     let (door, upgraded) = (door.clone(), hyper::upgrade::on(request));
     tokio::spawn(async move {
         // The client may have disconnected meanwhile.
         let Ok(upgraded) = upgraded.await else { return };
         let (stream, sessions) = (TokioIo::new(upgraded), &door.0.sessions);
-        match sessions.place(from) {
-            Ok(_place) => socket::serve(stream, sessions, door.terms(from)).await,
-            Err(full) => socket::refuse(stream, &full).await,
+        match sessions.acquire(from) {
+            Ok(_place) => websocket::serve(stream, sessions, door.session_options(from)).await,
+            Err(full) => websocket::refuse(stream, &full).await,
         }
     });
     let mut answer = empty(StatusCode::SWITCHING_PROTOCOLS);
-    put(&mut answer, CONNECTION, "upgrade");
-    put(&mut answer, UPGRADE, "websocket");
-    put(&mut answer, SEC_WEBSOCKET_PROTOCOL, PROTOCOL);
+    set_header(&mut answer, CONNECTION, "upgrade");
+    set_header(&mut answer, UPGRADE, "websocket");
+    set_header(&mut answer, SEC_WEBSOCKET_PROTOCOL, PROTOCOL);
     answer.headers_mut().insert(SEC_WEBSOCKET_ACCEPT, accepted);
     Ok(answer)
 }

@@ -11,7 +11,7 @@ use chatty_core::store::{Query, Reader, Rows};
 use super::*;
 use crate::store::FjallStore;
 
-impl Made {
+impl TestCluster {
     /// Returns the configurations of s3 and of its clone, which differs only in its port and data
     /// folder.
     fn clones(&self) -> (Config, Config) {
@@ -31,11 +31,11 @@ fn origin() -> Origin {
 
 /// What all servers of this process have logged.
 #[derive(Clone, Default)]
-struct Lines(Arc<Mutex<Vec<u8>>>);
+struct CapturedLog(Arc<Mutex<Vec<u8>>>);
 
-impl Lines {
+impl CapturedLog {
     fn gather() -> Self {
-        static LINES: OnceLock<Lines> = OnceLock::new();
+        static LINES: OnceLock<CapturedLog> = OnceLock::new();
         let begin = || {
             let lines = Self::default();
             let to = lines.clone();
@@ -64,7 +64,7 @@ impl Lines {
     }
 }
 
-impl std::io::Write for Lines {
+impl std::io::Write for CapturedLog {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         self.0.lock().unwrap().extend_from_slice(bytes);
         Ok(bytes.len())
@@ -75,12 +75,12 @@ impl std::io::Write for Lines {
     }
 }
 
-fn run(config: &Config, origin: Origin) -> Running {
-    Running::start_as(config.clone(), origin, |store| store).unwrap()
+fn run(config: &Config, origin: Origin) -> RunningServer {
+    RunningServer::start_as(config.clone(), origin, |store| store).unwrap()
 }
 
 /// Attaches to the server with this configuration, retrying until it is ready.
-async fn attach(made: &Made, config: &Config) -> Client {
+async fn attach(made: &TestCluster, config: &Config) -> Client {
     let attached = async {
         loop {
             let mut client = made.connect_to(config.listen).await;
@@ -101,7 +101,7 @@ fn mid() -> Mid {
 /// Sends messages until one is refused.
 async fn refused(client: &mut Client) -> Refused {
     for request in 1000..2000 {
-        client.say_as("lobby", "once more", mid(), request).await;
+        client.post_as("lobby", "once more", mid(), request).await;
         match client.answer_to(request).await {
             Err(refused) if refused.code == Code::Busy => {
                 tokio::time::sleep(Duration::from_millis(refused.retry_ms.into())).await;
@@ -114,7 +114,7 @@ async fn refused(client: &mut Client) -> Refused {
 }
 
 async fn status(client: &mut Client) -> Status {
-    client.ask(Request::Status(Plain { request: RequestId(77) })).await;
+    client.request(Request::Status(Plain { request: RequestId(77) })).await;
     client.find(|item| if let Item::Status(status) = item { Some(status) } else { None }).await
 }
 
@@ -127,12 +127,12 @@ fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
-    let (lines, made, origin) = (Lines::gather(), make(3), origin());
+    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
     let (s1, s2) = (made.start("s1").await, made.start("s2").await);
     let (config, clone_config) = made.clones();
     let original = run(&config, origin);
     let mut ann = attach(&made, &config).await;
-    ann.say_as("lobby", "of the original", mid(), 1).await;
+    ann.post_as("lobby", "of the original", mid(), 1).await;
     ann.answer_to(1).await.unwrap();
 
     let clone = run(&clone_config, origin);
@@ -154,7 +154,7 @@ async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffec
     assert_eq!(code, Code::NotReady, "another server is to be tried");
     lines.wait_for_fork(origin, "as if the machine had been cloned").await;
 
-    ann.say_as("lobby", "the original goes on", mid(), 2).await;
+    ann.post_as("lobby", "the original goes on", mid(), 2).await;
     ann.answer_to(2).await.unwrap();
     stop(clone).await;
     for server in [original, s1, s2] {
@@ -171,14 +171,14 @@ async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffec
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn diverged_clones_stop_writing_and_no_event_changes() {
-    let (lines, made, origin) = (Lines::gather(), make(3), origin());
+    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
     let (config, clone_config) = made.clones();
     let (original, clone) = (run(&config, origin), run(&clone_config, origin));
     let mut ann = attach(&made, &config).await;
     let mut carl = attach(&made, &clone_config).await;
     let (a, c) = (mid(), mid());
-    ann.say_as("lobby", "of the original", a, 1).await;
-    carl.say_as("lobby", "of the clone", c, 1).await;
+    ann.post_as("lobby", "of the original", a, 1).await;
+    carl.post_as("lobby", "of the clone", c, 1).await;
     for client in [&mut ann, &mut carl] {
         client.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     }
@@ -192,8 +192,8 @@ async fn diverged_clones_stop_writing_and_no_event_changes() {
     lines.wait_for_fork(origin, "as if the machine had been cloned").await;
     // Senders retry on another server, as every client does.
     let mut bob = made.attach("s1").await;
-    bob.say_as("lobby", "of the original", a, 1).await;
-    bob.say_as("lobby", "of the clone", c, 2).await;
+    bob.post_as("lobby", "of the original", a, 1).await;
+    bob.post_as("lobby", "of the clone", c, 2).await;
     for request in [1, 2] {
         bob.answer_to(request).await.unwrap();
     }
@@ -211,13 +211,13 @@ async fn diverged_clones_stop_writing_and_no_event_changes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
-    let (lines, made, origin) = (Lines::gather(), make(3), origin());
+    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
     let (config, clone_config) = made.clones();
     let mut held = Vec::new();
     for (name, config) in [("s1", &config), ("s2", &clone_config)] {
         let (server, running) = (made.start(name).await, run(config, origin));
         let mut client = attach(&made, config).await;
-        client.say_as("lobby", name, mid(), 1).await;
+        client.post_as("lobby", name, mid(), 1).await;
         let on_both = |item: Item| match item {
             Item::Sent(sent) => (sent.level == Level::Replicated).then_some(()),
             Item::Replicated(_) => Some(()),

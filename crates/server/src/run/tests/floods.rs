@@ -7,16 +7,21 @@ use chatty_core::chat::features::History;
 use chatty_core::config::Limits;
 use tokio::task::JoinSet;
 
-use super::slow::{Pace, Slow, say};
+use super::slow_disk::{DiskControl, SlowStore, post_replicated};
 use super::*;
 
 /// Starts a server with custom limits on a slow disk.
-fn start_with(made: &Made, name: &str, pace: &Arc<Pace>, set: impl FnOnce(&mut Limits)) -> Running {
+fn start_with(
+    made: &TestCluster,
+    name: &str,
+    pace: &Arc<DiskControl>,
+    set: impl FnOnce(&mut Limits),
+) -> RunningServer {
     let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
     let mut config = config::load(&made.config(name)).unwrap();
     set(&mut config.limits);
     let pace = pace.clone();
-    Running::start_as(config, origin, |inner| Slow { inner, pace }).unwrap()
+    RunningServer::start_as(config, origin, |inner| SlowStore { inner, pace }).unwrap()
 }
 
 /// The texts of a room as a server has it; none is there twice.
@@ -24,7 +29,7 @@ async fn history(client: &mut Client, room: &str) -> BTreeSet<String> {
     let (mut texts, mut before, mut count) = (BTreeSet::new(), None, 0);
     loop {
         let (request, of) = (RequestId(1_000_000), Target::Room(room.into()));
-        client.ask(Request::from(History { request, of, before, limit: 100 })).await;
+        client.request(Request::from(History { request, of, before, limit: 100 })).await;
         let page = client
             .find(|item| match item {
                 Item::Page(page) => Some(page),
@@ -57,7 +62,7 @@ async fn flood_is_refused_with_a_retry_delay() {
     let (since, began) = (Instant::now(), Clock::start().now().wall_ms);
     let mid = |n: u64| Mid::at(began, u128::from(n));
     for n in 1..=400 {
-        ann.say_as("lobby", &format!("text {n}"), mid(n), n).await;
+        ann.post_as("lobby", &format!("text {n}"), mid(n), n).await;
     }
     let (mut refused, mut answers) = (BTreeMap::new(), 0);
     while answers < 400 {
@@ -79,14 +84,14 @@ async fn flood_is_refused_with_a_retry_delay() {
     let (first, wait) = refused.pop_first().unwrap();
     tokio::time::sleep(Duration::from_millis(wait.into())).await;
     // Later requests that were accepted also used tokens from the bucket.
-    patiently(&mut ann, &format!("text {first}"), mid(first), 1000).await;
+    post_until_accepted(&mut ann, &format!("text {first}"), mid(first), 1000).await;
     stop(server).await;
 }
 
 /// The queue limit for a client that does not read, in these tests.
 const QUEUE_BYTES: usize = 64 * 1024;
 /// What may be in flight in addition: the client's window and one write.
-const ON_THE_WAY: usize = 1_250_000 + 64 * 1024;
+const IN_FLIGHT: usize = 1_250_000 + 64 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
@@ -98,7 +103,7 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     let began = Clock::start().now().wall_ms;
     for n in 0..200 {
-        ann.say_as("lobby", &long(n), Mid::at(began, u128::from(n)), n).await;
+        ann.post_as("lobby", &long(n), Mid::at(began, u128::from(n)), n).await;
         ann.answer_to(n).await.unwrap();
     }
     let mut shown = 0;
@@ -110,7 +115,7 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
         }
     })
     .await;
-    assert!(shown <= QUEUE_BYTES + ON_THE_WAY, "{shown} bytes were kept for a client");
+    assert!(shown <= QUEUE_BYTES + IN_FLIGHT, "{shown} bytes were kept for a client");
     assert_eq!(history(&mut bob, "lobby").await, (0..200).map(long).collect());
     stop(server).await;
 }
@@ -118,23 +123,23 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
     let made = make(3);
-    let pace = Arc::new(Pace::default());
+    let pace = Arc::new(DiskControl::default());
     let servers = vec![
         made.start("s1").await,
         made.start("s2").await,
         start_with(&made, "s3", &pace, |limits| limits.unsaved_bytes = 256 * 1024),
     ];
     let (mut ann, mut carl) = (made.attach("s1").await, made.attach("s3").await);
-    say(&mut ann, "before").await;
-    say(&mut carl, "here").await;
+    post_replicated(&mut ann, "before").await;
+    post_replicated(&mut carl, "here").await;
 
     pace.set(|state| state.held = true);
     let mut said: BTreeSet<String> = (0..100).map(long).collect();
     for text in &said {
-        assert_eq!(say(&mut ann, text).await.replicas, 2, "six times what s3 takes");
+        assert_eq!(post_replicated(&mut ann, text).await.replicas, 2, "six times what s3 takes");
     }
     let mid = Mid::at(Clock::start().now().wall_ms, 1);
-    carl.say_as("lobby", "too much", mid, 10).await;
+    carl.post_as("lobby", "too much", mid, 10).await;
     // If it had been accepted, the response would wait for the disk.
     let refused = carl.answer_to(10).await.unwrap_err();
     assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
@@ -155,7 +160,7 @@ async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
 }
 
 /// Connects to a server without sending anything.
-async fn dial(made: &Made) -> (Endpoint, Connection) {
+async fn dial(made: &TestCluster) -> (Endpoint, Connection) {
     let endpoint = Endpoint::client().unwrap();
     let trust = Trust::pinned(made.cluster.authority).unwrap();
     let address = made.cluster.servers[0].addr.parse().unwrap();
@@ -164,7 +169,7 @@ async fn dial(made: &Made) -> (Endpoint, Connection) {
 }
 
 /// Tries once to attach to a server.
-async fn attach_once(made: &Made) -> Option<Client> {
+async fn attach_once(made: &TestCluster) -> Option<Client> {
     let (endpoint, connection) = dial(made).await;
     let attached = async {
         let (to, from) = connection.open_bi().await.ok()?;
@@ -214,9 +219,9 @@ async fn oversized_frames_are_refused_before_and_after_attach() {
     let mut body = Vec::new();
     Request::Attach(attach.clone()).encode_body(&mut body);
     assert!(body.len() > 65_536, "it is a long one");
-    ann.ask(Request::Attach(attach)).await;
+    ann.request(Request::Attach(attach)).await;
     ann.find(|item| matches!(item, Item::Welcome(_)).then_some(())).await;
-    ann.say("lobby", "here").await;
+    ann.post("lobby", "here").await;
     ann.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     let long = why(ann, 65_537).await;
     assert!(long.contains("exceeds the limit of 65536"), "{long}");

@@ -18,16 +18,16 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::Role;
 
 use super::*;
-use crate::encode::encode;
+use crate::transport::encode::encode;
 
-mod turned_away;
+mod refusals;
 
 /// The start of a WebSocket upgrade request. More headers follow.
-const SOCKET: &str = "GET /ws HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+const UPGRADE_REQUEST: &str = "GET /ws HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
                       Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
                       Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
 
-impl Made {
+impl TestCluster {
     fn address(&self) -> String {
         self.cluster.servers[0].addr.clone()
     }
@@ -37,9 +37,9 @@ impl Made {
     }
 
     /// Requests a WebSocket upgrade, and returns the head of the response.
-    async fn ask_for_socket(&self, headers: &str) -> (String, TcpStream) {
+    async fn request_upgrade(&self, headers: &str) -> (String, TcpStream) {
         let mut stream = self.tcp().await;
-        stream.write_all(format!("{SOCKET}{headers}\r\n").as_bytes()).await.unwrap();
+        stream.write_all(format!("{UPGRADE_REQUEST}{headers}\r\n").as_bytes()).await.unwrap();
         let mut head = Vec::new();
         while !head.ends_with(b"\r\n\r\n") {
             head.push(stream.read_u8().await.unwrap());
@@ -60,30 +60,30 @@ impl Made {
     }
 
     /// Connects a native client over TCP.
-    async fn program(&self) -> TlsStream<TcpStream> {
+    async fn native_client(&self) -> TlsStream<TcpStream> {
         let proof = credentials::load(&config::load(&self.config("s1")).unwrap()).unwrap();
         let name = format!("{:032x}.chatty", proof.identity.cluster.bits());
         tls(self, &proof.authority_pem, &name, b"chatty-c/1").await.unwrap()
     }
 
     /// Connects a browser client.
-    async fn page(&self) -> Page {
+    async fn web_client(&self) -> WebClient {
         let host = self.address();
         let own = format!("Host: {host}\r\nOrigin: http://{host}\r\n");
-        let (head, stream) = self.ask_for_socket(&own).await;
+        let (head, stream) = self.request_upgrade(&own).await;
         assert!(head.starts_with("HTTP/1.1 101"), "{head}");
         let socket = WebSocketStream::from_raw_socket(stream, Role::Client, None).await;
-        Page { socket, heard: BytesMut::new() }
+        WebClient { socket, received: BytesMut::new() }
     }
 }
 
-struct Page {
+struct WebClient {
     socket: WebSocketStream<TcpStream>,
-    heard: BytesMut,
+    received: BytesMut,
 }
 
-impl Page {
-    async fn ask(&mut self, request: Request) {
+impl WebClient {
+    async fn request(&mut self, request: Request) {
         self.socket.send(Message::Binary(encode(&request).unwrap())).await.unwrap();
     }
 
@@ -93,7 +93,7 @@ impl Page {
             match self.socket.next().await.expect("it goes on").unwrap() {
                 Message::Binary(bytes) => {
                     assert!(bytes.len() <= 1024, "a piece of {} bytes", bytes.len());
-                    return self.heard.extend_from_slice(&bytes);
+                    return self.received.extend_from_slice(&bytes);
                 }
                 Message::Ping(_) => {}
                 other => panic!("{other:?}"),
@@ -103,11 +103,11 @@ impl Page {
 
     async fn next(&mut self) -> Item {
         loop {
-            if let Some(head) = self.heard.first_chunk::<4>() {
+            if let Some(head) = self.received.first_chunk::<4>() {
                 let length = u32::from_be_bytes(*head) as usize;
-                if self.heard.len() >= 4 + length {
-                    self.heard.advance(4);
-                    let frame = self.heard.split_to(length);
+                if self.received.len() >= 4 + length {
+                    self.received.advance(4);
+                    let frame = self.received.split_to(length);
                     return Item::decode(frame[0], &frame[1..]).unwrap();
                 }
             }
@@ -128,8 +128,8 @@ impl Page {
 
     /// Attaches and opens a room.
     async fn enter(&mut self, room: &str) {
-        self.ask(attach("page")).await;
-        self.ask(open(room)).await;
+        self.request(attach("page")).await;
+        self.request(open(room)).await;
         self.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     }
 
@@ -156,15 +156,15 @@ async fn messages_flow_between_websocket_and_quic() {
     let server = made.start("s1").await;
     let mut ann = made.attach("s1").await;
     ann.open("lobby").await;
-    let mut page = made.page().await;
+    let mut page = made.web_client().await;
     page.enter("lobby").await;
 
-    page.ask(send("lobby", "from a page", new_mid(), 2)).await;
+    page.request(send("lobby", "from a page", new_mid(), 2)).await;
     assert_eq!(ann.find(text_of).await, "from a page");
-    ann.say("lobby", "from a program").await;
+    ann.post("lobby", "from a program").await;
     page.find(|item| text_of(item).filter(|text| text == "from a program")).await;
 
-    server.doors.tell(Event::Stop);
+    server.inbox.send(InboxEvent::Stop);
     assert!(page.closed().await.contains("the session is closed"));
     server.finish().await.unwrap();
 }
@@ -174,7 +174,7 @@ async fn foreign_origins_and_hosts_are_refused() {
     let made = make(1);
     let server = made.start("s1").await;
     let host = made.address();
-    let status = async |headers: &str| made.ask_for_socket(headers).await.0[9..12].to_owned();
+    let status = async |headers: &str| made.request_upgrade(headers).await.0[9..12].to_owned();
     assert_eq!(status(&format!("Host: {host}\r\nOrigin: http://{host}\r\n")).await, "101");
     assert_eq!(status(&format!("Host: {host}\r\n")).await, "101", "a program");
     assert_eq!(status(&format!("Host: {host}\r\nOrigin: http://evil.example\r\n")).await, "403");
@@ -194,13 +194,13 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
     let server = made.start("s1").await;
     made.attach("s1").await;
     let after = async |message: Message| {
-        let mut page = made.page().await;
+        let mut page = made.web_client().await;
         page.enter("lobby").await;
         page.socket.send(message).await.unwrap();
         page.closed().await
     };
     let silent = async {
-        let mut page = made.page().await;
+        let mut page = made.web_client().await;
         page.enter("lobby").await;
         // Read below the library, which would answer pings.
         let mut rest = Vec::new();
@@ -212,7 +212,7 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
         after(Message::text("hello")),
         after(Message::binary(vec![0; 65_537])),
         silent,
-        async { made.page().await.closed().await },
+        async { made.web_client().await.closed().await },
     );
     assert!(text.contains("only binary messages are accepted"), "{text}");
     assert!(long.contains("a message can have at most 65536 bytes"), "{long}");
@@ -222,11 +222,11 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
 }
 
 /// Pages through the lobby's history and returns all texts.
-async fn history(page: &mut Page) -> BTreeSet<String> {
+async fn history(page: &mut WebClient) -> BTreeSet<String> {
     let (mut texts, mut before) = (BTreeSet::new(), None);
     loop {
         let (request, of) = (RequestId(9), Target::Room("lobby".into()));
-        page.ask(Request::from(History { request, of, before, limit: 100 })).await;
+        page.request(Request::from(History { request, of, before, limit: 100 })).await;
         let found = page.find(|item| if let Item::Page(page) = item { Some(page) } else { None });
         let found = found.await;
         before = found.lines.first().map(|line| line.key());
@@ -245,12 +245,12 @@ async fn a_slow_reader_costs_the_server_less_than_2_mib_and_misses_nothing() {
     let made = make(1);
     let server = made.start("s1").await;
     let mut ann = made.attach("s1").await;
-    let mut page = made.page().await;
+    let mut page = made.web_client().await;
     page.enter("lobby").await;
     let text = |n: u64| format!("text {n} {}", "x".repeat(16_000));
     let began = Clock::start().now().wall_ms;
     for n in 0..200 {
-        ann.say_as("lobby", &text(n), Mid::at(began, u128::from(n)), n).await;
+        ann.post_as("lobby", &text(n), Mid::at(began, u128::from(n)), n).await;
         ann.answer_to(n).await.unwrap();
         // Read one chunk per 16 messages sent, which simulates a 1 KB/s link without a clock.
         page.read().await;
@@ -299,7 +299,7 @@ async fn readiness_is_public_and_the_dashboard_needs_a_token() {
 
 /// Opens a TLS connection that expects a certificate for this name from this authority.
 async fn tls(
-    made: &Made,
+    made: &TestCluster,
     authority: &str,
     name: &str,
     alpn: &[u8],
@@ -340,11 +340,11 @@ async fn web_certificate_is_reloaded_when_it_changes() {
     assert!(shows(&first).await);
 
     let second = write();
-    server.renewer.reload_now().await.unwrap();
+    server.reloader.reload_now().await.unwrap();
     assert!(shows(&second).await && !shows(&first).await);
 
     fs::write(config.with_file_name("page.key"), "rubbish").unwrap();
-    let told = server.renewer.reload_now().await.unwrap_err();
+    let told = server.reloader.reload_now().await.unwrap_err();
     assert!(told.contains("page.pem") && told.contains("keeps its current certificate"), "{told}");
     assert!(shows(&second).await);
     stop(server).await;
@@ -355,7 +355,7 @@ async fn native_client_connects_over_tcp_with_the_cluster_certificate() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;
-    let (from, mut to) = tokio::io::split(made.program().await);
+    let (from, mut to) = tokio::io::split(made.native_client().await);
     for request in [attach("program"), send("lobby", "over TCP", new_mid(), 2)] {
         to.write_all(&encode(&request).unwrap()).await.unwrap();
     }

@@ -1,28 +1,28 @@
 //! The server status shown while none responds.
 
-use chatty_core::chat::features::servers::{Seen, Servers};
+use chatty_core::chat::features::admin::servers::{ServerReachability, ServersUpdate};
 use chatty_core::session::Moving;
 
 use super::*;
 use crate::model::ConnectionState;
 
-fn servers_up(face: &Face) -> Vec<bool> {
+fn servers_up(face: &TestFrontEnd) -> Vec<bool> {
     face.screen().servers.iter().map(|server| server.is_up).collect()
 }
 
 #[test]
 fn no_server_is_shown_as_up_before_one_has_answered() {
-    let face = Face::before_any_server(Age::Now, vec![], vec![]);
+    let face = TestFrontEnd::before_any_server(ServerAge::Now, vec![], vec![]);
     assert_eq!(servers_up(&face), [false]);
 }
 
 #[test]
 fn when_the_last_server_shuts_down_none_is_shown_as_up() {
-    let mut face = Face::new(Age::Now, vec![], vec![]);
-    let seen = |name| Seen { name: Slot::new(name).unwrap(), is_up: true };
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
+    let seen = |name| ServerReachability { name: Slot::new(name).unwrap(), is_up: true };
     let (conn, now) = (face.conn, Time::from_micros(1000));
-    let told = Servers { servers: vec![seen("s1"), seen("s2")] };
-    face.item(Item::Fact(told.fact()));
+    let told = ServersUpdate { servers: vec![seen("s1"), seen("s2")] };
+    face.item(Item::Fact(told.to_fact()));
     assert_eq!(servers_up(&face), [true, true]);
 
     let leaving = Item::Leaving(Moving { servers: vec![] });

@@ -1,6 +1,6 @@
 //! Listing and revoking invitations, and the chat's name.
 
-use chatty_core::chat::features::chat_name::{ChatInfo, SetChatName};
+use chatty_core::chat::features::admin::chat_name::{ChatInfo, SetChatName};
 use chatty_core::chat::features::invite::{
     InvitationInfo, InvitationList, ListInvitations, RevokeInvitations,
 };
@@ -8,24 +8,24 @@ use chatty_core::chat::features::invite::{
 use super::*;
 use crate::model::{AccountAction, RequestStatus};
 
-fn started() -> Face {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+fn started() -> TestFrontEnd {
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face
 }
 
-fn output(face: &mut Face, command: &str) -> String {
+fn output(face: &mut TestFrontEnd, command: &str) -> String {
     face.types(command);
     face.lines().pop().unwrap().0
 }
 
-fn receive_piece(face: &mut Face, id: &str, is_first: bool) {
+fn receive_piece(face: &mut TestFrontEnd, id: &str, is_first: bool) {
     let mut info = InvitationInfo::default();
     (info.id, info.creator, info.people) = (id.parse().unwrap(), "ann".into(), 5);
     (info.expires_ms, info.admits_newcomers) = (face.view.clock_ms() + 3 * 86_400_000, true);
     let mut piece = InvitationList::default();
     (piece.invitations, piece.is_first) = (vec![info], is_first);
-    face.item(Item::Fact(piece.fact()));
+    face.item(Item::Fact(piece.to_fact()));
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn the_chat_s_name_is_set_and_shown() {
     assert_eq!(face.asked::<SetChatName>(), [SetChatName { name: "The Ship".into() }]);
     let mut info = ChatInfo::default();
     info.name = Some("The Ship".into());
-    face.item(Item::Fact(info.fact()));
+    face.item(Item::Fact(info.to_fact()));
     assert_eq!(face.view.snapshot(&Viewport::default()).chat.name, info.name);
     assert_eq!(output(&mut face, "/chatname"), "This chat is called The Ship.");
 }

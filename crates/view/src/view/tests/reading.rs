@@ -1,13 +1,13 @@
 //! Reading: loaded entries, unread messages, and the read markers sent to the servers.
 
-use chatty_core::chat::features::mine::ReadUpto;
-use chatty_core::chat::features::settings::Settings;
+use chatty_core::chat::features::account::settings::Settings;
+use chatty_core::chat::features::timeline::conversations::ReadUpto;
 
 use super::*;
 use crate::model::HistoryState;
 
 /// Whether there are unread entries above the viewport, and the entries marked as first unread.
-fn new(face: &Face) -> (bool, Vec<String>) {
+fn new(face: &TestFrontEnd) -> (bool, Vec<String>) {
     let front = face.screen().active.unwrap();
     let first = front.entries.iter().filter(|line| line.is_first_unread);
     (front.has_unread_above, first.map(words).collect())
@@ -15,8 +15,8 @@ fn new(face: &Face) -> (bool, Vec<String>) {
 
 #[test]
 fn unread_above_loaded_entries_is_reported_and_fetched() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    let with = With::Person { account: COOK, nick: "cook".into() };
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+    let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
     let (room, first_unread) = (RoomId::direct(ME, COOK), Some(from_cook(2).key()));
     let cook = Told { room, with, first_unread, ..told("cook", 100, 100) };
     face.is_told(cook);
@@ -29,12 +29,15 @@ fn unread_above_loaded_entries_is_reported_and_fetched() {
 }
 
 /// A conversation whose unread count is saturated, with only its first entry read.
-fn long(name: &str, room: RoomId, with: With) -> Item {
+fn long(name: &str, room: RoomId, with: ConversationKind) -> Item {
     let last = Key { hlc: Hlc::at_ms(MS + 99), origin: Origin::new(9), seq: 99 };
     let seen = [(last.event().log, 1)].into_iter().collect();
     let read_upto = vec![ReadUpto { room, since: Key::MIN, seen }];
     let conversations = vec![Told { room, with, first_unread: Some(last), ..told(name, 100, 0) }];
-    Item::Fact(Mine { conversations, read_upto, ..Mine::default() }.fact())
+    Item::Fact(
+        ConversationsUpdate { conversations, read_upto, ..ConversationsUpdate::default() }
+            .to_fact(),
+    )
 }
 
 /// The same entry with another author.
@@ -45,8 +48,8 @@ fn by(account: AccountId, line: Sent) -> Sent {
 
 /// Where the unread messages start in a long conversation with the cook that has these pages.
 fn new_in(pages: Vec<Vec<Sent>>) -> (bool, Vec<String>) {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    let with = With::Person { account: COOK, nick: "cook".into() };
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+    let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
     face.item(long("cook", RoomId::direct(ME, COOK), with));
     face.pages = pages;
     face.act(Action::Open(ConversationId::Person(COOK)));
@@ -69,9 +72,9 @@ fn saturated_unread_starts_after_last_read_entry() {
 
 #[test]
 fn saturated_unread_skips_ignored_users() {
-    let mut face = Face::new(Age::Now, vec![told("galley", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("galley", 0, 0)], vec![]);
     let settings = vec![Setting::Ignored(MATE)];
-    face.item(Item::Fact(Settings { settings }.fact()));
+    face.item(Item::Fact(Settings { settings }.to_fact()));
     face.item(long("deck", RoomId::public("deck"), open_room("deck")));
     let said = |seq, text| said_in("deck", 9, seq, text);
     face.last = vec![said(1, "read"), by(MATE, said(2, "psst")), said(3, "soup"), said(4, "tea")];
@@ -81,7 +84,7 @@ fn saturated_unread_skips_ignored_users() {
 
 #[test]
 fn becoming_visible_shows_divider_for_new_messages() {
-    let mut face = Face::new(Age::FirstRelease, vec![], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::FirstRelease, vec![], vec![]);
     face.hears(room("lobby"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
@@ -92,13 +95,13 @@ fn becoming_visible_shows_divider_for_new_messages() {
 }
 
 /// The sequence numbers of the read markers sent.
-fn marked(face: &Face) -> Vec<u64> {
+fn marked(face: &TestFrontEnd) -> Vec<u64> {
     face.marked.iter().map(|(_, key)| key.seq).collect()
 }
 
 #[test]
 fn entry_is_read_only_on_visible_screen() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     let id = face.screen().active.unwrap().entries[0].id;
@@ -116,7 +119,7 @@ fn entry_is_read_only_on_visible_screen() {
 
 #[test]
 fn entries_above_local_note_are_read_with_it() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.types("/joni");
@@ -128,7 +131,7 @@ fn entries_above_local_note_are_read_with_it() {
 
 #[test]
 fn entry_inserted_above_lowest_visible_is_read_automatically() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("ok");
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
@@ -159,8 +162,9 @@ fn late() -> Item {
 
 #[test]
 fn late_message_is_read_only_once_seen() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 1, 0), told("galley", 0, 0)], vec![]);
-    let sees_all = |face: &mut Face| {
+    let mut face =
+        TestFrontEnd::new(ServerAge::Now, vec![told("deck", 1, 0), told("galley", 0, 0)], vec![]);
+    let sees_all = |face: &mut TestFrontEnd| {
         face.act(Action::MarkRead(face.screen().active.unwrap().entries.last().unwrap().id));
         face.pass(1000);
     };
@@ -178,7 +182,7 @@ fn late_message_is_read_only_once_seen() {
 
 #[test]
 fn late_message_in_view_is_read_immediately() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
@@ -189,7 +193,7 @@ fn late_message_in_view_is_read_immediately() {
 
 #[test]
 fn older_direct_messages_from_other_server_are_read_on_scroll() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     let older = Sent { origin: Origin::new(8), ..from_cook(1) };
     face.pages = vec![vec![older], vec![from_cook(2)]];
     face.types("/msg cook");
@@ -202,7 +206,7 @@ fn older_direct_messages_from_other_server_are_read_on_scroll() {
 
 #[test]
 fn markers_before_long_outage_are_resent() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
@@ -214,11 +218,11 @@ fn markers_before_long_outage_are_resent() {
 
 #[test]
 fn ignored_user_causes_no_notification_or_unread() {
-    let with = With::Person { account: COOK, nick: "cook".into() };
+    let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 1, 1) };
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     let settings = vec![Setting::Ignored(COOK)];
-    face.item(Item::Fact(Settings { settings }.fact()));
+    face.item(Item::Fact(Settings { settings }.to_fact()));
     face.is_told(cook);
     assert_eq!(face.calls, [""; 0]);
     assert_eq!(face.list(), [("deck".into(), 0, 0), ("cook".into(), 0, 0)]);
@@ -231,7 +235,7 @@ fn ignored_user_causes_no_notification_or_unread() {
 
 #[test]
 fn mentions_from_before_startup_never_notify() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     let mut hears = |mentions| {
         face.is_told(told("galley", 9, mentions));
         face.calls.len()
@@ -242,7 +246,7 @@ fn mentions_from_before_startup_never_notify() {
 #[test]
 fn mention_during_failover_notifies_and_earlier_one_does_not_repeat() {
     let mine = vec![told("deck", 2, 2), told("galley", 1, 1)];
-    let mut face = Face::new(Age::Now, mine, vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, mine, vec![]);
     let mut hears = |mentions, seq| {
         let galley = &mut face.mine.conversations[1];
         galley.mentions = mentions;
@@ -255,7 +259,7 @@ fn mention_during_failover_notifies_and_earlier_one_does_not_repeat() {
 
 #[test]
 fn live_message_during_open_follows_history() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
     face.item(Item::Event(Shown { line: from_cook(2), late: false }));
     face.page_comes(vec![from_cook(1)]);
@@ -264,16 +268,16 @@ fn live_message_during_open_follows_history() {
 
 #[test]
 fn older_page_for_inactive_conversation_leaves_no_gap() {
-    let with = With::Person { account: COOK, nick: "cook".into() };
+    let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), cook], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0), cook], vec![]);
     let with_cook = ConversationId::Person(COOK);
     face.pages = vec![vec![], (2..=300).map(from_cook).collect()];
     face.act(Action::Open(with_cook));
     face.pages.clear();
     face.act(Action::LoadOlder);
     face.act(Action::Open(room("deck")));
-    let oldest = |face: &Face| face.view.conversations[&with_cook].lines.oldest();
+    let oldest = |face: &TestFrontEnd| face.view.conversations[&with_cook].lines.oldest();
     let before = oldest(&face);
     face.page_comes(vec![from_cook(1)]);
     assert_eq!((oldest(&face), before > Some(from_cook(2).key())), (before, true));
@@ -281,7 +285,7 @@ fn older_page_for_inactive_conversation_leaves_no_gap() {
 
 #[test]
 fn scroll_position_survives_many_new_messages() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
     let soup = face.screen().active.unwrap().entries[0].id;
     face.act(Action::MarkRead(soup));
@@ -294,7 +298,7 @@ fn scroll_position_survives_many_new_messages() {
 
 #[test]
 fn returning_after_many_messages_shows_newest() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
@@ -307,7 +311,7 @@ fn returning_after_many_messages_shows_newest() {
 
 #[test]
 fn own_message_accepted_long_ago_leaves_no_gap() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.pages = vec![vec![], vec![from_cook(10)]];
     face.types("/msg cook");
     face.types("is there soup?");
@@ -325,7 +329,7 @@ fn own_message_accepted_long_ago_leaves_no_gap() {
 
 #[test]
 fn short_page_of_long_messages_may_have_older_ones() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     for (length, above) in [(16, HistoryState::Complete), (16_000, HistoryState::Unloaded)] {
         let line = |seq| said_in(&format!("room{length}"), 9, seq, &"x".repeat(length));
         face.last = (1..=18).map(line).collect();
@@ -336,7 +340,7 @@ fn short_page_of_long_messages_may_have_older_ones() {
 
 #[test]
 fn failed_page_is_retried_unless_forbidden() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.pages = vec![vec![], vec![from_cook(2)]];
     face.types("/msg cook");
     face.pages.clear();
@@ -352,7 +356,7 @@ fn failed_page_is_retried_unless_forbidden() {
 
 #[test]
 fn active_conversation_is_retried_with_slow_server() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
     face.pass(10_000);
     assert_eq!(face.reads.len(), 2);

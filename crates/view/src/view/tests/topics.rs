@@ -20,21 +20,21 @@ fn sets(room: &str, at: u64, text: &str) -> Sent {
 }
 
 /// The topic shown after this event arrives.
-fn topic(face: &mut Face, line: Sent) -> String {
+fn topic(face: &mut TestFrontEnd, line: Sent) -> String {
     face.item(Item::Event(Shown { line, late: false }));
     face.screen().active.unwrap().topic
 }
 
 #[test]
 fn newer_topic_applies_and_older_does_not() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     let lines = [sets("deck", 20, "bread"), sets("deck", 10, "late"), sets("deck", 30, "")];
     assert_eq!(lines.map(|line| topic(&mut face, line)), ["bread", "bread", ""]);
 }
 
 #[test]
 fn initial_topic_is_not_overridden_by_older_event() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.last = vec![sets("galley", 20, "soup")];
     face.types("/join galley");
     assert_eq!(topic(&mut face, sets("galley", 10, "late")), "soup");
@@ -44,7 +44,7 @@ fn initial_topic_is_not_overridden_by_older_event() {
 #[test]
 fn server_decides_whether_late_topic_applies() {
     for stands in [sets("deck", 20, "soup"), sets("deck", 10, "late")] {
-        let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+        let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
         face.last = vec![stands.clone()];
         let Some(Body::Topic(set)) = stands.event.body() else { panic!("it sets none") };
         assert_eq!(topic(&mut face, sets("deck", 10, "late")), set.text);
@@ -53,7 +53,7 @@ fn server_decides_whether_late_topic_applies() {
 
 #[test]
 fn topic_set_during_outage_is_fetched() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     face.last = vec![sets("deck", 10, "bread")];
     face.fails_over();
     assert_eq!(face.screen().active.unwrap().topic, "bread");
@@ -61,7 +61,7 @@ fn topic_set_during_outage_is_fetched() {
 
 #[test]
 fn topic_command_shows_author() {
-    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
     (face.topic, face.last) = ("soup", vec![sets("deck", 0, "soup")]);
     face.types("/topic");
     let told = face.lines().pop().map(|(text, _)| text);

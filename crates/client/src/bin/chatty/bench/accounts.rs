@@ -9,23 +9,23 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::Driver;
 use chatty_client::{Cluster, Ticket};
-use chatty_core::chat::features::login::Login;
-use chatty_core::chat::features::register::Register;
+use chatty_core::chat::features::account::login::Login;
+use chatty_core::chat::features::account::register::RegisterAccount;
 use chatty_core::client::{Client, ClientEvent, Command, Config, Roam};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::Plan;
-use super::storm::{self, Arrival, Arrived, Begin};
-use super::way::Way;
+use super::storm::{self, Arrival, ArrivalSender, ClientSetup};
+use super::transport::Connector;
 use crate::Trouble;
-use crate::out::{self, Out};
+use crate::output::printer::{self, Printer};
 
 /// The device name of all accounts. Logins with the same name count as the same device.
 const DEVICE: &str = "bench";
 /// The timeout for each further registration.
-const NEXT_MAX: Duration = Duration::from_secs(60);
+const REGISTER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Accounts that differ only in their number, counted from 0.
 #[derive(Clone, Serialize, Deserialize)]
@@ -52,7 +52,7 @@ impl Accounts {
     /// Returns `count` accounts, from the plan's file or newly registered.
     pub async fn prepare(
         cluster: &Cluster,
-        out: Out,
+        out: Printer,
         plan: &Plan,
         count: usize,
     ) -> Result<Self, Trouble> {
@@ -80,14 +80,19 @@ impl Accounts {
         Login { name, password: Secret::new(password), device: DEVICE.to_owned() }
     }
 
-    async fn register_all(&self, cluster: &Cluster, out: Out, plan: &Plan) -> Result<(), Trouble> {
+    async fn register_all(
+        &self,
+        cluster: &Cluster,
+        out: Printer,
+        plan: &Plan,
+    ) -> Result<(), Trouble> {
         let (began, accounts) = (Instant::now(), self.clone());
         let live = move |begin, arrived| register(accounts.clone(), begin, arrived);
-        out::note(&format!("registering {} accounts: a slow hash for each", self.count));
+        printer::note(&format!("registering {} accounts: a slow hash for each", self.count));
         let plan = Plan { clients: self.count, ..plan.clone() };
-        let mut arrivals = storm::begin(&plan, cluster, Roam::Anywhere, live);
+        let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Anywhere, live);
         for done in 0..self.count {
-            match timeout(NEXT_MAX, arrivals.recv()).await {
+            match timeout(REGISTER_TIMEOUT, arrivals.recv()).await {
                 Ok(Some(Ok(_))) => {}
                 Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
                 Ok(None) | Err(_) => {
@@ -98,7 +103,9 @@ impl Accounts {
         }
         let (accounts, seconds) = (self.count, began.elapsed().as_secs_f64());
         let registered = Registered { kind: "registered", accounts, seconds };
-        out.put(&registered, |_| format!("{accounts} accounts are registered after {seconds:.0} s"))
+        out.print(&registered, |_| {
+            format!("{accounts} accounts are registered after {seconds:.0} s")
+        })
     }
 
     fn write(&self, file: &Path) -> Result<(), Trouble> {
@@ -122,11 +129,11 @@ fn read(file: &Path) -> Result<Option<Accounts>, Trouble> {
 }
 
 /// Registers a guest as the account with the client's number.
-async fn register(accounts: Accounts, begin: Begin, arrived: Arrived) {
-    let Begin { client, config, seed, way, turn: _turn } = begin;
+async fn register(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit: _turn } = begin;
     let mut driver = way.drive(Client::new(config, seed));
     let Login { name, password, device } = accounts.login(client);
-    driver.ask(Ticket(1), &Register { name, password, device });
+    driver.ask(Ticket(1), &RegisterAccount { name, password, device });
     let mut server = String::new();
     let arrival = loop {
         match driver.next().await {
@@ -135,7 +142,7 @@ async fn register(accounts: Accounts, begin: Begin, arrived: Arrived) {
                 break Ok(Arrival { client, server, at: Instant::now(), outage: None });
             }
             ClientEvent::Failed { failure, .. } => break Err(failure.to_string()),
-            ClientEvent::Ended(why) => break Err(ended(why)),
+            ClientEvent::Ended(why) => break Err(describe_end(why)),
             _ => {}
         }
     };
@@ -146,7 +153,7 @@ async fn register(accounts: Accounts, begin: Begin, arrived: Arrived) {
 
 /// Logs in with only a name and a password. Returns the driver and the server's name.
 pub async fn log_in(
-    way: &Way,
+    way: &Connector,
     config: Config,
     seed: u64,
     login: Login,
@@ -156,7 +163,7 @@ pub async fn log_in(
     loop {
         match driver.next().await {
             ClientEvent::Attached(attached) => return Ok((driver, attached.server.to_string())),
-            ClientEvent::Ended(why) => return Err(ended(why)),
+            ClientEvent::Ended(why) => return Err(describe_end(why)),
             // The next server is tried.
             _ => {}
         }
@@ -173,7 +180,7 @@ pub async fn leave(mut driver: Driver) {
 }
 
 /// Describes why a session ended unexpectedly.
-pub fn ended(why: Option<chatty_client::Failure>) -> String {
+pub fn describe_end(why: Option<chatty_client::Failure>) -> String {
     why.map_or_else(|| "the session ended".to_owned(), |why| why.to_string())
 }
 

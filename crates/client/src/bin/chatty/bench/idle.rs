@@ -4,28 +4,28 @@
 use std::time::{Duration, Instant};
 
 use chatty_client::{Cluster, Mode, Ticket};
-use chatty_core::chat::features::mine::Follow;
-use chatty_core::chat::features::people::Watch;
+use chatty_core::chat::features::members::member_list::WatchMembers;
+use chatty_core::chat::features::timeline::conversations::FollowAccount;
 use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Roam};
 use serde::Serialize;
 use tokio::time::timeout;
 
 use super::Plan;
-use super::servers::Running;
-use super::storm::{self, Arrival, Arrived, Begin};
+use super::processes::ServerProcess;
+use super::storm::{self, Arrival, ArrivalSender, ClientSetup};
 use crate::Trouble;
-use crate::out::Out;
+use crate::output::printer::Printer;
 
 /// Clients in each room.
 const PER_ROOM: usize = 20;
 /// The timeout for all clients to attach. After the first 2,000, a server admits 100 new guests per
 /// second.
-const SETUP_MAX: Duration = Duration::from_secs(300);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(300);
 const KIB_PER_MIB: f64 = 1024.0;
 
 /// The memory cost of the clients.
 #[derive(Serialize)]
-struct Idle<'a> {
+struct IdleReport<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     clients: usize,
@@ -36,15 +36,20 @@ struct Idle<'a> {
     each_kib: f64,
 }
 
-pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Result<(), Trouble> {
+pub async fn run(
+    cluster: &Cluster,
+    out: Printer,
+    plan: &Plan,
+    server: &str,
+) -> Result<(), Trouble> {
     let addr = cluster.address_of(server)?;
     let process = match plan.pid {
-        Some(pid) => Running::number(pid),
-        None => Running::find(cluster, server)?,
+        Some(pid) => ServerProcess::from_pid(pid),
+        None => ServerProcess::find(cluster, server)?,
     };
     let before_mib = process.memory()?;
-    let mut arrivals = storm::begin(plan, cluster, Roam::Only(addr), live);
-    let server = storm::all_at_one(plan, &mut arrivals, SETUP_MAX).await?;
+    let mut arrivals = storm::spawn_clients(plan, cluster, Roam::Only(addr), run_client);
+    let server = storm::wait_for_attach(plan, &mut arrivals, SETUP_TIMEOUT).await?;
     // By then the server has freed the memory that it used to admit them.
     match timeout(plan.seconds, arrivals.recv()).await {
         Err(_) => {}
@@ -53,7 +58,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     }
     let with_mib = process.memory()?;
     let clients = f64::from(u32::try_from(plan.clients).unwrap_or(u32::MAX));
-    let idle = Idle {
+    let idle = IdleReport {
         kind: "idle",
         clients: plan.clients,
         through: plan.through.name(),
@@ -62,8 +67,8 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
         with_mib,
         each_kib: (with_mib - before_mib) * KIB_PER_MIB / clients,
     };
-    out.put(&idle, |_| {
-        let Idle { clients, through, each_kib, .. } = &idle;
+    out.print(&idle, |_| {
+        let IdleReport { clients, through, each_kib, .. } = &idle;
         format!(
             "{server} has {with_mib:.1} MiB with {clients} idle clients over {through}, and had {before_mib:.1} \
              before: {each_kib:.1} KiB for each"
@@ -71,8 +76,8 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     })
 }
 
-async fn live(begin: Begin, arrived: Arrived) {
-    let Begin { client, config, seed, way, turn } = begin;
+async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit: turn } = begin;
     let mut driver = way.drive(Client::new(config, seed));
     let (room, mut turn) = (format!("idle-{}", client / PER_ROOM), Some(turn));
     let ask = Ask::Open { room, last: 0, mode: Mode::Watch };
@@ -85,8 +90,8 @@ async fn live(begin: Begin, arrived: Arrived) {
                 continue;
             }
             ClientEvent::Answered { answer: Answer::Opened(opened), .. } => {
-                driver.ask(Ticket(2), &Watch { room: opened.room.id });
-                driver.ask(Ticket(3), &Follow {});
+                driver.ask(Ticket(2), &WatchMembers { room: opened.room.id });
+                driver.ask(Ticket(3), &FollowAccount {});
                 continue;
             }
             ClientEvent::Answered { ticket: Ticket(3), .. } => {

@@ -9,49 +9,63 @@ use chatty_client::Cluster;
 use chatty_core::client::{ClientEvent, Roam};
 
 use super::accounts::{Accounts, log_in};
-use super::servers::Running;
-use super::storm::{self, Arrival, Arrived, Begin, Moved};
-use super::{Plan, death, guesses};
+use super::processes::ServerProcess;
+use super::storm::{self, Arrival, ArrivalSender, ClientSetup, FailoverReport};
+use super::{Plan, failover, password_guessing};
 use crate::Trouble;
-use crate::out::Out;
+use crate::output::printer::Printer;
 
 /// The timeout for the initial logins. The server may have to compute the slow hash of every
 /// password.
-const SETUP_MAX: Duration = Duration::from_secs(600);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
 /// The timeout for all users to log in again.
-const AGAIN_MAX: Duration = Duration::from_secs(180);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(180);
 
-pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Result<(), Trouble> {
+pub async fn run(
+    cluster: &Cluster,
+    out: Printer,
+    plan: &Plan,
+    server: &str,
+) -> Result<(), Trouble> {
     let addr = cluster.address_of(server)?;
     let people = plan.logins.unwrap_or(0);
     let process = match people {
         0 => None,
-        _ => Some(Running::find(cluster, server)?),
+        _ => Some(ServerProcess::find(cluster, server)?),
     };
     // The last account is the target of the guesses.
     let accounts = Accounts::prepare(cluster, out, plan, people + 1).await?;
     let _guessing = match plan.guesses {
         Some(rate) => {
             let whose = accounts.login(people);
-            Some(guesses::run(cluster, out, plan.seconds, (addr.as_str(), whose), rate).await?)
+            Some(
+                password_guessing::run(cluster, out, plan.seconds, (addr.as_str(), whose), rate)
+                    .await?,
+            )
         }
         None => None,
     };
     let Some(process) = process else { return Ok(()) };
 
     let plan = Plan { clients: people, ..plan.clone() };
-    let live = move |begin, arrived| live(accounts.clone(), begin, arrived);
-    let mut arrivals = storm::begin(&plan, cluster, Roam::Only(addr), live);
-    let first = storm::gather(out, &plan, &mut arrivals, SETUP_MAX).await?;
-    let ended = death::of(&process).await?;
-    let back = death::survived(people, &mut arrivals, (first.as_str(), ended), AGAIN_MAX).await?;
-    let moved = Moved::of("logged_in", &back);
-    out.put(&moved, |_| moved.line("have logged in"))
+    let live = move |begin, arrived| run_client(accounts.clone(), begin, arrived);
+    let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Only(addr), live);
+    let first = storm::gather(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
+    let ended = failover::wait_for_exit(&process).await?;
+    let back = failover::wait_for_recovery(
+        people,
+        &mut arrivals,
+        (first.as_str(), ended),
+        RECOVERY_TIMEOUT,
+    )
+    .await?;
+    let moved = FailoverReport::of("logged_in", &back);
+    out.print(&moved, |_| moved.summary("have logged in"))
 }
 
 /// Logs in at the chosen server, then at any server whenever the connection is lost.
-async fn live(accounts: Accounts, begin: Begin, arrived: Arrived) {
-    let Begin { client, mut config, mut seed, way, turn } = begin;
+async fn run_client(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, mut config, mut seed, way, attach_permit: turn } = begin;
     let mut turn = Some(turn);
     loop {
         let came = log_in(&way, config.clone(), seed, accounts.login(client)).await;
@@ -66,14 +80,14 @@ async fn live(accounts: Accounts, begin: Begin, arrived: Arrived) {
             return;
         }
         let Some(mut driver) = driver else { return };
-        while !is_over(&driver.next().await) {}
+        while !is_disconnect(&driver.next().await) {}
         // The driver is dropped, because it would reconnect with its token.
         (config.roam, seed) = (Roam::Anywhere, seed.wrapping_add(1));
     }
 }
 
 /// Whether the event means that an attached client has lost its session.
-const fn is_over(event: &ClientEvent) -> bool {
+const fn is_disconnect(event: &ClientEvent) -> bool {
     matches!(
         event,
         ClientEvent::Lost { .. } | ClientEvent::Unreachable { .. } | ClientEvent::Ended(_)

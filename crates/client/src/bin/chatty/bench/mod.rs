@@ -5,18 +5,18 @@
 //! the program fail. In open loop, a late sender's latency counts from the scheduled send time.
 
 mod accounts;
-mod crowd;
-mod death;
-mod guesses;
+mod resync;
+mod failover;
+mod password_guessing;
 mod idle;
 mod logins;
-mod member;
+mod load_client;
 mod report;
-mod servers;
+mod processes;
 mod storm;
-mod tally;
-mod way;
-mod web;
+mod histogram;
+mod transport;
+mod websocket;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -30,20 +30,20 @@ use tokio::sync::watch;
 
 use crate::Trouble;
 use crate::args::{Safety, seconds};
-use crate::out::{self, Out};
-use member::{Member, MemberReport};
-use servers::Usage;
-use way::{Through, Way};
+use crate::output::printer::{self, Printer};
+use load_client::{ClientReport, LoadClient};
+use processes::Usage;
+use transport::{BenchTransport, Connector};
 
 /// Up to this many clients get a socket each. More clients share sockets.
 const OWN_SOCKETS_MAX: usize = 64;
 /// Clients per shared socket. With hundreds, packets wait for seconds in its buffer, and a
 /// responsive server appears silent.
-const CLIENTS_A_SOCKET: usize = 16;
+const CLIENTS_PER_SOCKET: usize = 16;
 /// The maximum number of shared sockets. The default limit on open files is 1,024.
 const SHARED_SOCKETS_MAX: usize = 512;
 /// The timeout for all clients to attach and open their rooms.
-const SETUP_MAX: Duration = Duration::from_secs(60);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What to measure.
 #[derive(Clone, Debug, clap::Args)]
@@ -83,8 +83,8 @@ pub struct Plan {
     #[arg(long, value_name = "T")]
     threads: Option<usize>,
     /// How the clients connect.
-    #[arg(long, value_enum, default_value_t = Through::Quic)]
-    through: Through,
+    #[arg(long, value_enum, default_value_t = BenchTransport::Quic)]
+    through: BenchTransport,
     /// Measure failover: connect all clients to --server and wait for you to stop it. Reports how long they were
     /// disconnected and which servers they moved to.
     #[arg(long)]
@@ -166,14 +166,14 @@ struct Shared {
     plan: Plan,
     /// Identifies this run, because all runs use the same rooms.
     run: u32,
-    began: Instant,
+    started: Instant,
     ready: AtomicUsize,
     /// When sending starts.
     start: watch::Sender<Option<Instant>>,
     /// How many senders have finished.
     finished: AtomicUsize,
     /// Messages sent to each room.
-    said: Vec<AtomicU64>,
+    sent: Vec<AtomicU64>,
 }
 
 impl Shared {
@@ -182,22 +182,22 @@ impl Shared {
     }
 
     fn micros(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX)
+        u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 }
 
 pub async fn run(
     cluster: &Cluster,
-    out: Out,
+    out: Printer,
     plan: &Plan,
     server: Option<&str>,
 ) -> Result<(), Trouble> {
     plan.check()?;
     let addrs: Vec<String> = cluster.servers.iter().map(|s| s.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };
-    way::allow_files(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
-    if plan.through == Through::Web || plan.guesses.is_some() {
-        web::look(&addrs).await?;
+    transport::raise_file_limit(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
+    if plan.through == BenchTransport::Web || plan.guesses.is_some() {
+        websocket::probe(&addrs).await?;
     }
     let needed = |why: &str| server.ok_or_else(|| Trouble::Usage(why.into()));
     if plan.storm {
@@ -206,7 +206,7 @@ pub async fn run(
     }
     if plan.crowd {
         let server = needed("--crowd needs --server: whose end to wait for")?;
-        return crowd::run(cluster, out, plan, server).await;
+        return resync::run(cluster, out, plan, server).await;
     }
     if plan.idle {
         let server = needed("--idle needs --server: whose memory counts")?;
@@ -220,11 +220,11 @@ pub async fn run(
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         run: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
-        began: Instant::now(),
+        started: Instant::now(),
         ready: AtomicUsize::new(0),
         start: watch::Sender::new(None),
         finished: AtomicUsize::new(0),
-        said: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
+        sent: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
     });
     let threads: Vec<_> = (0..plan.threads())
         .map(|thread| {
@@ -239,7 +239,7 @@ pub async fn run(
     let before = Usage::of(cluster);
     tokio::time::sleep_until((start + plan.warmup + plan.seconds).into()).await;
     let used = Usage::of(cluster).since(&before);
-    let mut reports: Vec<MemberReport> = Vec::new();
+    let mut reports: Vec<ClientReport> = Vec::new();
     for thread in threads {
         match thread.join() {
             Ok(part) => reports.extend(part?),
@@ -256,7 +256,7 @@ async fn wait_ready(shared: &Shared) -> Result<(), Trouble> {
         if ready >= shared.plan.clients {
             return Ok(());
         }
-        if began.elapsed() > SETUP_MAX {
+        if began.elapsed() > SETUP_TIMEOUT {
             let clients = shared.plan.clients;
             return Err(Trouble::Say(format!("only {ready} of {clients} clients are ready")));
         }
@@ -270,14 +270,14 @@ fn run_thread(
     shared: &Arc<Shared>,
     cluster: &Cluster,
     addrs: &[String],
-) -> Result<Vec<MemberReport>, Trouble> {
+) -> Result<Vec<ClientReport>, Trouble> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let trust = Trust::pinned(cluster.authority)?;
         let Plan { clients, through, .. } = shared.plan;
         let shared_sockets = match (through, clients) {
-            (Through::Web, _) | (Through::Quic, 0..=OWN_SOCKETS_MAX) => 0,
-            _ => clients.div_ceil(CLIENTS_A_SOCKET).min(SHARED_SOCKETS_MAX),
+            (BenchTransport::Web, _) | (BenchTransport::Quic, 0..=OWN_SOCKETS_MAX) => 0,
+            _ => clients.div_ceil(CLIENTS_PER_SOCKET).min(SHARED_SOCKETS_MAX),
         };
         let of_this_thread = shared_sockets.div_ceil(shared.plan.threads());
         let endpoints =
@@ -287,14 +287,14 @@ fn run_thread(
         for n in (thread..clients).step_by(shared.plan.threads()) {
             let sockets =
                 endpoints.next().map_or(Sockets::Own, |endpoint| Sockets::Shared(endpoint.clone()));
-            let way = Way { sockets, trust: trust.clone(), door: through.door() };
-            let member = Member::new(n, shared.clone(), cluster, &way, addrs);
+            let way = Connector { sockets, trust: trust.clone(), door: through.door() };
+            let member = LoadClient::new(n, shared.clone(), cluster, &way, addrs);
             tasks.spawn(member.await?.run());
         }
         let mut reports = Vec::new();
         while let Some(report) = tasks.join_next().await {
             reports.push(report?.map_err(|why| {
-                out::complain(&why);
+                printer::print_error(&why);
                 Trouble::Silent
             })?);
         }
@@ -320,7 +320,7 @@ mod tests {
             warmup: Duration::ZERO,
             level: Safety::Replicated,
             threads: Some(1),
-            through: Through::Quic,
+            through: BenchTransport::Quic,
             storm: false,
             crowd: false,
             idle: false,

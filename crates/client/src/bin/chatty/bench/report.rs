@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::Plan;
-use super::member::MemberReport;
-use super::servers::{Process, Usage};
-use super::tally::Histogram;
+use super::histogram::Histogram;
+use super::load_client::ClientReport;
+use super::processes::{ProcessUsage, Usage};
 use crate::Trouble;
-use crate::out::{Out, Paint};
+use crate::output::printer::{Paint, Printer};
 
 #[derive(Serialize)]
 pub struct Latency {
@@ -33,14 +33,14 @@ impl Latency {
     }
 
     /// A human-readable summary.
-    pub fn words(&self) -> String {
+    pub fn summary(&self) -> String {
         let Self { count, p50_ms, p99_ms, max_ms, .. } = self;
         format!("p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms, max {max_ms:.1} ms ({count})")
     }
 }
 
 #[derive(Serialize)]
-struct Found {
+struct BenchReport {
     clients: usize,
     rooms: usize,
     members: usize,
@@ -60,16 +60,21 @@ struct Found {
     lost: u64,
     repeated: u64,
     own_cpu_s: f64,
-    servers: Vec<Process>,
+    servers: Vec<ProcessUsage>,
 }
 
-pub fn print(out: Out, plan: &Plan, reports: &[MemberReport], used: &Usage) -> Result<(), Trouble> {
-    let merged = |part: fn(&MemberReport) -> &Histogram| {
+pub fn print(
+    out: Printer,
+    plan: &Plan,
+    reports: &[ClientReport],
+    used: &Usage,
+) -> Result<(), Trouble> {
+    let merged = |part: fn(&ClientReport) -> &Histogram| {
         let mut sum = Histogram::default();
         reports.iter().for_each(|report| sum.merge(part(report)));
         Latency::of(&sum)
     };
-    let sum = |part: fn(&MemberReport) -> u64| reports.iter().map(part).sum::<u64>();
+    let sum = |part: fn(&ClientReport) -> u64| reports.iter().map(part).sum::<u64>();
     let per_s = |count: u64| {
         let count = f64::from(u32::try_from(count).unwrap_or(u32::MAX));
         count / plan.seconds.as_secs_f64()
@@ -78,13 +83,13 @@ pub fn print(out: Out, plan: &Plan, reports: &[MemberReport], used: &Usage) -> R
     for (why, count) in reports.iter().flat_map(|report| &report.lost_servers) {
         *reasons.entry(why.clone()).or_insert(0) += count;
     }
-    let found = Found {
+    let found = BenchReport {
         clients: plan.clients,
         rooms: plan.rooms,
         members: plan.members(),
         body: plan.body,
         seconds: plan.seconds.as_secs_f64(),
-        said: sum(|report| report.said.values().sum()),
+        said: sum(|report| report.sent.values().sum()),
         acknowledged_per_s: per_s(sum(|report| report.acknowledged)),
         delivered_per_s: per_s(sum(|report| report.delivered)),
         stored: merged(|report| &report.stored),
@@ -99,7 +104,7 @@ pub fn print(out: Out, plan: &Plan, reports: &[MemberReport], used: &Usage) -> R
         own_cpu_s: used.own_cpu_s,
         servers: used.servers.clone(),
     };
-    out.put(&found, |paint| lines(paint, plan, &found))?;
+    out.print(&found, |paint| format_report(paint, plan, &found))?;
     let wrong = [
         (found.lost, "deliveries were lost"),
         (found.repeated, "deliveries were repeated"),
@@ -114,11 +119,11 @@ pub fn print(out: Out, plan: &Plan, reports: &[MemberReport], used: &Usage) -> R
 }
 
 /// Counts the acknowledged messages that a member of their room did not receive.
-fn lost(plan: &Plan, reports: &[MemberReport]) -> u64 {
+fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
     let mut said: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
     let mut open: BTreeSet<(usize, usize, u64)> = BTreeSet::new();
     for report in reports {
-        for (room, count) in &report.said {
+        for (room, count) in &report.sent {
             said.entry(*room).or_default().push((report.client, *count));
         }
         open.extend(report.unanswered.iter().map(|(room, n)| (*room, report.client, *n)));
@@ -127,8 +132,8 @@ fn lost(plan: &Plan, reports: &[MemberReport]) -> u64 {
     for report in reports {
         for room in plan.rooms_of(report.client) {
             for (sender, count) in said.get(&room).into_iter().flatten() {
-                let got = report.got.get(&room).and_then(|got| got.get(sender));
-                let missing = |n: &u64| got.is_none_or(|got| !got.has(*n));
+                let got = report.received_numbers.get(&room).and_then(|got| got.get(sender));
+                let missing = |n: &u64| got.is_none_or(|got| !got.contains(*n));
                 let missing = (0..*count).filter(missing);
                 let acknowledged = missing.filter(|n| !open.contains(&(room, *sender, *n)));
                 lost += acknowledged.count() as u64;
@@ -138,7 +143,7 @@ fn lost(plan: &Plan, reports: &[MemberReport]) -> u64 {
     lost
 }
 
-fn lines(paint: Paint, plan: &Plan, found: &Found) -> String {
+fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
     let how = match plan.window {
         Some(window) => format!("closed loop, {window} outstanding each"),
         None => format!("open loop, {} a second", plan.rate),
@@ -156,7 +161,7 @@ fn lines(paint: Paint, plan: &Plan, found: &Found) -> String {
         "acknowledged {:>10.1} /s\ndelivered    {:>10.1} /s\n",
         found.acknowledged_per_s, found.delivered_per_s
     );
-    text += &paint.quiet("latency, ms             p50      p90      p99      max      count\n");
+    text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
     for (name, latency) in [
         ("stored", &found.stored),
         ("replicated", &found.replicated),
@@ -168,7 +173,7 @@ fn lines(paint: Paint, plan: &Plan, found: &Found) -> String {
             "{name:<18} {p50_ms:>8.2} {p90_ms:>8.2} {p99_ms:>8.2} {max_ms:>8.2} {count:>10}\n"
         );
     }
-    for Process { server, cpu_s, rss_mib } in &found.servers {
+    for ProcessUsage { server, cpu_s, rss_mib } in &found.servers {
         text += &format!("{server:<12} {cpu_s:>8.2} s CPU  {rss_mib:>8.1} MiB resident\n");
     }
     text += &format!("clients      {:>8.2} s CPU\n", found.own_cpu_s);

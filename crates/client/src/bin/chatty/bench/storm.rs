@@ -14,9 +14,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::timeout_at;
 
 use super::Plan;
-use super::way::{Through, Way};
+use super::transport::{BenchTransport, Connector};
 use crate::Trouble;
-use crate::out::Out;
+use crate::output::printer::Printer;
 
 /// Clients per socket: as few as the limit on open files allows with thousands of clients.
 const CLIENTS_PER_SOCKET: usize = 100;
@@ -25,9 +25,9 @@ const ATTACHING: usize = 16;
 /// Clients in each room.
 const PER_ROOM: usize = 20;
 /// The timeout for all clients to attach, both initially and after the failover.
-const SETTLED_MAX: Duration = Duration::from_secs(60);
+const ATTACH_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait for the server to exit.
-pub(super) const END_MAX: Duration = Duration::from_secs(600);
+pub(super) const EXIT_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Reports that a client is attached and has all the state that it needs.
 pub(super) struct Arrival {
@@ -39,18 +39,18 @@ pub(super) struct Arrival {
 }
 
 /// Where clients report their arrival or a fatal error.
-pub(super) type Arrived = mpsc::UnboundedSender<Result<Arrival, String>>;
+pub(super) type ArrivalSender = mpsc::UnboundedSender<Result<Arrival, String>>;
 /// The receiving end of [`ArrivalSender`].
-pub(super) type Arrivals = mpsc::UnboundedReceiver<Result<Arrival, String>>;
+pub(super) type ArrivalReceiver = mpsc::UnboundedReceiver<Result<Arrival, String>>;
 
 /// What a client needs to start.
-pub(super) struct Begin {
+pub(super) struct ClientSetup {
     pub(super) client: usize,
     pub(super) config: Config,
     pub(super) seed: u64,
-    pub(super) way: Way,
+    pub(super) way: Connector,
     /// The client drops this once it has arrived, which lets the next one attach.
-    pub(super) turn: OwnedSemaphorePermit,
+    pub(super) attach_permit: OwnedSemaphorePermit,
 }
 
 #[derive(Serialize)]
@@ -64,7 +64,7 @@ struct Attached<'a> {
 
 /// Where the clients reconnected, and how long that took.
 #[derive(Serialize)]
-pub(super) struct Moved {
+pub(super) struct FailoverReport {
     #[serde(rename = "type")]
     kind: &'static str,
     clients: usize,
@@ -74,7 +74,7 @@ pub(super) struct Moved {
     max_ms: f64,
 }
 
-impl Moved {
+impl FailoverReport {
     /// Builds the report from each client's new server and recovery time.
     pub(super) fn of(kind: &'static str, moves: &BTreeMap<usize, (String, Duration)>) -> Self {
         let mut servers: BTreeMap<String, usize> = BTreeMap::new();
@@ -96,7 +96,7 @@ impl Moved {
     }
 
     /// A human-readable summary of what the clients recovered, where, and how long it took.
-    pub(super) fn line(&self, what: &str) -> String {
+    pub(super) fn summary(&self, what: &str) -> String {
         let Self { clients, p50_ms, p99_ms, max_ms, .. } = self;
         let places: Vec<_> = self.servers.iter().map(|(s, n)| format!("{n} on {s}")).collect();
         format!(
@@ -107,18 +107,23 @@ impl Moved {
     }
 }
 
-pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Result<(), Trouble> {
+pub async fn run(
+    cluster: &Cluster,
+    out: Printer,
+    plan: &Plan,
+    server: &str,
+) -> Result<(), Trouble> {
     let addr = cluster.address_of(server)?;
-    let mut arrivals = begin(plan, cluster, Roam::First(addr), run_client);
-    gather(out, plan, &mut arrivals, SETTLED_MAX).await?;
+    let mut arrivals = spawn_clients(plan, cluster, Roam::First(addr), run_client);
+    gather(out, plan, &mut arrivals, ATTACH_TIMEOUT).await?;
 
     let mut outages: BTreeMap<usize, (String, Duration)> = BTreeMap::new();
-    let mut until = (Instant::now() + END_MAX).into();
+    let mut until = (Instant::now() + EXIT_TIMEOUT).into();
     while outages.len() < plan.clients {
         match timeout_at(until, arrivals.recv()).await {
             Ok(Some(Ok(Arrival { client, server, outage, .. }))) => {
                 if outages.is_empty() {
-                    until = (Instant::now() + SETTLED_MAX).into();
+                    until = (Instant::now() + ATTACH_TIMEOUT).into();
                 }
                 // A client that moves again is counted at its last server, with the sum of its
                 // outages.
@@ -129,31 +134,31 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
             Ok(None) | Err(_) => return Err(incomplete(outages.len(), plan.clients)),
         }
     }
-    let moved = Moved::of("moved", &outages);
-    out.put(&moved, |_| moved.line("have a server"))
+    let moved = FailoverReport::of("moved", &outages);
+    out.print(&moved, |_| moved.summary("have a server"))
 }
 
 /// Waits until all clients are attached to one server, reports that, and returns the server's name.
 pub(super) async fn gather(
-    out: Out,
+    out: Printer,
     plan: &Plan,
-    arrivals: &mut Arrivals,
+    arrivals: &mut ArrivalReceiver,
     within: Duration,
 ) -> Result<String, Trouble> {
     let began = Instant::now();
-    let server = all_at_one(plan, arrivals, within).await?;
+    let server = wait_for_attach(plan, arrivals, within).await?;
     let (clients, seconds) = (plan.clients, began.elapsed().as_secs_f64());
     let attached = Attached { kind: "attached", clients, server: &server, seconds };
-    out.put(&attached, |_| {
+    out.print(&attached, |_| {
         format!("{clients} clients are attached to {server} after {seconds:.1} s; end it now")
     })?;
     Ok(server)
 }
 
 /// Like [`gather`], but prints nothing.
-pub(super) async fn all_at_one(
+pub(super) async fn wait_for_attach(
     plan: &Plan,
-    arrivals: &mut Arrivals,
+    arrivals: &mut ArrivalReceiver,
     within: Duration,
 ) -> Result<String, Trouble> {
     let until = (Instant::now() + within).into();
@@ -180,9 +185,14 @@ pub(super) fn incomplete(count: usize, of: usize) -> Trouble {
 
 /// Runs all clients on worker threads, which stop when the receiver is dropped. `roam` selects
 /// their initial servers.
-pub(super) fn begin<L, F>(plan: &Plan, cluster: &Cluster, roam: Roam, live: L) -> Arrivals
+pub(super) fn spawn_clients<L, F>(
+    plan: &Plan,
+    cluster: &Cluster,
+    roam: Roam,
+    live: L,
+) -> ArrivalReceiver
 where
-    L: Fn(Begin, Arrived) -> F + Clone + Send + 'static,
+    L: Fn(ClientSetup, ArrivalSender) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + Send + 'static,
 {
     let (arrived, arrivals) = mpsc::unbounded_channel();
@@ -200,10 +210,10 @@ fn run_thread<L, F>(
     plan: &Plan,
     cluster: &Cluster,
     roam: &Roam,
-    arrived: &Arrived,
+    arrived: &ArrivalSender,
     live: &L,
 ) where
-    L: Fn(Begin, Arrived) -> F,
+    L: Fn(ClientSetup, ArrivalSender) -> F,
     F: Future<Output = ()> + Send + 'static,
 {
     let clients = async {
@@ -212,7 +222,7 @@ fn run_thread<L, F>(
             servers: cluster.servers.clone(),
             seeds: cluster.seeds.clone(),
             roam: roam.clone(),
-            timing: plan.through.timing(SETTLED_MAX),
+            timing: plan.through.timing(ATTACH_TIMEOUT),
             ..Config::default()
         };
         let mine: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
@@ -221,15 +231,20 @@ fn run_thread<L, F>(
         for together in mine.chunks(CLIENTS_PER_SOCKET) {
             let shared = || Endpoint::client().map(Sockets::Shared);
             let sockets = match plan.through {
-                Through::Quic => shared().map_err(|error| error.to_string())?,
-                Through::Web => Sockets::Own,
+                BenchTransport::Quic => shared().map_err(|error| error.to_string())?,
+                BenchTransport::Web => Sockets::Own,
             };
-            let way = Way { sockets, trust: trust.clone(), door: plan.through.door() };
+            let way = Connector { sockets, trust: trust.clone(), door: plan.through.door() };
             for client in together {
                 let seed = chatty_client::chat::seed().map_err(|error| error.to_string())?;
                 let turn = turns.clone().acquire_owned().await.map_err(|e| e.to_string())?;
-                let begin =
-                    Begin { client: *client, config: config.clone(), seed, way: way.clone(), turn };
+                let begin = ClientSetup {
+                    client: *client,
+                    config: config.clone(),
+                    seed,
+                    way: way.clone(),
+                    attach_permit: turn,
+                };
                 tokio::spawn(live(begin, arrived.clone()));
             }
         }
@@ -247,8 +262,8 @@ fn run_thread<L, F>(
     }
 }
 
-async fn run_client(begin: Begin, arrived: Arrived) {
-    let Begin { client, config, seed, way, turn } = begin;
+async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit: turn } = begin;
     let mut driver = way.drive(Client::new(config, seed));
     let mut turn = Some(turn);
     let room = format!("storm-{}", client / PER_ROOM);

@@ -3,10 +3,10 @@
 //! Only a command changes the active conversation. A room that closed or could not be joined stays active, so that
 //! messages for it are rejected and never go elsewhere.
 
-use chatty_client::{Failure, Target, safe};
+use chatty_client::{Failure, Target, sanitize};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::by_id;
-use chatty_core::types::name::fold;
+use chatty_core::types::strings::name::fold;
 
 /// The error for a message while no conversation is active.
 pub const NO_ROOM: &str = "you are in no room; /join ROOM first";
@@ -136,12 +136,13 @@ impl Conversations {
             Active::None => Err(NO_ROOM.to_owned()),
             Active::Room(name, Access::Open) => Ok(Target::Room(name.clone())),
             Active::Room(name, Access::Closed) => {
-                let name = safe::one_line(name);
+                let name = sanitize::one_line(name);
                 Err(format!("you are not in {name}; /join {name} to go back, or another room"))
             }
-            Active::Room(name, Access::Forbidden) => {
-                Err(format!("you are not in {}; go to another room first", safe::one_line(name)))
-            }
+            Active::Room(name, Access::Forbidden) => Err(format!(
+                "you are not in {}; go to another room first",
+                sanitize::one_line(name)
+            )),
             Active::Direct(nick, found) => match found {
                 Some(Ok(account)) => Ok(Target::Account(*account)),
                 Some(Err(reason)) => Err(format!("{reason} (/dm {nick} asks again)")),

@@ -1,10 +1,10 @@
 //! Formats output lines as coloured spans.
 
-use chatty_client::{Failure, Message, safe};
+use chatty_client::{Failure, Message, sanitize};
 use chatty_core::session::id_and_name;
 
-use crate::clock::{moment, now_ms};
-use crate::out::colour_of;
+use crate::output::clock::{format_time, now_ms};
+use crate::output::printer::colour_of;
 
 pub const DIM: &str = "2";
 const RED: &str = "31";
@@ -33,12 +33,12 @@ pub fn error(text: impl Into<String>) -> Vec<Span> {
 
 /// A nickname in its own colour.
 pub fn name(nick: &str) -> Span {
-    Span::new(colour_of(nick), safe::one_line(nick))
+    Span::new(colour_of(nick), sanitize::one_line(nick))
 }
 
 /// The display name of a room, without the ID that may qualify it.
 pub fn room_name(room: &str) -> String {
-    safe::one_line(id_and_name(room).1)
+    sanitize::one_line(id_and_name(room).1)
 }
 
 /// How an error about a message starts.
@@ -48,7 +48,7 @@ pub const fn failure_prefix(failure: &Failure) -> &'static str {
 
 /// The start of a text.
 pub fn excerpt(text: &str) -> String {
-    let text = safe::one_line(text);
+    let text = sanitize::one_line(text);
     match text.char_indices().nth(30) {
         Some((at, _)) => format!("{}…", text.get(..at).unwrap_or_default()),
         None => text,
@@ -63,23 +63,23 @@ pub enum RoomLabel {
 }
 
 pub fn message(message: &Message, label: RoomLabel) -> Vec<Span> {
-    let mut line = vec![Span::new(DIM, moment(message.time_ms) + " ")];
+    let mut line = vec![Span::new(DIM, format_time(message.time_ms) + " ")];
     if label == RoomLabel::Shown {
-        line.push(Span::new("36", format!("{} ", safe::one_line(&message.room))));
+        line.push(Span::new("36", format!("{} ", sanitize::one_line(&message.room))));
     }
     line.push(name(&message.nick));
-    line.push(Span::new("", format!(": {}", safe::one_line(&message.text))));
+    line.push(Span::new("", format!(": {}", sanitize::one_line(&message.text))));
     line
 }
 
 /// An outgoing message. The nickname is empty until a server has responded.
 pub fn own_message(nick: &str, recipient: Option<&str>, text: &str) -> Vec<Span> {
-    let mut line = vec![Span::new(DIM, moment(now_ms()) + " ")];
+    let mut line = vec![Span::new(DIM, format_time(now_ms()) + " ")];
     line.extend(
-        recipient.map(|recipient| Span::new("36", format!("@{} ", safe::one_line(recipient)))),
+        recipient.map(|recipient| Span::new("36", format!("@{} ", sanitize::one_line(recipient)))),
     );
     line.push(name(if nick.is_empty() { "you" } else { nick }));
-    line.push(Span::new("", format!(": {}", safe::one_line(text))));
+    line.push(Span::new("", format!(": {}", sanitize::one_line(text))));
     line
 }
 

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
-use crate::out::{self, Paint, unacknowledged};
+use crate::output::printer::{self, Paint, unacknowledged};
 use conversations::NO_ROOM;
 use parser::Command;
 use session::{Rejected, Session};
@@ -61,7 +61,7 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let (read, mut input) = mpsc::channel(1);
-    tokio::spawn(crate::lines::read(LINE_BYTES_MAX, read));
+    tokio::spawn(crate::commands::line_reader::read(LINE_BYTES_MAX, read));
     let mut tick = tokio::time::interval(TICK);
     let mut exit_by: Option<Instant> = None;
     let mut failed = false;
@@ -128,7 +128,7 @@ fn print(session: &mut Session) -> Result<(), Trouble> {
     let paint = Paint::of_stdout();
     while let Some(line) = session.output.pop_front() {
         let text: String = line.iter().map(|span| paint.text(span.colour, &span.text)).collect();
-        out::print(&text)?;
+        printer::print(&text)?;
     }
     Ok(())
 }

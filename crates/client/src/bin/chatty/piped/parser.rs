@@ -3,7 +3,7 @@
 //! This is the released grammar that scripts depend on, and it differs from `chatty_view::grammar`: a lone `#tea` is
 //! a message, `/etc` is an unknown command, trailing spaces are kept, and `/history` exists.
 
-use chatty_view::grammar::split;
+use chatty_view::commands::grammar::split;
 
 /// A parsed input line.
 #[derive(Clone, Debug, PartialEq, Eq)]

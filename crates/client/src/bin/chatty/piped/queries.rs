@@ -1,11 +1,11 @@
 //! Commands that query the cluster and return lines to print.
 
-use chatty_client::{Chat, Cluster, Failure, Message, safe};
+use chatty_client::{Chat, Cluster, Failure, Message, sanitize};
 use chatty_core::event::Rank;
 use chatty_core::session::Code;
 
 use super::format::{DIM, RoomLabel, Span, info, message, name, room_name};
-use crate::out;
+use crate::output::printer;
 
 pub async fn rooms(chat: &Chat) -> Result<Vec<Vec<Span>>, Failure> {
     let rooms = chat.rooms().await?;
@@ -13,13 +13,13 @@ pub async fn rooms(chat: &Chat) -> Result<Vec<Vec<Span>>, Failure> {
         return Ok(vec![info("there are no rooms yet: /join ROOM makes one")]);
     }
     let line = |room: chatty_core::session::RoomInfo| {
-        let people = out::count(room.participants.into(), "person", "people");
-        let counts = format!("  {people}, {}", out::messages(room.messages));
+        let people = printer::count(room.participants.into(), "person", "people");
+        let counts = format!("  {people}, {}", printer::messages(room.messages));
         let topic = match room.topic.as_str() {
             "" => String::new(),
-            topic => format!("  {}", safe::one_line(topic)),
+            topic => format!("  {}", sanitize::one_line(topic)),
         };
-        let room = Span::new("36", safe::one_line(&room.name));
+        let room = Span::new("36", sanitize::one_line(&room.name));
         vec![room, Span::new(DIM, counts), Span::new("", topic)]
     };
     Ok(rooms.into_iter().map(line).collect())
@@ -68,6 +68,6 @@ async fn pinned(chat: &Chat, room: &str) -> Result<Vec<Vec<Span>>, Failure> {
 }
 
 pub async fn status(cluster: &Cluster) -> Vec<Vec<Span>> {
-    let texts = crate::status::texts(cluster).await;
+    let texts = crate::commands::status::texts(cluster).await;
     texts.iter().flat_map(|text| text.lines()).map(|line| vec![Span::new("", line)]).collect()
 }

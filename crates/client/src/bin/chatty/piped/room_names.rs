@@ -4,7 +4,7 @@
 use chatty_client::{Chat, Failure};
 use chatty_core::id::RoomId;
 use chatty_core::session::{by_id, id_and_name};
-use chatty_core::types::name::fold;
+use chatty_core::types::strings::name::fold;
 
 /// A room's ID and current name.
 pub type RoomName = (RoomId, String);

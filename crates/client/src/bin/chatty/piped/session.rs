@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;
 
 use chatty_client::{
-    Chat, Cluster, Failure, Level, LostWhy, Message, MessageState, Target, Ticket, safe,
+    Chat, Cluster, Failure, Level, LostWhy, Message, MessageState, Target, Ticket, sanitize,
 };
 use chatty_core::id::AccountId;
 use chatty_core::session::{RoomOpened, id_and_name};
@@ -24,8 +24,8 @@ use super::outage::Outage;
 use super::queries;
 use super::room_names::RoomName;
 use super::users::{User, Users};
-use crate::out;
-use crate::tail::Marks;
+use crate::commands::tail::Marks;
+use crate::output::printer;
 
 /// Backpressure: reading pauses at this many unacknowledged messages. That is twice the number in flight to a
 /// server, and half of what `echoes.rs` remembers.
@@ -192,11 +192,11 @@ impl Session {
                     Failure::Refused(..) => self.conversations.forbid(id),
                     _ => self.conversations.closed(id),
                 }
-                self.line(error(safe::one_line(&failure.to_string())));
+                self.line(error(sanitize::one_line(&failure.to_string())));
             }
             Outcome::Resolved(found) => match found {
                 Ok(room) => self.leave(room),
-                Err(failure) => self.line(error(safe::one_line(&failure.to_string()))),
+                Err(failure) => self.line(error(sanitize::one_line(&failure.to_string()))),
             },
             Outcome::Left(room, Ok(())) => {
                 let (id, name) = id_and_name(&room);
@@ -215,12 +215,12 @@ impl Session {
                 self.remember(user.account, None, &user.nick);
             }
             Outcome::Found(Err(failure)) => {
-                self.line(error(safe::one_line(&failure.to_string())));
+                self.line(error(sanitize::one_line(&failure.to_string())));
                 self.conversations.set_account(Err(failure));
             }
             Outcome::Lines(Ok(lines)) => self.output.extend(lines),
             Outcome::Left(_, Err(failure)) | Outcome::Lines(Err(failure)) => {
-                self.line(error(safe::one_line(&failure.to_string())));
+                self.line(error(sanitize::one_line(&failure.to_string())));
             }
         }
         self.pending -= 1;
@@ -244,12 +244,12 @@ impl Session {
         }
         let (chat, joined) = (self.chat.clone(), self.conversations.qualified(&room));
         self.lines(async move { queries::pins_on_joining(&chat, &joined).await });
-        let room = safe::one_line(&room);
+        let room = sanitize::one_line(&room);
         self.line(info(match opened.room.topic.as_str() {
             "" => format!("you are in {room}"),
-            topic => format!("you are in {room}: {}", safe::one_line(topic)),
+            topic => format!("you are in {room}: {}", sanitize::one_line(topic)),
         }));
-        if let Some(reason) = out::incomplete_line(opened.complete, &opened.unreachable) {
+        if let Some(reason) = printer::incomplete_line(opened.complete, &opened.unreachable) {
             self.line(info(reason));
         }
     }
@@ -278,7 +278,7 @@ impl Session {
             all.into_iter().collect::<Vec<_>>().join(", ")
         };
         if let Some(news) = self.outage.poll(Instant::now(), &state, tried) {
-            self.line(info(safe::one_line(&news)));
+            self.line(info(sanitize::one_line(&news)));
         }
         self.marks.report(&self.chat);
     }

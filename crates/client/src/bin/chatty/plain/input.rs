@@ -8,8 +8,8 @@ use chatty_client::chat::accounts::Secret;
 use tokio::task::JoinHandle;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::password::Passwords;
-use crate::{Trouble, out};
+use crate::commands::password_input::PasswordSource;
+use crate::{Trouble, output::printer};
 
 /// The terminal's line buffer, including the newline. It silently drops the rest of a longer line.
 const LINE_BYTES_MAX: usize = 4096;
@@ -80,8 +80,8 @@ fn read(prompt: Prompt) -> io::Result<Input> {
             io::stdin().lock().take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut bytes)?;
             return Ok(decode(&bytes));
         }
-        Prompt::Password => Passwords::Person.next("Password").map_err(|_| Trouble::Silent),
-        Prompt::NewPassword => Passwords::Person.next_new("New password"),
+        Prompt::Password => PasswordSource::Prompt.next("Password").map_err(|_| Trouble::Silent),
+        Prompt::NewPassword => PasswordSource::Prompt.next_new("New password"),
     };
     Ok(match password {
         Ok(password) => Input::Password(password),
@@ -107,7 +107,7 @@ pub fn erase_echo(line: &str) -> Result<(), Trouble> {
         return Ok(());
     }
     // Move up over the line's rows, then erase to the end of the screen.
-    out::print(&format!("\x1b[{}F\x1b[J(hidden)", line.width().div_ceil(columns)))
+    printer::print(&format!("\x1b[{}F\x1b[J(hidden)", line.width().div_ceil(columns)))
 }
 
 #[cfg(test)]

@@ -10,19 +10,19 @@ use std::time::{Duration, Instant};
 
 use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
-use chatty_view::affairs::errands::Errand;
-use chatty_view::grammar::{Said, parse, password_at, split};
+use chatty_view::account::user_commands::AccountCommand;
+use chatty_view::commands::grammar::{ParsedInput, parse, password_at, split};
 use chatty_view::{
     Action, ConnectionState, EntryId, HistoryState, Notification, Snapshot, Viewport, Visibility,
-    confirm,
+    commands::confirm,
 };
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep_until;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
-use crate::out::{self, Paint, unacknowledged};
-use crate::terminal::ALONE_AFTER;
+use crate::output::printer::{self, Paint, unacknowledged};
+use crate::terminal::IDLE_AFTER;
 use input::{Input, Prompt, Reader};
 use transcript::Transcript;
 
@@ -104,7 +104,7 @@ impl Session {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
         let mut hangup = signal(SignalKind::hangup())?;
-        out::print(GREETING)?;
+        printer::print(GREETING)?;
         let mut print_at = Instant::now();
         loop {
             if self.early_line.is_none() && !self.is_quitting {
@@ -145,7 +145,7 @@ impl Session {
 
     fn tick(&mut self) -> Result<(), Trouble> {
         self.view.tick();
-        if !self.is_idle && self.last_input.elapsed() >= ALONE_AFTER {
+        if !self.is_idle && self.last_input.elapsed() >= IDLE_AFTER {
             self.is_idle = true;
             self.view.set_visibility(Visibility::Hidden);
         }
@@ -167,8 +167,10 @@ impl Session {
         let draft = self.view.draft();
         match parse(draft) {
             _ if !draft.ends_with(' ') => None,
-            Said::Register(_, None) => Some(Prompt::NewPassword),
-            Said::Login(_, None) | Said::Errand(Errand::Password(None)) => Some(Prompt::Password),
+            ParsedInput::Register(_, None) => Some(Prompt::NewPassword),
+            ParsedInput::Login(_, None) | ParsedInput::Account(AccountCommand::Password(None)) => {
+                Some(Prompt::Password)
+            }
             _ => None,
         }
     }
@@ -197,11 +199,11 @@ impl Session {
                 self.submit(format!("{}{}", self.view.draft(), password.reveal()))
             }
             // The prompt is out of date, so the password must not be submitted as a message.
-            Input::Password(_) => out::print("Cancelled."),
+            Input::Password(_) => printer::print("Cancelled."),
             Input::Cancelled(reason) => {
                 // An empty line also abandons a password change.
                 self.submit(String::new())?;
-                out::print(&reason)
+                printer::print(&reason)
             }
             Input::End => {
                 self.quit();
@@ -212,7 +214,7 @@ impl Session {
 
     fn on_line(&mut self, line: String) -> Result<(), Trouble> {
         let command = parse(&line);
-        if command == Said::Quit {
+        if command == ParsedInput::Quit {
             self.quit();
             return Ok(());
         }
@@ -222,11 +224,11 @@ impl Session {
         }
         let draft = self.view.draft().to_owned();
         if needs_confirmation(&draft) && line != draft {
-            if command == Said::Nothing {
+            if command == ParsedInput::Nothing {
                 return self.submit(draft);
             }
             self.view.act(Action::SetDraft(String::new()));
-            out::print("Cancelled.")?;
+            printer::print("Cancelled.")?;
             // An answer such as "no" is not a message.
             if !line.starts_with('/') {
                 return Ok(());
@@ -236,7 +238,7 @@ impl Session {
             return self.request_history(count);
         }
         match command {
-            Said::Nothing => Ok(()),
+            ParsedInput::Nothing => Ok(()),
             command if lacks_password(&command) => {
                 self.view.act(Action::SetDraft(format!("{} ", line.trim_end())));
                 Ok(())
@@ -253,13 +255,13 @@ impl Session {
             return Ok(());
         }
         if needs_confirmation(&line) {
-            return out::print("To cancel, type no.");
+            return printer::print("To cancel, type no.");
         }
         // The view keeps a refused line for editing, which is not possible here.
         self.view.act(Action::SetDraft(String::new()));
         match self.view.snapshot(&Viewport::default()).active {
             Some(active) if active.is_draft_pending => {
-                out::print("! Not sent: too many lines are waiting for the server.")
+                printer::print("! Not sent: too many lines are waiting for the server.")
             }
             _ => Ok(()),
         }
@@ -269,7 +271,9 @@ impl Session {
         let count = if count.is_empty() { Some(HISTORY_DEFAULT) } else { count.parse().ok() };
         match count.filter(|count| (1..=HISTORY_MAX).contains(count)) {
             Some(count) => self.history = Some(HistoryRequest { count, loaded: None }),
-            None => out::print(&format!("! Usage: /history [N], with N from 1 to {HISTORY_MAX}."))?,
+            None => {
+                printer::print(&format!("! Usage: /history [N], with N from 1 to {HISTORY_MAX}."))?
+            }
         }
         Ok(())
     }
@@ -305,7 +309,7 @@ impl Session {
         let history = self.history.take().map(|request| request.count);
         let notifications = std::mem::take(&mut self.notifications);
         for line in self.transcript.update(&snapshot, &notifications, history) {
-            out::print(&line)?;
+            printer::print(&line)?;
         }
         let last = snapshot.active.and_then(|active| active.entries.last().map(|entry| entry.id));
         if let Some(last) = last.filter(|last| self.marked_read != Some(*last)) {
@@ -317,8 +321,8 @@ impl Session {
 }
 
 /// Whether this is `/login NAME` or `/register NAME` without the password.
-const fn lacks_password(command: &Said) -> bool {
-    matches!(command, Said::Login(_, None) | Said::Register(_, None))
+const fn lacks_password(command: &ParsedInput) -> bool {
+    matches!(command, ParsedInput::Login(_, None) | ParsedInput::Register(_, None))
 }
 
 /// Whether the view keeps this draft in order to ask for confirmation.

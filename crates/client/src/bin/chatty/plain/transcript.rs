@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_client::safe::one_line;
-use chatty_view::grammar::password_at;
+use chatty_client::sanitize::one_line;
+use chatty_view::commands::grammar::password_at;
 use chatty_view::{
     ActiveConversation, ConnectionState, ConversationId, DeliveryState, EntryId, EntryKind,
     Notification, Snapshot, TimelineEntry,
 };
 
-use crate::clock::{moment, now_ms};
-use crate::out::Paint;
+use crate::output::clock::{format_time, now_ms};
+use crate::output::printer::Paint;
 
 /// An outage is reported after this long. Most failovers are quicker.
 const OUTAGE_REPORT_MS: u64 = 2000;
@@ -207,13 +207,13 @@ fn label(id: ConversationId, name: &str) -> String {
 /// A user's message is always one line, so that it can't imitate other output.
 fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
     let text = entry.plain_text();
-    let time = paint.quiet(&moment(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
+    let time = paint.dim(&format_time(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
     let nick = entry.author.as_ref().map(|author| author.nick.as_str());
     let nick = paint.nick(nick.filter(|nick| !nick.is_empty()).unwrap_or("you"));
     vec![match entry.kind {
         EntryKind::Info => return text.lines().map(one_line).collect(),
         EntryKind::Error => format!("! {}", one_line(&text)),
-        EntryKind::Event => format!("{time} {}", paint.quiet(&one_line(&text))),
+        EntryKind::Event => format!("{time} {}", paint.dim(&one_line(&text))),
         EntryKind::Emote => format!("{time} * {nick} {}", one_line(&text)),
         EntryKind::Notice => format!("{time} Notice from {nick}: {}", one_line(&text)),
         _ => format!("{time} {nick}: {}", one_line(&text)),

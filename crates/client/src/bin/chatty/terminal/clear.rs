@@ -17,13 +17,13 @@ impl Cleared {
     }
 
     /// Whether the cleared conversation is the active one.
-    pub fn is_front(&self, screen: &Snapshot) -> bool {
+    pub fn is_active(&self, screen: &Snapshot) -> bool {
         screen.active.as_ref().is_some_and(|front| front.id == self.conv)
     }
 
     /// Removes the hidden entries from a snapshot, leaving those that arrived since.
     pub fn hide(&self, screen: &mut Snapshot) {
-        if !self.is_front(screen) {
+        if !self.is_active(screen) {
             return;
         }
         let Some(front) = &mut screen.active else { return };

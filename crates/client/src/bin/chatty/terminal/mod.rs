@@ -18,29 +18,13 @@ macro_rules! fixture {
     (@value $field:ident $value:expr) => { $value };
 }
 
-mod attention;
+pub(crate) mod platform;
 mod clear;
-mod complete;
-mod crowd;
+pub(crate) mod input;
+pub(crate) mod widgets;
 mod draw;
-mod editor;
-mod foot;
-mod ground;
-mod head;
-mod help;
-mod input;
-mod jump;
-mod keys;
-mod lines;
-mod links;
-mod list;
-mod mouse;
-mod notify;
-mod own;
-mod pick;
-mod scroll;
+mod state;
 mod theme;
-mod tty;
 mod wrap;
 
 use std::io::{BufWriter, Stdout, Write as _};
@@ -58,32 +42,35 @@ use tokio::time::sleep_until;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
-use crate::out::unacknowledged;
-pub use attention::ALONE_AFTER;
-use attention::Attention;
+use crate::output::printer::unacknowledged;
 use clear::Cleared;
-use complete::Completion;
-use editor::Editor;
-use ground::Listener;
-use help::Help;
-use jump::Jump;
-use keys::Leaving;
-use notify::Notifier;
-use own::{Boxed, Drawn, Focus, New, Own, Place, Sides, Zone};
-use theme::{Links, Theme};
-use tty::{Signals, Told, Tty};
+use input::completion::Completion;
+use input::editor::Editor;
+use input::keys::QuitPrompt;
+use input::switcher::Switcher;
+use platform::background::ResponseFilter;
+use platform::focus::FocusTracker;
+pub use platform::focus::IDLE_AFTER;
+use platform::notifications::Notifier;
+use platform::tty::{SignalEvent, Signals, Tty};
+use state::{
+    ComposerLayout, Focus, FrameLayout, LocalZone, ScrollPosition, Sidebars, UiState,
+    UnreadPosition,
+};
+use theme::{HyperlinkMode, Theme};
+use widgets::help::Help;
 
 /// The timeout of a request.
-const PATIENCE: Duration = Duration::from_secs(15);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for unacknowledged messages when quitting.
-const GOODBYE: Duration = Duration::from_secs(3);
+const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The minimum interval between frames for updates from the servers. Key presses are drawn
 /// immediately.
-const FRAME: Duration = Duration::from_millis(25);
+const FRAME_INTERVAL: Duration = Duration::from_millis(25);
 /// How often the time-dependent parts are redrawn.
 const TICK: Duration = Duration::from_secs(1);
 /// How many updates are handled before input is checked again.
-const NEWS_AT_ONCE: usize = 256;
+const UPDATES_PER_BATCH: usize = 256;
 /// The output buffer's size. A coloured frame usually fits and is written in one piece, which
 /// avoids tearing.
 const FRAME_BYTES: usize = 64 * 1024;
@@ -91,53 +78,53 @@ const FRAME_BYTES: usize = 64 * 1024;
 const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
 const END_FRAME: &[u8] = b"\x1b[?2026l";
 /// How many composer rows to lay out. As many as fit are drawn.
-const BOX_ROWS: usize = 8;
+const COMPOSER_ROWS: usize = 8;
 
 /// Runs the interface until the user quits.
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
-    let mut options = args.options(Answers::Anywhere, PATIENCE)?;
+    let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
     let view = ViewSession::start(cluster, options).await?;
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
-    let keys = tty::events();
-    let theme = Theme::told(|name| std::env::var(name).ok());
+    let keys = platform::tty::events();
+    let theme = Theme::from_env(|name| std::env::var(name).ok());
     let area = window();
     let options = TerminalOptions { viewport: ratatui::Viewport::Fixed(area) };
     let screen = CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, std::io::stdout()));
     let terminal = Terminal::with_options(screen, options)?;
-    if !theme.names.is_empty() && theme.links == Links::Told {
-        tell(ground::QUESTION)?;
+    if !theme.names.is_empty() && theme.links == HyperlinkMode::Osc8 {
+        write_raw(platform::background::QUERY)?;
     }
-    let mut session = Session {
+    let mut session = TerminalApp {
         view,
         tty,
         terminal,
         area,
         theme,
-        zone: Zone::here(),
+        zone: LocalZone::system(),
         notifier: Notifier::of_terminal(),
-        listener: Listener::default(),
-        attention: Attention::new(Instant::now()),
+        response_filter: ResponseFilter::default(),
+        focus_tracker: FocusTracker::new(Instant::now()),
         editor: Editor::default(),
         completion: None,
-        jump: None,
+        switcher: None,
         help: None,
-        sides: Sides::Shown,
-        focus: Focus::Box,
-        leaving: Leaving::No,
-        upto: None,
+        sidebars: Sidebars::Shown,
+        focus: Focus::Composer,
+        quit_prompt: QuitPrompt::No,
+        scroll_position: None,
         cleared: None,
         list_from: None,
-        seen: None,
-        seeks_new: false,
-        knows_new: None,
-        drawn: Drawn::default(),
+        marked_read: None,
+        seeks_unread: false,
+        shown_unread: None,
+        drawn: FrameLayout::default(),
         drawn_at: Instant::now(),
-        goes_at: None,
+        quit_deadline: None,
     };
     let ended = session.run(keys, &mut signals).await;
-    let Session { view, tty, .. } = session;
+    let TerminalApp { view, tty, .. } = session;
     drop(tty);
     let (unanswered, kept) = view.unacknowledged();
     view.close().await;
@@ -148,46 +135,46 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     }
 }
 
-struct Session {
+struct TerminalApp {
     view: ViewSession,
     tty: Tty,
     terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
     area: Rect,
     theme: Theme,
-    zone: Zone,
+    zone: LocalZone,
     notifier: Notifier,
     /// Filters the terminal's responses out of the input.
-    listener: Listener,
-    attention: Attention,
+    response_filter: ResponseFilter,
+    focus_tracker: FocusTracker,
     editor: Editor,
     /// The Tab completion in progress.
     completion: Option<Completion>,
-    jump: Option<Jump>,
+    switcher: Option<Switcher>,
     help: Option<Help>,
-    sides: Sides,
+    sidebars: Sidebars,
     focus: Focus,
-    leaving: Leaving,
+    quit_prompt: QuitPrompt,
     /// The scroll position. `None` follows the newest entry.
-    upto: Option<Place>,
+    scroll_position: Option<ScrollPosition>,
     /// What `/clear` hides while the view follows the newest entry.
     cleared: Option<Cleared>,
     /// The wheel's scroll offset in the conversation list, valid while this conversation is active.
     list_from: Option<(ConversationId, usize)>,
     /// The bottom entry that was last reported to the view as read.
-    seen: Option<EntryId>,
+    marked_read: Option<EntryId>,
     /// Whether to scroll to the first unread entry once it is loaded.
-    seeks_new: bool,
+    seeks_unread: bool,
     /// The first unread entry, once it has been on the screen.
-    knows_new: Option<EntryId>,
-    drawn: Drawn,
+    shown_unread: Option<EntryId>,
+    drawn: FrameLayout,
     drawn_at: Instant,
     /// Set when the user quits. Their messages may still be acknowledged until then.
-    goes_at: Option<Instant>,
+    quit_deadline: Option<Instant>,
 }
 
 /// How soon to redraw.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Due {
+enum RedrawUrgency {
     /// Only the time has changed.
     Tick,
     /// With the next batched frame.
@@ -196,51 +183,51 @@ enum Due {
     Now,
 }
 
-impl Session {
+impl TerminalApp {
     /// Runs the event loop. Returns the reason if the session ended without the user quitting.
     async fn run(
         &mut self,
         mut keys: mpsc::Receiver<Event>,
         signals: &mut Signals,
     ) -> Result<Option<String>, Trouble> {
-        let mut due = Due::Now;
+        let mut due = RedrawUrgency::Now;
         loop {
-            if due == Due::Now {
+            if due == RedrawUrgency::Now {
                 self.draw()?;
-                due = Due::Tick;
+                due = RedrawUrgency::Tick;
             }
-            let wait = if due == Due::Soon { FRAME } else { TICK };
+            let wait = if due == RedrawUrgency::Soon { FRAME_INTERVAL } else { TICK };
             let mut at = self.drawn_at + wait;
-            if let Some(goes_at) = self.goes_at {
+            if let Some(goes_at) = self.quit_deadline {
                 if self.view.is_all_sent() || goes_at <= Instant::now() {
                     self.view.act(Action::Quit);
-                    self.goes_at = None;
+                    self.quit_deadline = None;
                 } else {
                     at = at.min(goes_at);
                 }
             }
             tokio::select! { biased;
                            told = signals.next() => match told {
-                               Told::End => return Ok(None),
-                               Told::Suspend => due = self.suspend()?,
-                               Told::Resumed => due = self.resume()?,
+                               SignalEvent::Quit => return Ok(None),
+                               SignalEvent::Suspend => due = self.suspend()?,
+                               SignalEvent::Resumed => due = self.resume()?,
                            },
                            event = keys.recv() => {
                                let Some(event) = event else { return Ok(None) };
-                               due = due.max(self.hear(event)?);
+                               due = due.max(self.handle_input(event)?);
                                while let Ok(event) = keys.try_recv() {
-                                   due = due.max(self.hear(event)?);
+                                   due = due.max(self.handle_input(event)?);
                                }
                            }
                            news = self.view.next() => {
                                let mut next = Some(news);
-                               for _ in 0..NEWS_AT_ONCE {
+                               for _ in 0..UPDATES_PER_BATCH {
                                    match next {
                                        Some(Update::Ended(why)) => return Ok(why),
-                                       Some(Update::Notification(call)) => self.call(&call)?,
+                                       Some(Update::Notification(call)) => self.notify(&call)?,
                                        Some(Update::Changed) => {
                                            self.view.offer_password();
-                                           due = due.max(Due::Soon);
+                                           due = due.max(RedrawUrgency::Soon);
                                        }
                                        Some(_) => {}
             None => break,
@@ -250,67 +237,72 @@ impl Session {
                            }
                            () = sleep_until(at.into()) => {
                                self.view.tick();
-                               due = Due::Now;
+                               due = RedrawUrgency::Now;
                            }
                        }
         }
     }
 
-    fn call(&mut self, call: &chatty_view::Notification) -> Result<(), Trouble> {
-        let front = self.look(0).active.map(|front| front.id);
+    fn notify(&mut self, call: &chatty_view::Notification) -> Result<(), Trouble> {
+        let front = self.snapshot(0).active.map(|front| front.id);
         let title = match call.conversation {
             ConversationId::Room(_) => format!("{} in {}", call.author, call.name),
             ConversationId::Person(_) => call.author.clone(),
         };
-        let call = notify::Call { conv: call.conversation, front, title: &title, text: &call.text };
-        match self.notifier.call(Instant::now(), &call) {
-            Some(text) => tell(&text),
+        let call = platform::notifications::Alert {
+            conv: call.conversation,
+            active: front,
+            title: &title,
+            text: &call.text,
+        };
+        match self.notifier.notify(Instant::now(), &call) {
+            Some(text) => write_raw(&text),
             None => Ok(()),
         }
     }
 
-    fn suspend(&mut self) -> Result<Due, Trouble> {
+    fn suspend(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.tty.suspend()?;
         self.resumed()
     }
 
-    fn resume(&mut self) -> Result<Due, Trouble> {
+    fn resume(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.tty.resume()?;
         self.resumed()
     }
 
-    fn resumed(&mut self) -> Result<Due, Trouble> {
+    fn resumed(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.notifier.on_resume();
         // Mouse reporting is enabled again.
-        self.sides = Sides::Shown;
-        self.draw_anew()?;
-        Ok(Due::Now)
+        self.sidebars = Sidebars::Shown;
+        self.force_redraw()?;
+        Ok(RedrawUrgency::Now)
     }
 
     /// Forces a full redraw. `Terminal::clear` would query the cursor's position and fail if the
     /// answer is late.
-    fn draw_anew(&mut self) -> Result<(), Trouble> {
+    fn force_redraw(&mut self) -> Result<(), Trouble> {
         Ok(self.terminal.resize(self.area)?)
     }
 
     // Drawing.
 
-    fn look(&self, lines: usize) -> Snapshot {
-        self.view.snapshot(&Viewport::new(lines, self.upto.map(|place| place.line)))
+    fn snapshot(&self, lines: usize) -> Snapshot {
+        self.view.snapshot(&Viewport::new(lines, self.scroll_position.map(|place| place.line)))
     }
 
     fn draw(&mut self) -> Result<(), Trouble> {
-        let focus = self.attention.on_time(Instant::now());
-        self.attend(focus);
+        let focus = self.focus_tracker.on_time(Instant::now());
+        self.set_focus(focus);
         // An update may have changed the draft.
-        self.take_draft();
+        self.sync_draft();
         let area = window();
         if self.area != area {
             self.area = area;
             self.terminal.resize(area)?;
         }
-        let mut screen = self.look_on(area.height.into());
-        if let Some(cleared) = self.cleared.filter(|_| self.upto.is_none()) {
+        let mut screen = self.scrolled_snapshot(area.height.into());
+        if let Some(cleared) = self.cleared.filter(|_| self.scroll_position.is_none()) {
             cleared.hide(&mut screen);
         }
         let lines =
@@ -318,35 +310,35 @@ impl Session {
         if let Focus::Line(picked) = self.focus
             && lines.iter().all(|line| line.id != picked)
         {
-            self.focus = Focus::Box;
+            self.focus = Focus::Composer;
         }
         if let Some(title) = self.notifier.title(&screen.conversations) {
-            tell(&title)?;
+            write_raw(&title)?;
         }
-        if let Some(jump) = &mut self.jump {
-            jump.learn(&screen.conversations);
-            jump.learn_directory(&self.view.account().directory.rooms);
+        if let Some(jump) = &mut self.switcher {
+            jump.update_conversations(&screen.conversations);
+            jump.update_directory(&self.view.account().directory.rooms);
         }
-        let jump = self.jump.as_ref().map(own::Jump::of);
-        let (width, rows_max) = (draw::box_width(area, &screen, self.sides), BOX_ROWS);
+        let jump = self.switcher.as_ref().map(state::SwitcherView::of);
+        let (width, rows_max) = (draw::composer_width(area, &screen, self.sidebars), COMPOSER_ROWS);
         let (boxed, (column, row)) = self.editor.view(width.into(), rows_max);
         let column_of = |at: usize| u16::try_from(at).unwrap_or(u16::MAX);
         let first_new = screen.active.as_ref().and_then(|front| front.first_unread);
         let front = screen.active.as_ref().map(|front| front.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == front);
-        let own = Own {
-            boxed: Boxed { rows: boxed, cursor: (column_of(column), column_of(row)) },
-            jump: jump.as_ref(),
+        let own = UiState {
+            composer: ComposerLayout { rows: boxed, cursor: (column_of(column), column_of(row)) },
+            switcher: jump.as_ref(),
             focus: self.focus,
-            leaving: self.leaving,
-            lift: self.upto.map_or(0, |place| place.lift),
-            knows_new: first_new.is_some() && first_new == self.knows_new,
+            quit_prompt: self.quit_prompt,
+            rows_below: self.scroll_position.map_or(0, |place| place.rows_below),
+            has_shown_unread: first_new.is_some() && first_new == self.shown_unread,
             zone: &self.zone,
-            sides: self.sides,
+            sidebars: self.sidebars,
             list_from: list_from.map(|(_, from)| from),
             help: self.help.as_ref(),
         };
-        let mut drawn = Drawn::default();
+        let mut drawn = FrameLayout::default();
         self.terminal.backend_mut().write_all(BEGIN_FRAME)?;
         self.terminal.draw(|frame| {
             drawn = draw::draw(area, frame.buffer_mut(), &screen, &own, &self.theme);
@@ -356,23 +348,23 @@ impl Session {
         })?;
         self.terminal.backend_mut().write_all(END_FRAME)?;
         std::io::Write::flush(self.terminal.backend_mut())?;
-        if let New::Here(line) = drawn.new {
-            self.knows_new = Some(line);
+        if let UnreadPosition::Here(line) = drawn.unread {
+            self.shown_unread = Some(line);
         }
         if let Some(help) = &mut self.help {
             help.at = drawn.help_at;
         }
         self.drawn = drawn;
         self.drawn_at = Instant::now();
-        self.tell_seen(&screen);
+        self.report_visible(&screen);
         Ok(())
     }
 
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
     /// them.
-    fn tell_seen(&mut self, screen: &Snapshot) {
-        if self.drawn.lowest != self.seen {
-            self.seen = self.drawn.lowest;
+    fn report_visible(&mut self, screen: &Snapshot) {
+        if self.drawn.lowest != self.marked_read {
+            self.marked_read = self.drawn.lowest;
             if let Some(lowest) = self.drawn.lowest {
                 self.view.act(Action::MarkRead(lowest));
             }
@@ -388,12 +380,12 @@ impl Session {
 
 /// The current window's area.
 fn window() -> Rect {
-    let (columns, rows) = tty::size();
+    let (columns, rows) = platform::tty::size();
     Rect::new(0, 0, columns, rows)
 }
 
 /// Writes control sequences directly to the terminal.
-fn tell(text: &str) -> Result<(), Trouble> {
+fn write_raw(text: &str) -> Result<(), Trouble> {
     let mut to = std::io::stdout().lock();
     to.write_all(text.as_bytes())?;
     Ok(to.flush()?)

@@ -7,7 +7,7 @@
 
 use ratatui::style::{Color, Modifier, Style};
 
-use super::ground::Ground;
+use super::platform::background::Background;
 
 /// The styles of the interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,27 +15,27 @@ pub struct Theme {
     /// The colours for names. Empty if names are not coloured.
     pub names: &'static [Color],
     /// Secondary information.
-    pub soft: Style,
+    pub dim: Style,
     /// The accent, which marks the user's current location.
     pub accent: Style,
     /// Anything with unread messages.
-    pub news: Style,
+    pub unread: Style,
     /// Mentions and warnings.
-    pub call: Style,
+    pub alert: Style,
     /// The active item in a list.
-    pub front: Style,
+    pub selected: Style,
     /// A link. It must be underlined: `draw/canvas.rs` relies on that.
     pub link: Style,
     /// Whether hyperlinks are emitted.
-    pub links: Links,
+    pub links: HyperlinkMode,
 }
 
 /// Whether links are emitted as OSC 8 hyperlinks, so that the terminal opens the whole URL even if
 /// it is wrapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Links {
+pub enum HyperlinkMode {
     /// They are. Terminals without support ignore them.
-    Told,
+    Osc8,
     /// They are not, because the terminal would print the sequence.
     Plain,
 }
@@ -77,31 +77,31 @@ impl Theme {
     /// Without colours.
     pub const PLAIN: Self = Self {
         names: &[],
-        soft: SOFT,
+        dim: SOFT,
         accent: BOLD,
-        news: BOLD,
-        call: BOLD,
-        front: Style::new().add_modifier(Modifier::REVERSED),
+        unread: BOLD,
+        alert: BOLD,
+        selected: Style::new().add_modifier(Modifier::REVERSED),
         link: Style::new().add_modifier(Modifier::UNDERLINED),
-        links: Links::Told,
+        links: HyperlinkMode::Osc8,
     };
 
     const fn coloured(names: &'static [Color], accent: Color, call: Color) -> Self {
         Self {
             names,
-            soft: SOFT,
+            dim: SOFT,
             accent: Style::new().fg(accent),
-            news: BOLD,
-            call: BOLD.fg(call),
-            front: BOLD.fg(accent),
+            unread: BOLD,
+            alert: BOLD.fg(call),
+            selected: BOLD.fg(accent),
             link: Style::new().fg(accent).add_modifier(Modifier::UNDERLINED),
-            links: Links::Told,
+            links: HyperlinkMode::Osc8,
         }
     }
 
     /// Chooses the theme from `NO_COLOR` (<https://no-color.org>), `TERM`, and `COLORFGBG`, which
     /// many terminals set to their text and background colours.
-    pub fn told(variable: impl Fn(&str) -> Option<String>) -> Self {
+    pub fn from_env(variable: impl Fn(&str) -> Option<String>) -> Self {
         let is_plain = variable("NO_COLOR").is_some_and(|value| !value.is_empty());
         let ground: Option<u8> =
             variable("COLORFGBG").and_then(|both| both.rsplit(';').next()?.parse().ok());
@@ -112,36 +112,36 @@ impl Theme {
         };
         let term = variable("TERM").unwrap_or_default();
         if ["linux", "dumb", "eterm"].iter().any(|old| term.starts_with(old)) {
-            theme.links = Links::Plain;
+            theme.links = HyperlinkMode::Plain;
         }
         theme
     }
 
     /// Adapts the theme to the terminal's background. The colourless theme suits both.
-    pub fn on(self, ground: Ground) -> Self {
+    pub fn with_background(self, ground: Background) -> Self {
         let theme = match ground {
             _ if self.names.is_empty() => self,
-            Ground::Dark => Self::DARK,
-            Ground::Light => Self::LIGHT,
+            Background::Dark => Self::DARK,
+            Background::Light => Self::LIGHT,
         };
         Self { links: self.links, ..theme }
     }
 
     /// The style of a name, whose colour is the same in every session.
     pub fn name(&self, nick: &str) -> Style {
-        let [first, ..] = sum(&nick.to_lowercase()).to_be_bytes();
+        let [first, ..] = stable_hash(&nick.to_lowercase()).to_be_bytes();
         let colour = self.names.get(usize::from(first) % self.names.len().max(1));
         colour.map_or(Style::new(), |colour| Style::new().fg(*colour))
     }
 
     /// The style of a name as a message's author.
-    pub fn speaker(&self, nick: &str) -> Style {
+    pub fn author(&self, nick: &str) -> Style {
         self.name(nick).patch(BOLD)
     }
 }
 
 /// A hash that is the same in every session (FNV-1a).
-pub fn sum(text: &str) -> u32 {
+pub fn stable_hash(text: &str) -> u32 {
     let add = |sum: u32, byte: u8| (sum ^ u32::from(byte)).wrapping_mul(0x0100_0193);
     text.bytes().fold(0x811c_9dc5, add)
 }
@@ -164,25 +164,28 @@ mod tests {
     fn environment_selects_background_colours_and_links() {
         let told = |set: &[(&str, &str)]| {
             let value = |name: &str| set.iter().find(|(known, _)| *known == name);
-            Theme::told(|name| value(name).map(|(_, value)| (*value).to_owned()))
+            Theme::from_env(|name| value(name).map(|(_, value)| (*value).to_owned()))
         };
         assert_eq!(told(&[]), Theme::DARK);
         assert_eq!(told(&[("COLORFGBG", "0;default;15")]), Theme::LIGHT);
         assert_eq!(told(&[("COLORFGBG", "15;0"), ("NO_COLOR", "")]), Theme::DARK);
         assert_eq!(told(&[("COLORFGBG", "0;15"), ("NO_COLOR", "1")]), Theme::PLAIN);
-        assert_eq!(told(&[("TERM", "linux")]), Theme { links: Links::Plain, ..Theme::DARK });
+        assert_eq!(
+            told(&[("TERM", "linux")]),
+            Theme { links: HyperlinkMode::Plain, ..Theme::DARK }
+        );
     }
 
     #[test]
     fn reported_background_overrides_theme_unless_colourless() {
-        let old = |theme| Theme { links: Links::Plain, ..theme };
-        assert_eq!(old(Theme::DARK).on(Ground::Light), old(Theme::LIGHT));
-        assert_eq!(Theme::LIGHT.on(Ground::Dark), Theme::DARK);
-        assert_eq!(Theme::PLAIN.on(Ground::Light), Theme::PLAIN);
+        let old = |theme| Theme { links: HyperlinkMode::Plain, ..theme };
+        assert_eq!(old(Theme::DARK).with_background(Background::Light), old(Theme::LIGHT));
+        assert_eq!(Theme::LIGHT.with_background(Background::Dark), Theme::DARK);
+        assert_eq!(Theme::PLAIN.with_background(Background::Light), Theme::PLAIN);
     }
 
     /// The relative luminance (WCAG 2) of one of the 216 palette colours.
-    fn light(colour: u8) -> f64 {
+    fn luminance(colour: u8) -> f64 {
         let steps = [0.0, 95.0, 135.0, 175.0, 215.0, 255.0f64];
         let share = |nth: u8| ((steps[usize::from(nth % 6)] / 255.0 + 0.055) / 1.055).powf(2.4);
         let nth = colour - 16;
@@ -191,10 +194,10 @@ mod tests {
 
     #[test]
     fn names_and_alerts_have_contrast_on_light_background() {
-        let Theme { names, accent, call, .. } = Theme::LIGHT;
+        let Theme { names, accent, alert: call, .. } = Theme::LIGHT;
         for colour in names.iter().copied().chain(accent.fg).chain(call.fg) {
             if let Color::Indexed(colour @ 16..=231) = colour {
-                assert!(1.05 / (light(colour) + 0.05) > 4.5, "{colour}");
+                assert!(1.05 / (luminance(colour) + 0.05) > 4.5, "{colour}");
             }
         }
     }

@@ -16,34 +16,34 @@ use ratatui::buffer::CellWidth as _;
 use ratatui::style::Style;
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::own::Hit;
+use super::state::ClickTarget;
 
 /// A run of text with one style.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Piece<'a> {
+pub struct StyledSpan<'a> {
     /// The text.
     pub text: Cow<'a, str>,
     /// The style.
     pub style: Style,
     /// The click target, if any.
-    pub hit: Option<Hit>,
+    pub hit: Option<ClickTarget>,
 }
 
-impl<'a> Piece<'a> {
+impl<'a> StyledSpan<'a> {
     /// A span that is not clickable.
     pub fn new(text: impl Into<Cow<'a, str>>, style: Style) -> Self {
         Self { text: text.into(), style, hit: None }
     }
 
     /// Makes the span clickable.
-    pub fn with(mut self, hit: Hit) -> Self {
+    pub fn clickable(mut self, hit: ClickTarget) -> Self {
         self.hit = Some(hit);
         self
     }
 }
 
 /// The spans of one row.
-pub type Row<'a> = Vec<Piece<'a>>;
+pub type Row<'a> = Vec<StyledSpan<'a>>;
 
 /// A line break, as [`clusters`] yields it.
 pub const BREAK: &str = "\n";
@@ -77,17 +77,17 @@ pub fn clusters(text: &str) -> impl Iterator<Item = (&str, u16)> {
 }
 
 /// The width of a text on one row.
-pub fn columns(text: &str) -> u16 {
+pub fn text_width(text: &str) -> u16 {
     clusters(text).fold(0u16, |sum, (_, width)| sum.saturating_add(width.max(1)))
 }
 
 /// The width of a row.
-pub fn row_columns(row: &[Piece<'_>]) -> u16 {
-    row.iter().fold(0u16, |sum, piece| sum.saturating_add(columns(&piece.text)))
+pub fn row_width(row: &[StyledSpan<'_>]) -> u16 {
+    row.iter().fold(0u16, |sum, piece| sum.saturating_add(text_width(&piece.text)))
 }
 
 /// Fits a text on one row of this width, ending with `…` if it is truncated.
-pub fn cut(text: &str, room: u16) -> String {
+pub fn truncate(text: &str, room: u16) -> String {
     let (mut shown, mut used) = (String::new(), 0u16);
     // The length in bytes that leaves one column for the ellipsis.
     let mut beside_sign = 0;
@@ -112,21 +112,21 @@ pub fn cut(text: &str, room: u16) -> String {
 
 /// A horizontal rule of this width, with a label near its right end.
 pub fn rule(text: &str, room: u16) -> String {
-    let text = cut(text, room.saturating_sub(4));
-    let dashes = room.saturating_sub(columns(&text).saturating_add(4));
+    let text = truncate(text, room.saturating_sub(4));
+    let dashes = room.saturating_sub(text_width(&text).saturating_add(4));
     format!("{} {text} ──", "─".repeat(dashes.into()))
 }
 
 /// Wraps text into rows of this width, between words if possible, otherwise between clusters.
 /// Returns at least one row.
-pub fn wrap<'a>(pieces: &[Piece<'a>], room: u16) -> Vec<Row<'a>> {
+pub fn wrap<'a>(pieces: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
     // A row must fit at least one wide character.
     let room = room.max(2);
-    let mut text = Wrapping { pieces, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
+    let mut text = Wrapper { pieces, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
     for (at, piece) in pieces.iter().enumerate() {
-        let is_link = matches!(piece.hit, Some(Hit::Link(_)));
+        let is_link = matches!(piece.hit, Some(ClickTarget::Link(_)));
         if is_link {
-            text.make_room_for_link(columns(&piece.text));
+            text.make_room_for_link(text_width(&piece.text));
         }
         for (shown, width) in clusters(&piece.text) {
             if shown == BREAK {
@@ -136,7 +136,7 @@ pub fn wrap<'a>(pieces: &[Piece<'a>], room: u16) -> Vec<Row<'a>> {
             if !is_link && text.may_end_before(shown, width) {
                 text.end = text.row.len();
             }
-            text.add(Bit { shown, width, piece: at });
+            text.add(RowCluster { shown, width, piece: at });
         }
     }
     if !text.row.is_empty() || text.rows.is_empty() {
@@ -147,26 +147,26 @@ pub fn wrap<'a>(pieces: &[Piece<'a>], room: u16) -> Vec<Row<'a>> {
 
 /// A cluster in a row, and the index of its span.
 #[derive(Clone, Copy)]
-struct Bit<'p> {
+struct RowCluster<'p> {
     shown: &'p str,
     width: u16,
     piece: usize,
 }
 
 /// See [`wrap`].
-struct Wrapping<'p, 'a> {
-    pieces: &'p [Piece<'a>],
+struct Wrapper<'p, 'a> {
+    pieces: &'p [StyledSpan<'a>],
     room: u16,
     rows: Vec<Row<'a>>,
     /// The row being filled, and its width.
-    row: Vec<Bit<'p>>,
+    row: Vec<RowCluster<'p>>,
     used: u16,
     /// Where to break if the next word doesn't fit. 0 if the row has only one word.
     end: usize,
 }
 
-impl<'p, 'a> Wrapping<'p, 'a> {
-    fn add(&mut self, bit: Bit<'p>) {
+impl<'p, 'a> Wrapper<'p, 'a> {
+    fn add(&mut self, bit: RowCluster<'p>) {
         let is_blank = bit.shown == " ";
         while self.used.saturating_add(bit.width) > self.room && !self.row.is_empty() {
             if is_blank {
@@ -215,14 +215,14 @@ impl<'p, 'a> Wrapping<'p, 'a> {
     }
 
     /// Joins a row's clusters into spans, without trailing spaces.
-    fn joined(&self, row: &[Bit<'p>]) -> Row<'a> {
+    fn joined(&self, row: &[RowCluster<'p>]) -> Row<'a> {
         let shown = row.iter().rposition(|bit| bit.shown != " ").map_or(0, |last| last + 1);
         let mut joined: Row<'a> = Vec::new();
         let mut of = None;
         for bit in row.iter().take(shown) {
             if of != Some(bit.piece) {
                 let Some(piece) = self.pieces.get(bit.piece) else { continue };
-                joined.push(Piece {
+                joined.push(StyledSpan {
                     text: Cow::default(),
                     style: piece.style,
                     hit: piece.hit.clone(),
@@ -259,17 +259,17 @@ pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn rows(pieces: &[Piece<'_>], room: u16) -> Vec<String> {
+    fn rows(pieces: &[StyledSpan<'_>], room: u16) -> Vec<String> {
         let text = |row: &Row<'_>| row.iter().map(|piece| &*piece.text).collect();
         wrap(pieces, room).iter().map(text).collect()
     }
 
-    fn plain(text: &str) -> Piece<'_> {
-        Piece::new(text, Style::new())
+    fn plain(text: &str) -> StyledSpan<'_> {
+        StyledSpan::new(text, Style::new())
     }
 
-    fn link(text: &str) -> Piece<'_> {
-        plain(text).with(Hit::Link(text.to_owned()))
+    fn link(text: &str) -> StyledSpan<'_> {
+        plain(text).clickable(ClickTarget::Link(text.to_owned()))
     }
 
     #[test]
@@ -298,11 +298,11 @@ mod tests {
 
     #[test]
     fn clusters_are_never_broken_and_their_columns_add_up() {
-        assert_eq!(columns("ok 👍🏽👍🏽👍🏽thanks"), 15);
+        assert_eq!(text_width("ok 👍🏽👍🏽👍🏽thanks"), 15);
         assert_eq!(rows(&[plain("ok 👍🏽👍🏽👍🏽thanks")], 8), ["ok 👍🏽👍🏽", "👍🏽thanks"]);
         assert_eq!(rows(&[plain("👩‍👩‍👧‍👦👩‍👩‍👧‍👦")], 3), ["👩‍👩‍👧‍👦", "👩‍👩‍👧‍👦"]);
         assert_eq!(rows(&[plain("日本語、中文")], 6), ["日本", "語、中", "文"]);
-        assert_eq!(columns("e\u{301}\u{200e}\u{202e}"), 1);
+        assert_eq!(text_width("e\u{301}\u{200e}\u{202e}"), 1);
     }
 
     #[test]
@@ -314,10 +314,10 @@ mod tests {
     #[test]
     fn overlong_text_is_truncated_with_ellipsis() {
         assert_eq!(
-            ["watch", "watches", "日本語", "my watch"].map(|text| cut(text, 5)),
+            ["watch", "watches", "日本語", "my watch"].map(|text| truncate(text, 5)),
             ["watch", "watc…", "日本…", "my w…"]
         );
-        assert_eq!([cut("on watch", 4), cut("a", 0)], ["on…", ""]);
+        assert_eq!([truncate("on watch", 4), truncate("a", 0)], ["on…", ""]);
     }
 
     #[test]

@@ -7,13 +7,13 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::LetsIn;
-use super::validity::{Stored, Validator};
-use crate::chat::access::{self, Deed};
+use super::InvitationAudience;
+use super::validity::{StoredInvitation, Validator};
+use crate::chat::access::{self, Permission};
+use crate::chat::features::admin::owner::owner;
 use crate::chat::features::kept::INVITATION;
-use crate::chat::features::owner::owner;
-use crate::chat::features::{Ask, Effect, Feature, Refusal, Tell, Turn, cost};
-use crate::chat::sessions::lists::Piece;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::types::id::RoomId;
 use crate::wire::session::Item;
 
@@ -119,7 +119,7 @@ impl fmt::Display for InvitationInfo {
     }
 }
 
-impl Piece for InvitationInfo {
+impl ListEntry for InvitationInfo {
     fn bytes(&self) -> usize {
         ENTRY_BYTES + self.creator.len() + self.room.as_ref().map_or(0, String::len)
     }
@@ -127,9 +127,13 @@ impl Piece for InvitationInfo {
 
 impl InvitationInfo {
     /// Describes an invitation to the requesting user.
-    pub(super) fn of(turn: &Turn<'_>, validator: &Validator<'_>, stored: &Stored) -> Self {
+    pub(super) fn of(
+        turn: &RequestContext<'_>,
+        validator: &Validator<'_>,
+        stored: &StoredInvitation,
+    ) -> Self {
         let terms = stored.terms;
-        let visible = terms.room.filter(|room| turn.may(*room, Deed::Find).is_ok());
+        let visible = terms.room.filter(|room| turn.authorize(*room, Permission::Find).is_ok());
         Self {
             id: InvitationId::of(stored.id),
             creator: turn.nick_of(stored.creator),
@@ -144,38 +148,42 @@ impl InvitationInfo {
 }
 
 /// Whether the requesting user can list and revoke an invitation.
-pub(super) fn can_manage(turn: &Turn<'_>, stored: &Stored) -> bool {
+pub(super) fn can_manage(turn: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
     let (rooms, user) = (turn.rooms(), turn.account());
-    let moderates = |room| access::may(rooms, turn.clock_ms(), user, room, Deed::LetIn).is_ok();
+    let moderates =
+        |room| access::authorize(rooms, turn.clock_ms(), user, room, Permission::LetIn).is_ok();
     stored.creator == user || owner(rooms) == Some(user) || stored.terms.room.is_some_and(moderates)
 }
 
 /// Charges for a pass over all invitations. If this returns false, the request was refused as busy.
-pub(super) fn pay_scan(turn: &mut Turn<'_>) -> bool {
+pub(super) fn pay_scan(turn: &mut RequestContext<'_>) -> bool {
     let entries = turn.rooms().features(INVITATION, RoomId::cluster()).count();
     turn.pay_list(entries)
 }
 
 /// The invitations that still admit somebody and that the requesting user can manage.
-pub(super) fn active(turn: &Turn<'_>, validator: &Validator<'_>) -> Vec<Stored> {
-    let is_active = |stored: &Stored| {
+pub(super) fn active(
+    turn: &RequestContext<'_>,
+    validator: &Validator<'_>,
+) -> Vec<StoredInvitation> {
+    let is_active = |stored: &StoredInvitation| {
         stored.terms.check(validator.now_ms, turn.invitations().uses(stored.id)).is_ok()
             && can_manage(turn, stored)
-            && validator.check(stored.id, LetsIn::Accounts).is_ok()
+            && validator.check(stored.id, InvitationAudience::Accounts).is_ok()
     };
-    Stored::all(validator.rooms).filter(is_active).collect()
+    StoredInvitation::all(validator.rooms).filter(is_active).collect()
 }
 
-impl Ask for ListInvitations {
+impl FeatureHandler for ListInvitations {
     fn cost(&self) -> u64 {
         cost::READ
     }
 
-    fn is_answered_at_length(&self) -> bool {
+    fn has_long_response(&self) -> bool {
         true
     }
 
-    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !pay_scan(turn) {
             return Ok(());
         }
@@ -186,7 +194,7 @@ impl Ask for ListInvitations {
         let list = active.iter().take(LISTED_MAX).map(describe).collect();
         let is_first = Cell::new(true);
         turn.answer_list(list, |invitations, _| {
-            Item::Fact(InvitationList { invitations, is_first: is_first.take() }.fact())
+            Item::Fact(InvitationList { invitations, is_first: is_first.take() }.to_fact())
         });
         turn.done();
         Ok(())

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
-use super::LetsIn;
-use super::validity::{Stored, Validator};
-use crate::chat::features::{chat_name, owner};
+use super::InvitationAudience;
+use super::validity::{StoredInvitation, Validator};
+use crate::chat::features::{admin::chat_name, admin::owner};
 use crate::chat::{Chat, access};
 use crate::config::Config;
-use crate::types::link::Pass;
 use crate::types::secret::Secret;
+use crate::types::secret_link::OwnerPass;
 
 /// The state of an invitation or an owner's link. Only a valid link reveals anything about the chat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -40,16 +40,17 @@ impl LinkPreview {
     pub(crate) fn of(chat: &Chat, config: &Config, now_ms: u64, secret: &Secret) -> Self {
         let (rooms, key) = (&chat.rooms, &config.token_key);
         let name = chat_name::name(rooms);
-        if let Some(pass) = Pass::open(secret, key, config.me.cluster) {
-            return if owner::is_opened(rooms, pass) {
+        if let Some(pass) = OwnerPass::open(secret, key, config.me.cluster) {
+            return if owner::is_redeemed(rooms, pass) {
                 Self::UsedUp
-            } else if pass.is_good(now_ms) {
+            } else if pass.is_valid(now_ms) {
                 Self::Valid { chat: name, creator: None, room: None, admits_newcomers: true }
             } else {
                 Self::Expired
             };
         }
-        let Some(stored) = super::id(secret, key).ok().and_then(|id| Stored::find(rooms, id))
+        let Some(stored) =
+            super::id(secret, key).ok().and_then(|id| StoredInvitation::find(rooms, id))
         else {
             return Self::Unknown;
         };
@@ -57,7 +58,7 @@ impl LinkPreview {
         if terms.until_ms <= now_ms {
             return Self::Expired;
         }
-        if validator.check(stored.id, LetsIn::Accounts).is_err() {
+        if validator.check(stored.id, InvitationAudience::Accounts).is_err() {
             return Self::Revoked;
         }
         if terms.check(now_ms, chat.invitations.uses(stored.id)).is_err() {

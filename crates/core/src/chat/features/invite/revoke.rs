@@ -6,15 +6,17 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::list::{InvitationId, active, can_manage, pay_scan};
-use super::validity::{Stored, Validator, cutoff_register};
+use super::validity::{StoredInvitation, Validator, cutoff_register};
 use super::{SECRET_BYTES, id, unknown};
+use crate::chat::features::admin::owner::owner;
 use crate::chat::features::kept::{REVOKED, REVOKED_BEFORE};
-use crate::chat::features::owner::owner;
-use crate::chat::features::{Ask, Effect, Feature, Refusal, Text, Turn, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
-use crate::types::link::{Purpose, SECRET_BYTES_MAX, parts};
 use crate::types::secret::Secret;
+use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX, parts};
 use crate::wire::session::Why;
 
 /// Revokes invitations that [`ListInvitations`](super::ListInvitations) would show to the user.
@@ -60,7 +62,7 @@ impl FromStr for RevokeInvitations {
             return Ok(Self::Id(id));
         }
         let secret = match parts(text) {
-            Some((_, Purpose::Own, _)) => {
+            Some((_, LinkPurpose::Own, _)) => {
                 return Err("This is an owner's link. To cancel it, open a newer one from \
                             `chatty-server owner`."
                     .into());
@@ -75,17 +77,17 @@ impl FromStr for RevokeInvitations {
     }
 }
 
-impl Ask for RevokeInvitations {
+impl FeatureHandler for RevokeInvitations {
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
-    fn texts(&self) -> Vec<Text<'_>> {
+    fn texts(&self) -> Vec<TextField<'_>> {
         let Self::Link(secret) = self else { return Vec::new() };
-        vec![Text { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }]
+        vec![TextField { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }]
     }
 
-    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !pay_scan(turn) {
             return Ok(());
         }
@@ -103,9 +105,9 @@ impl Ask for RevokeInvitations {
     }
 
     /// Finishes the writes of a server that died half-way. A cutoff is not moved: that would revoke newer links.
-    fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if *self != Self::All {
-            return self.carry_out(turn);
+            return self.execute(turn);
         }
         if !pay_scan(turn) {
             return Ok(());
@@ -121,9 +123,11 @@ impl Ask for RevokeInvitations {
 }
 
 /// An invitation that the user cannot manage gets the same answer as one that does not exist.
-fn revoke_by_id(turn: &mut Turn<'_>, id: InvitationId) -> Result<(), Refusal> {
-    let is_meant = |stored: &Stored| InvitationId::of(stored.id) == id && can_manage(turn, stored);
-    let meant: Vec<Stored> = Stored::all(turn.rooms()).filter(is_meant).collect();
+fn revoke_by_id(turn: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
+    let is_meant =
+        |stored: &StoredInvitation| InvitationId::of(stored.id) == id && can_manage(turn, stored);
+    let meant: Vec<StoredInvitation> =
+        StoredInvitation::all(turn.rooms()).filter(is_meant).collect();
     if meant.is_empty() {
         let away = turn.unreachable();
         if !away.is_empty() {
@@ -135,8 +139,8 @@ fn revoke_by_id(turn: &mut Turn<'_>, id: InvitationId) -> Result<(), Refusal> {
     meant.iter().try_for_each(|stored| revoke(turn, stored))
 }
 
-fn revoke_link(turn: &mut Turn<'_>, secret: &Secret) -> Result<(), Refusal> {
-    let stored = Stored::find(turn.rooms(), id(secret, turn.token_key())?);
+fn revoke_link(turn: &mut RequestContext<'_>, secret: &Secret) -> Result<(), Refusal> {
+    let stored = StoredInvitation::find(turn.rooms(), id(secret, turn.token_key())?);
     let stored = stored.ok_or_else(|| unknown(&turn.unreachable()))?;
     if !can_manage(turn, &stored) {
         let why =
@@ -146,7 +150,7 @@ fn revoke_link(turn: &mut Turn<'_>, secret: &Secret) -> Result<(), Refusal> {
     revoke(turn, &stored)
 }
 
-fn revoke(turn: &mut Turn<'_>, stored: &Stored) -> Result<(), Refusal> {
+fn revoke(turn: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result<(), Refusal> {
     if stored.is_revoked(turn.rooms()) {
         return Ok(());
     }
@@ -154,7 +158,7 @@ fn revoke(turn: &mut Turn<'_>, stored: &Stored) -> Result<(), Refusal> {
 }
 
 /// The cutoffs that together cover the user's list.
-fn scopes(turn: &Turn<'_>) -> BTreeSet<u128> {
+fn scopes(turn: &RequestContext<'_>) -> BTreeSet<u128> {
     let user = turn.account();
     if owner(turn.rooms()) == Some(user) {
         return [RoomId::cluster().bits()].into();
@@ -165,6 +169,6 @@ fn scopes(turn: &Turn<'_>) -> BTreeSet<u128> {
     rooms.chain([user.bits()]).collect()
 }
 
-fn cut_off(turn: &mut Turn<'_>, scope: u128) -> Result<(), Refusal> {
+fn cut_off(turn: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
     turn.change(REVOKED_BEFORE, RoomId::cluster(), scope, Merge::Last, &())
 }

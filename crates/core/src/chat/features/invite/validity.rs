@@ -5,14 +5,14 @@
 //! write: it covers invitations of earlier releases, and every server reaches the same result in whatever order the
 //! events arrive. A change that may have been harmless, such as a moderator becoming the founder, also ends the link.
 
-use super::{Invitation, LetsIn, made};
+use super::{Invitation, InvitationAudience, created_at};
 use crate::bugs::bug;
-use crate::chat::access::{self, Deed};
-use crate::chat::features::ban::{self, Banned};
-use crate::chat::features::doors::{self, Door, Rules};
+use crate::chat::access::{self, Permission};
+use crate::chat::features::admin::owner::{cluster_role, owned_since};
 use crate::chat::features::kept::{INVITATION, REVOKED, REVOKED_BEFORE};
-use crate::chat::features::owner::{office, owned_since};
-use crate::chat::features::{Refusal, suspend};
+use crate::chat::features::moderation::ban::{self, StoredBan};
+use crate::chat::features::room::policy::{self, Door, RoomRules};
+use crate::chat::features::{Refusal, admin::suspend};
 use crate::chat::rooms::Rooms;
 use crate::store::register::RegisterKey;
 use crate::types::event::Rank;
@@ -22,18 +22,18 @@ use crate::wire::session::Why;
 
 /// An invitation and what its register says about it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Stored {
+pub(super) struct StoredInvitation {
     pub(super) id: u128,
     pub(super) terms: Invitation,
     pub(super) creator: AccountId,
     pub(super) created: Key,
 }
 
-impl Stored {
+impl StoredInvitation {
     pub(super) fn find(rooms: &Rooms, id: u128) -> Option<Self> {
         let (value, creator) = rooms.feature(INVITATION, RoomId::cluster(), id)?;
         let terms = postcard::from_bytes(value).ok()?;
-        Some(Self { id, terms, creator, created: made(rooms, id)? })
+        Some(Self { id, terms, creator, created: created_at(rooms, id)? })
     }
 
     /// Every invitation that was ever created.
@@ -73,8 +73,8 @@ impl<'a> Validator<'a> {
     }
 
     /// Checks that the invitation is not revoked and that its creator can still admit such people.
-    pub(crate) fn check(&self, id: u128, whom: LetsIn) -> Result<(), Refusal> {
-        let why = match Stored::find(self.rooms, id) {
+    pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
+        let why = match StoredInvitation::find(self.rooms, id) {
             Some(stored) if stored.is_revoked(self.rooms) => {
                 "this invitation was revoked; ask for a new one"
             }
@@ -85,22 +85,24 @@ impl<'a> Validator<'a> {
     }
 
     /// Whether a valid invitation admits people without an account where guests are not allowed.
-    pub(super) fn admits_newcomers(&self, stored: &Stored) -> bool {
-        stored.terms.lets_in == LetsIn::Anybody && self.is_authorized(stored, LetsIn::Anybody)
+    pub(super) fn admits_newcomers(&self, stored: &StoredInvitation) -> bool {
+        stored.terms.lets_in == InvitationAudience::Anybody
+            && self.is_authorized(stored, InvitationAudience::Anybody)
     }
 
     /// Whether the creator can invite such people now, and could at all times since creating the invitation.
-    fn is_authorized(&self, stored: &Stored, whom: LetsIn) -> bool {
+    fn is_authorized(&self, stored: &StoredInvitation, whom: InvitationAudience) -> bool {
         let (rooms, now_ms, creator) = (self.rooms, self.now_ms, stored.creator);
-        let needs_inviter = stored.terms.room.is_none() || whom == LetsIn::Anybody;
-        let can_add_to = |room| access::may(rooms, now_ms, creator, room, Deed::LetIn).is_ok();
+        let needs_inviter = stored.terms.room.is_none() || whom == InvitationAudience::Anybody;
+        let can_add_to =
+            |room| access::authorize(rooms, now_ms, creator, room, Permission::LetIn).is_ok();
         let is_authorized_now = suspend::suspension(rooms, now_ms, creator).is_none()
-            && (!needs_inviter || office(rooms, creator) >= Rank::Op)
+            && (!needs_inviter || cluster_role(rooms, creator) >= Rank::Op)
             && stored.terms.room.is_none_or(can_add_to);
         let was_owner = self
             .owned_since
             .is_some_and(|(owner, since)| owner == creator && since <= stored.created);
-        let history = History { rooms, creator, created: stored.created, was_owner };
+        let history = CreatorHistory { rooms, creator, created: stored.created, was_owner };
         let is_uninterrupted = || {
             history.was_never_suspended()
                 && (!needs_inviter || history.stayed_inviter())
@@ -111,7 +113,7 @@ impl<'a> Validator<'a> {
 }
 
 /// What happened to an invitation's creator since it was created.
-struct History<'a> {
+struct CreatorHistory<'a> {
     rooms: &'a Rooms,
     creator: AccountId,
     created: Key,
@@ -119,14 +121,15 @@ struct History<'a> {
     was_owner: bool,
 }
 
-impl History<'_> {
+impl CreatorHistory<'_> {
     fn is_unchanged(&self, register: RegisterKey) -> bool {
         self.rooms.winner(&register) <= Some(self.created)
     }
 
     /// A server that had not heard of a suspension may have created the invitation while it was in force.
     fn was_never_suspended(&self) -> bool {
-        let register = RegisterKey::Feature(suspend::KEPT, RoomId::cluster(), self.creator.bits());
+        let register =
+            RegisterKey::Feature(suspend::FEATURE_ID, RoomId::cluster(), self.creator.bits());
         let at_creation = suspend::suspension(self.rooms, self.created.hlc.ms(), self.creator);
         self.was_owner || self.is_unchanged(register) && at_creation.is_none()
     }
@@ -143,17 +146,19 @@ impl History<'_> {
     fn stayed_moderator(&self, room: RoomId) -> bool {
         let Self { rooms, creator, created, was_owner } = *self;
         let is_setting_unchanged =
-            |about| self.is_unchanged(RegisterKey::Feature(doors::KEPT, room, about));
-        let never_banned = self.is_unchanged(RegisterKey::Feature(ban::KEPT, room, creator.bits()))
-            && Banned::of(rooms, (room, creator)).is_none_or(|ban| ban.is_over(created.hlc.ms()));
+            |about| self.is_unchanged(RegisterKey::Feature(policy::FEATURE_ID, room, about));
+        let never_banned =
+            self.is_unchanged(RegisterKey::Feature(ban::FEATURE_ID, room, creator.bits()))
+                && StoredBan::of(rooms, (room, creator))
+                    .is_none_or(|ban| ban.is_expired(created.hlc.ms()));
         // Outside a private room, moderators and the owner have no permissions in it.
         let kept_access = self.is_unchanged(RegisterKey::Member(room, creator))
-            && (rooms.is_member(room, creator) || is_setting_unchanged(doors::DOOR));
+            && (rooms.is_member(room, creator) || is_setting_unchanged(policy::JOIN_POLICY));
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
         let stayed_founder =
-            rooms.founder(room) == Some(creator) && is_setting_unchanged(doors::FOUNDER);
-        let stayed_public =
-            Rules::of(rooms, room).door == Door::Open && is_setting_unchanged(doors::DOOR);
+            rooms.founder(room) == Some(creator) && is_setting_unchanged(policy::FOUNDER);
+        let stayed_public = RoomRules::of(rooms, room).door == Door::Open
+            && is_setting_unchanged(policy::JOIN_POLICY);
         never_banned
             && (stayed_founder
                 || was_owner && (stayed_public || kept_access)

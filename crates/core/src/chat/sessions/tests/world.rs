@@ -7,7 +7,7 @@ use crate::chat::features::{Feature, Open};
 use crate::config::{Config, Limits};
 use crate::io::Input;
 use crate::kit::{self, Disk};
-use crate::store::{Loaded, Rows};
+use crate::store::{LoadedState, Rows};
 use crate::types::event::{Body, CHAIN_START, Event};
 use crate::types::id::{AccountId, LinkId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::Hlc;
@@ -25,22 +25,22 @@ pub(super) type Told = (SessionId, Arc<Item>, usize);
 
 /// One of this many servers, with a disk that responds.
 pub(super) fn with_disk(limits: Limits, servers: usize) -> World {
-    let mut world = world_of(limits, servers, &Loaded::default());
+    let mut world = world_of(limits, servers, &LoadedState::default());
     world.disk = Some(Disk::default());
     world
 }
 
 pub(super) fn world(limits: Limits) -> World {
-    world_of(limits, 1, &Loaded::default())
+    world_of(limits, 1, &LoadedState::default())
 }
 
 /// One of several servers, with this disk content. The test plays the others.
-pub(super) fn world_of(limits: Limits, servers: usize, loaded: &Loaded) -> World {
+pub(super) fn world_of(limits: Limits, servers: usize, loaded: &LoadedState) -> World {
     world_as(1, limits, servers, loaded)
 }
 
 /// The `me`-th of several servers.
-pub(super) fn world_as(me: u8, limits: Limits, servers: usize, loaded: &Loaded) -> World {
+pub(super) fn world_as(me: u8, limits: Limits, servers: usize, loaded: &LoadedState) -> World {
     let config = Config { limits, ..kit::config(me, u8::try_from(servers).unwrap()) };
     // Each server generates different IDs.
     World::new(config, loaded, me.into())
@@ -56,8 +56,8 @@ impl World {
     /// Links server `n`, which holds no events.
     pub(super) fn link(&mut self, n: u8) {
         let link = LinkId(n.into());
-        self.give(Input::LinkUp(link, peer(n)));
-        self.give(Input::Frame(link, Frame::Vector(Haves { haves: Vec::new() })));
+        self.input(Input::LinkUp(link, peer(n)));
+        self.input(Input::Frame(link, Frame::Vector(Haves { haves: Vec::new() })));
     }
 
     /// Server `n` reports having all of this server's events except the last `but`.
@@ -66,7 +66,7 @@ impl World {
         let entries = &self.disk.as_ref().unwrap().logs[&log];
         let last = &entries[entries.len() - 1 - but];
         let have = Have { log, upto: last.event.seq, chain: last.chain };
-        self.give(Input::Frame(LinkId(n.into()), Frame::Have(Haves { haves: vec![have] })));
+        self.input(Input::Frame(LinkId(n.into()), Frame::Have(Haves { haves: vec![have] })));
     }
 
     /// Server 2 pushes the first events of its log.
@@ -74,26 +74,26 @@ impl World {
         let events: Vec<Arc<Event>> = events.into_iter().map(Arc::new).collect();
         let chain = events.iter().fold(CHAIN_START, |chain, event| event.chain(chain));
         let events = Events { log: Log::of(peer(2).origin), base: 1, hops: 0, events, chain };
-        self.give(Input::Frame(LinkId(2), Frame::Events(events)));
+        self.input(Input::Frame(LinkId(2), Frame::Events(events)));
     }
 
     /// Completes all pending writes.
     pub(super) fn persist_all(&mut self) {
         while self.persist() {
-            self.turn();
+            self.run_until_idle();
         }
     }
 
     pub(super) fn read_done(&mut self, rows: Rows) {
         let (token, _) = self.reads.pop_front().unwrap();
-        self.give(Input::ReadDone(token, rows));
+        self.input(Input::ReadDone(token, rows));
     }
 
     /// Advances time, firing every timer.
     pub(super) fn pass_ms(&mut self, ms: u64) {
         let end = self.now.time + Duration::from_millis(ms);
         while let Some(at) = self.replica.next_deadline().filter(|at| *at <= end) {
-            self.pass(at.since(self.now.time));
+            self.advance(at.since(self.now.time));
         }
         self.now = kit::later(self.now, end.since(self.now.time));
     }
@@ -101,7 +101,7 @@ impl World {
     /// Opens a session and sends the attach. Its disk reads stay pending.
     pub(super) fn attach(&mut self, attach: Attach) -> SessionId {
         let id = self.session();
-        self.give(Input::Request(id, Request::Attach(attach)));
+        self.input(Input::Request(id, Request::Attach(attach)));
         id
     }
 
@@ -126,7 +126,7 @@ impl World {
 
     /// Sends a request. `take` returns the responses.
     pub(super) fn ask(&mut self, id: SessionId, request: Request) {
-        self.give(Input::Request(id, request));
+        self.input(Input::Request(id, request));
     }
 
     pub(super) fn open(&mut self, id: SessionId, room: &str, mode: Mode) -> Vec<Arc<Item>> {
@@ -145,11 +145,12 @@ impl World {
 
     /// Drains and returns what a session has received since the last call.
     pub(super) fn take(&mut self, id: SessionId) -> Vec<Arc<Item>> {
-        let (mine, others) = std::mem::take(&mut self.told).into_iter().partition(|t| t.0 == id);
-        self.told = others;
+        let (mine, others) =
+            std::mem::take(&mut self.delivered).into_iter().partition(|t| t.0 == id);
+        self.delivered = others;
         let mine: Vec<Told> = mine;
         let bytes = mine.iter().map(|(.., cost)| cost).sum();
-        self.give(Input::Drained(id, bytes));
+        self.input(Input::Drained(id, bytes));
         mine.into_iter().map(|(_, item, _)| item).collect()
     }
 
@@ -184,7 +185,7 @@ pub(super) fn first_event(ms: u64, actor: AccountId, body: impl Into<Body>) -> E
 
 /// A feature request that uses this number as both its request ID and its change ID.
 pub(super) fn asked<F: Feature>(number: u64, feature: &F) -> Request {
-    kit::asked(RequestId(number), Mid::at(WALL_MS, number.into()), feature)
+    kit::feature_request(RequestId(number), Mid::at(WALL_MS, number.into()), feature)
 }
 
 pub(super) fn room(name: &str) -> Target {

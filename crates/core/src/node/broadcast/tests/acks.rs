@@ -1,9 +1,9 @@
 //! Which disks count towards replication.
 
-use super::world::*;
+use super::harness::*;
 use crate::config::Config;
 use crate::io::{Peer, Standing};
-use crate::store::{Floors, Loaded, SlotHolder};
+use crate::store::{LoadedState, NameHolder, RetentionCutoffs};
 use crate::types::id::{EventId, RoomId, ServerId};
 use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, SERVER_MINOR};
@@ -20,8 +20,8 @@ fn not_replicated(world: &World) -> u64 {
 /// s1 of `servers` with two own events on its disk.
 fn written(servers: u8) -> World {
     let mut world = World::linked(&config(servers));
-    world.say();
-    world.say();
+    world.append_event();
+    world.append_event();
     world.settle();
     world
 }
@@ -51,7 +51,7 @@ fn event_is_replicated_on_a_majority_of_disks() {
 fn pushed_but_unsynced_events_do_not_count() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
-    world.turn();
+    world.flush();
     let event = EventId { log: log(2), seq: 1 };
     assert_eq!(world.broadcast.replicas(event), 0, "neither here nor there");
     world.persist();
@@ -62,7 +62,7 @@ fn pushed_but_unsynced_events_do_not_count() {
 fn held_events_are_known_before_they_are_durable() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 2, 0));
-    world.turn();
+    world.flush();
     let held_by = |n| world.broadcast.held_by(link(n)).collect::<Vec<_>>();
     assert_eq!([held_by(2), held_by(3)], [vec![(log(2), 2)], vec![]]);
     assert_eq!([2, 3].map(|n| world.broadcast.held_of(log(n))), [2, 0]);
@@ -117,7 +117,7 @@ fn drain_counts_only_this_run_for_rolled_back_disk() {
     let put_back = Peer { standing: Standing::RolledBack, ..peer(2) };
     world.broadcast.link_up(put_back, link(2));
     world.frame(2, vector(&[(101, 3)]));
-    world.say();
+    world.append_event();
     assert_eq!(missing_on(&world, 2), 1);
     world.settle();
     world.frame(2, have(&[(1, 1)]));
@@ -131,7 +131,7 @@ fn drain_counts_own_events_missing_on_a_disk() {
     assert_eq!(missing_on(&world, 2), 2);
     world.frame(2, have(&[(1, 1)]));
     assert_eq!(missing_on(&world, 2), 1);
-    world.say();
+    world.append_event();
     assert_eq!(missing_on(&world, 2), 2, "also what is not written yet");
     assert_eq!(missing_on(&world, 9), 3, "nobody is there");
 }
@@ -178,10 +178,10 @@ fn replaced_disk_loses_its_counts() {
     world.broadcast.link_down(world.now, link(2));
     world.broadcast.link_up(new, link(3));
     assert_eq!(world.broadcast.replicated_upto(log(1)), 0);
-    let said = world.turn();
+    let said = world.flush();
     assert!(said.iter().any(|line| line.starts_with("log Warn: s2 has a new disk")), "{said:?}");
-    let holders: Vec<&SlotHolder> = world.broadcast.holders().collect();
-    let holder = |n, server, generation| SlotHolder {
+    let holders: Vec<&NameHolder> = world.broadcast.holders().collect();
+    let holder = |n, server, generation| NameHolder {
         slot: slot(n),
         server: ServerId::new(server),
         generation,
@@ -199,11 +199,11 @@ fn returning_holder_writes_nothing() {
     let mut world = World::linked(&config(2));
     world.broadcast.link_down(world.now, link(2));
     world.link(2);
-    assert_eq!(world.turn(), ["to s2: digest"]);
+    assert_eq!(world.flush(), ["to s2: digest"]);
     assert_eq!(world.broadcast.saving(), None, "nothing to write");
     let renewed = Peer { generation: 1, ..peer(2) };
     world.broadcast.link_up(renewed, link(2));
-    assert_eq!(world.turn(), ["to s2: digest"], "the same disk: nothing is forgotten");
+    assert_eq!(world.flush(), ["to s2: digest"], "the same disk: nothing is forgotten");
     assert_eq!(world.broadcast.saving().map(|(_, batch)| batch.slots.len()), Some(1));
 }
 
@@ -212,17 +212,17 @@ fn peer_disk_counts_are_persisted_with_next_events() {
     let mut world = written(2);
     world.frame(2, have(&[(1, 1)]));
     world.frame(2, have(&[(1, 2)]));
-    world.turn();
+    world.flush();
     assert_eq!(world.broadcast.saving(), None, "alone it can wait");
-    world.say();
-    world.turn();
+    world.append_event();
+    world.flush();
     let server = ServerId::new(2);
     let (_, batch) = world.broadcast.saving().unwrap();
     assert_eq!(batch.disks, [(server, log(1), 1), (server, log(1), 2)]);
 
     let disks = vec![(server, log(1), 2)];
-    let slots = vec![SlotHolder { slot: slot(2), server, generation: 0, minor: None }];
-    let world = World::new(&config(3), &Loaded { disks, slots, ..loaded(&[(1, 2)]) });
+    let slots = vec![NameHolder { slot: slot(2), server, generation: 0, minor: None }];
+    let world = World::new(&config(3), &LoadedState { disks, slots, ..loaded(&[(1, 2)]) });
     assert_eq!(world.broadcast.replicated_upto(log(1)), 2);
 }
 
@@ -232,8 +232,8 @@ fn pending_peer_disk_counts_are_bounded() {
     for upto in 1..=4097 {
         world.broadcast.set_disk(ServerId::new(2), log(9), upto);
     }
-    world.say();
-    world.turn();
+    world.append_event();
+    world.flush();
     let (_, batch) = world.broadcast.saving().unwrap();
     assert_eq!(batch.disks, [(ServerId::new(2), log(9), 4097)], "the newest of each");
     let mut world = World::linked(&config(2));
@@ -241,31 +241,31 @@ fn pending_peer_disk_counts_are_bounded() {
         world.broadcast.set_disk(ServerId::new(2), log(9), upto);
         world.broadcast.set_disk(ServerId::new(2), log(9), upto);
     }
-    world.say();
-    world.turn();
+    world.append_event();
+    world.flush();
     assert_eq!(world.broadcast.saving().map(|(_, batch)| batch.disks.len()), Some(4096));
 }
 
 #[test]
 fn rolled_back_disk_does_not_count() {
-    let rolled_back = Loaded { standing: Standing::RolledBack, ..loaded(&[(1, 2)]) };
+    let rolled_back = LoadedState { disk_health: Standing::RolledBack, ..loaded(&[(1, 2)]) };
     let world = World::new(&config(1), &rolled_back);
     assert_eq!(world.broadcast.on_disk_of(&slot(1), log(1)), 0);
     assert_eq!(world.broadcast.replicated_upto(log(1)), 0);
-    assert_eq!(world.broadcast.standing(), Standing::RolledBack);
+    assert_eq!(world.broadcast.disk_health(), Standing::RolledBack);
 }
 
 #[test]
 fn sweep_alone_triggers_a_write() {
     let mut world = World::linked(&Config { ..config(1) });
-    let floors = Floors::new([(RoomId::new(7), 5)].into());
+    let floors = RetentionCutoffs::new([(RoomId::new(7), 5)].into());
     world.broadcast.sweep(floors.clone(), None);
-    world.turn();
+    world.flush();
     let (_, batch) = world.broadcast.saving().map(|(t, b)| (t, b.clone())).unwrap();
     assert_eq!((batch.sweep, &batch.floors), (Some(None), &floors));
     world.persist();
-    world.say();
-    world.turn();
+    world.append_event();
+    world.flush();
     let (_, batch) = world.broadcast.saving().unwrap();
     assert_eq!((batch.sweep, &batch.floors), (None, &floors), "floors stay, a sweep is one");
 }
@@ -275,8 +275,8 @@ fn sweep_covers_only_newly_expired_range() {
     let mut world = World::linked(&config(1));
     let mut begins_at = |floors: &[(u128, u64)]| {
         let floors = floors.iter().map(|(room, ms)| (RoomId::new(*room), *ms));
-        world.broadcast.sweep(Floors::new(floors.collect()), None);
-        world.turn();
+        world.broadcast.sweep(RetentionCutoffs::new(floors.collect()), None);
+        world.flush();
         let after = world.broadcast.saving().and_then(|(_, batch)| batch.sweep.flatten());
         world.persist();
         after.map(|after| after.mid.unix_ms())
@@ -296,7 +296,7 @@ fn announcement_is_not_postponed_by_the_next() {
     world.pass_ms(60);
     world.frame(2, have(&[(2, 1)]));
     world.frame(2, events(2, 2, 2, 0));
-    world.turn();
+    world.flush();
     world.persist();
     let said = world.pass_ms(1000);
     let lines = ["60 ms: to s2: have s2 2", "160 ms: to s3: have s2 2"];
@@ -306,7 +306,7 @@ fn announcement_is_not_postponed_by_the_next() {
         world.now.time = crate::types::time::Time::from_micros(at * 1000);
         world.frame(4, have(&[(n, 1)]));
         world.frame(n, events(n, 1, 1, 0));
-        world.turn();
+        world.flush();
         world.persist();
     }
     let said = world.pass_ms(1000);
@@ -323,10 +323,10 @@ fn compaction_uses_current_replication_state() {
     let mut world = written(3);
     world.frame(2, have(&[(1, 1)]));
     let after = Some(crate::types::time::Key::MAX);
-    world.broadcast.tidy(after);
-    world.turn();
+    world.broadcast.compact(after);
+    world.flush();
     let (_, batch) = world.broadcast.saving().unwrap();
-    let tidy = batch.tidy.as_ref().unwrap();
+    let tidy = batch.compact.as_ref().unwrap();
     let replicated = |n| tidy.replicated.upto(log(n));
     assert_eq!((tidy.after, replicated(1), replicated(2)), (after, 1, 0));
 }

@@ -1,6 +1,6 @@
 //! Comparing two servers' contents by digest.
 
-use super::world::*;
+use super::harness::*;
 use crate::wire::frame::Frame;
 
 const NOTHING: [&str; 0] = [];
@@ -26,40 +26,40 @@ fn digest_is_sent_periodically() {
 fn equal_digest_replaces_full_vector() {
     let mut world = World::new(&config(2), &loaded(&[(1, 1), (2, 4)]));
     world.link(2);
-    assert_eq!(world.turn(), ["to s2: digest"]);
-    assert_eq!(world.broadcast.links_told(), 0);
+    assert_eq!(world.flush(), ["to s2: digest"]);
+    assert_eq!(world.broadcast.links_announced(), 0);
     assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 0);
     world.frame(2, digest(&[(1, 1), (2, 4)]));
-    assert_eq!(world.turn(), ["to s2: digest"], "it hears so, once");
-    assert!(world.broadcast.has_told(link(2)));
+    assert_eq!(world.flush(), ["to s2: digest"], "it hears so, once");
+    assert!(world.broadcast.has_announced(link(2)));
     assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 4);
     world.frame(2, digest(&[(1, 1), (2, 4)]));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     world.frame(2, digest(&[(1, 1), (2, 5)]));
-    assert_eq!(world.turn(), ["to s2: vector s1 1, s2 4"]);
+    assert_eq!(world.flush(), ["to s2: vector s1 1, s2 4"]);
 }
 
 #[test]
 fn digest_matching_older_request_counts_for_that_state() {
     let mut world = World::new(&config(2), &loaded(&[(2, 1)]));
     world.link(2);
-    world.turn();
+    world.flush();
     world.frame(2, events(2, 2, 2, 0));
     world.settle();
     world.frame(2, digest(&[(2, 1)]));
-    let said = world.turn();
+    let said = world.flush();
     assert!(!said.iter().any(|line| line.contains("vector")), "{said:?}");
     assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 1);
     // It counts once.
     world.frame(2, digest(&[(2, 1)]));
-    assert_eq!(world.turn(), ["to s2: vector s2 2"]);
+    assert_eq!(world.flush(), ["to s2: vector s2 2"]);
 }
 
 #[test]
 fn equal_digest_does_not_report_rollback() {
     let mut world = World::new(&config(2), &loaded(&[(2, 1)]));
     world.link(2);
-    world.turn();
+    world.flush();
     world.frame(2, have(&[(2, 2)]));
     let hash = match digest(&[(2, 1)]) {
         Frame::Digest(digest) => digest.hash,
@@ -75,6 +75,6 @@ fn equal_digest_does_not_report_rollback() {
         }
     });
     assert!(sent.is_some_and(|sent| sent != hash), "another hash brings its whole vector");
-    assert!(!world.broadcast.has_told(link(2)));
+    assert!(!world.broadcast.has_announced(link(2)));
     assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 2);
 }

@@ -1,7 +1,7 @@
 //! Choosing and pruning the feeds of a log.
 
-use super::world::*;
-use crate::config::{Config, Feeds, Mesh, Start};
+use super::harness::*;
+use crate::config::{Config, Feeds, InitialPush, Mesh};
 use crate::types::server::LinkState;
 use crate::wire::frame::{Frame, Lagging, Push};
 
@@ -82,7 +82,7 @@ fn link_is_pruned_at_most_once_a_second() {
         world.broadcast.set_health(link(3), LinkState::Suspect, 0);
         world.broadcast.check_feeds(world.now);
         world.broadcast.set_health(link(3), LinkState::Up, 0);
-        let mut said = world.turn();
+        let mut said = world.flush();
         world.pass_ms(ms);
         said.extend(flood(world, from, &hops));
         said.extend(flood(world, from + 1, &hops));
@@ -97,23 +97,23 @@ fn link_is_pruned_at_most_once_a_second() {
 fn pruning_peer_gets_no_pushes_until_it_grafts() {
     let mut world = World::linked(&config(3));
     world.frame(3, prune(1));
-    world.say();
-    assert_eq!(world.turn()[0], "to s2: events s1 1..1, 0 hops");
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2: events s1 1..1, 0 hops");
     assert!(!world.broadcast.pushes(link(3), log(1)) && world.broadcast.pushes(link(2), log(1)));
     // One direction and one log only.
     world.frame(2, events(2, 1, 1, 0));
-    assert_eq!(world.turn()[0], "to s3: events s2 1..1, 1 hops");
+    assert_eq!(world.flush()[0], "to s3: events s2 1..1, 1 hops");
     // Requesting existing events does not request pushes.
     world.frame(3, want(1, 1, 1, Push::Unchanged));
-    assert_eq!(world.turn(), ["to s3: range s1 1..1, done"]);
+    assert_eq!(world.flush(), ["to s3: range s1 1..1, done"]);
     assert!(!world.broadcast.pushes(link(3), log(1)));
     // A `to` below `from` requests only pushes.
     world.frame(3, want(1, 2, 1, Push::Start));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     assert!(world.broadcast.pushes(link(3), log(1)));
-    world.say();
-    world.say();
-    assert_eq!(world.turn()[0], "to s2 s3: events s1 2..3, 0 hops");
+    world.append_event();
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2 s3: events s1 2..3, 0 hops");
 }
 
 /// s1 of four, which has pruned s4.
@@ -130,26 +130,26 @@ fn pruned() -> World {
 fn lost_feed_is_replaced_proactively() {
     let mut world = pruned();
     world.broadcast.link_down(world.now, link(3));
-    assert_eq!(world.turn(), ["to s4: want s2 3..2, and push"]);
+    assert_eq!(world.flush(), ["to s4: want s2 3..2, and push"]);
     assert_eq!(world.broadcast.counts().wants, 1);
     assert!(!world.broadcast.is_pruned(link(4), log(2)));
     // Two links are left, and both push.
     world.broadcast.check_feeds(world.now);
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
 fn silent_feed_is_replaced_at_most_once_a_second() {
     let mut world = pruned();
     world.broadcast.check_feeds(world.now);
-    assert_eq!(world.turn(), NOTHING, "two push: enough");
+    assert_eq!(world.flush(), NOTHING, "two push: enough");
     world.broadcast.set_health(link(4), LinkState::Suspect, 0);
     world.broadcast.set_health(link(3), LinkState::Suspect, 0);
     world.broadcast.check_feeds(world.now);
-    assert_eq!(world.turn(), NOTHING, "nobody alive is left to ask");
+    assert_eq!(world.flush(), NOTHING, "nobody alive is left to ask");
     world.broadcast.set_health(link(4), LinkState::Up, 0);
     world.broadcast.check_feeds(world.now);
-    assert_eq!(world.turn(), ["to s4: want s2 3..2, and push"]);
+    assert_eq!(world.flush(), ["to s4: want s2 3..2, and push"]);
     // It is pruned again, as are those after it, and one is grafted each second.
     world.broadcast.set_health(link(3), LinkState::Up, 0);
     world.pass_ms(999);
@@ -157,20 +157,20 @@ fn silent_feed_is_replaced_at_most_once_a_second() {
     flood(&mut world, 4, &[(4, 1)]);
     world.broadcast.set_health(link(3), LinkState::Suspect, 0);
     world.broadcast.check_feeds(world.now);
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
 fn own_log_is_never_grafted() {
     let mut world = World::linked(&config(4));
-    world.say();
+    world.append_event();
     world.settle();
     for n in 2..=4 {
         world.frame(n, Frame::Lagging(Lagging {}));
     }
     assert!(world.broadcast.is_pruned(link(2), log(1)));
     world.broadcast.check_feeds(world.now);
-    let said = world.turn();
+    let said = world.flush();
     assert_eq!(said.iter().filter(|line| line.contains("want s1")).count(), 0, "{said:?}");
 }
 
@@ -185,7 +185,7 @@ fn graft_prefers_origin_then_nearest() {
             world.broadcast.set_health(link(*n), LinkState::Up, *rtt);
         }
         world.broadcast.link_down(world.now, link(gone));
-        let said = world.turn();
+        let said = world.flush();
         said.into_iter().find(|line| line.contains("want s2")).unwrap()
     };
     let rtts = [(2, 9000), (3, 300), (4, 100), (5, 200)];
@@ -216,7 +216,7 @@ fn log_started_after_queue_drop_is_grafted_too() {
     world.settle();
     assert!(world.broadcast.is_pruned(link(2), log(101)));
     world.broadcast.check_feeds(world.now);
-    let said = world.turn();
+    let said = world.flush();
     assert!(said.contains(&"to s2: want s101 2..1, and push".to_string()), "{said:?}");
     assert!(!world.broadcast.is_pruned(link(2), log(101)));
 }
@@ -239,13 +239,13 @@ fn planned_mesh_pushes_each_log_once_per_feed() {
             let planned = |me: u8| {
                 let mut config = Config {
                     feeds: Feeds::Some(feeds.try_into().unwrap()),
-                    mesh: Mesh { start: Start::Pruned, ..Mesh::default() },
+                    mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
                     ..config(servers)
                 };
                 let peer = peer(me);
                 (config.me.slot, config.me.server) = (peer.slot, peer.server);
                 config.me.origin = peer.origin;
-                let mut world = World::new(&config, &crate::store::Loaded::default());
+                let mut world = World::new(&config, &crate::store::LoadedState::default());
                 (1..=servers).filter(|n| *n != me).for_each(|n| world.link(n));
                 world
             };
@@ -276,7 +276,7 @@ fn planned_mesh_pushes_each_log_once_per_feed() {
 
 #[test]
 fn a_server_outside_the_plan_is_pushed_everything() {
-    let mesh = Mesh { start: Start::Pruned, ..Mesh::default() };
+    let mesh = Mesh { start: InitialPush::Pruned, ..Mesh::default() };
     let one = Feeds::Some(std::num::NonZeroU8::MIN);
     let mut world = World::new(&Config { feeds: one, mesh, ..config(3) }, &loaded(&[]));
     for n in [2, 3, 9] {
@@ -289,7 +289,7 @@ fn a_server_outside_the_plan_is_pushed_everything() {
 /// A log that was requested before its origin's link came up keeps being pushed.
 #[test]
 fn plan_preserves_earlier_grafts() {
-    let mesh = Mesh { start: Start::Pruned, ..Mesh::default() };
+    let mesh = Mesh { start: InitialPush::Pruned, ..Mesh::default() };
     let one = Feeds::Some(std::num::NonZeroU8::MIN);
     let mut world = World::new(&Config { feeds: one, mesh, ..config(3) }, &loaded(&[]));
     world.link(3);
@@ -321,7 +321,7 @@ fn lost_link_removes_only_its_own_feed() {
     let mut world = World::linked(&config(5));
     flood(&mut world, 1, &[(2, 0), (3, 1)]);
     world.broadcast.link_down(world.now, link(3));
-    world.turn();
+    world.flush();
     for seq in 2..6 {
         assert_eq!(flood(&mut world, seq, &[(2, 0), (4, 1)]), NOTHING, "two feeds again");
     }

@@ -1,6 +1,6 @@
 //! Forked logs and duplicated runs.
 
-use super::world::*;
+use super::harness::*;
 use crate::io::Output;
 use crate::types::id::ServerId;
 use crate::wire::frame::{Events, Frame, Logs};
@@ -16,11 +16,11 @@ fn forked_log_is_neither_accepted_nor_served() {
         let (log, events) = (log(2), vec![event(9, seq)]);
         Frame::Events(Events { log, base: seq, hops: 0, events, chain })
     };
-    let mut early = world.branch();
+    let mut early = world.fork_state();
     // Different content under a held number, detected by the frame's final chain value.
     world.frame(2, other(3, 5));
     let lines = ["log Error: FORK", "to s2: forked s2"];
-    assert_eq!(world.turn(), lines, "the maker hears of it");
+    assert_eq!(world.flush(), lines, "the maker hears of it");
     world.frame(2, other(3, 5));
     world.frame(3, events(2, 4, 4, 1));
     world.frame(3, have(&[(2, 9)]));
@@ -29,11 +29,11 @@ fn forked_log_is_neither_accepted_nor_served() {
     assert_eq!(world.broadcast.held().upto(log(2)), 3);
     assert_eq!(world.broadcast.lag(), 0);
     assert_eq!(world.broadcast.on_disk_of(&slot(3), log(2)), 0);
-    assert!(!world.broadcast.runs_twice());
+    assert!(!world.broadcast.is_own_log_forked());
 
     // A new event whose chain does not follow.
     early.frame(2, other(4, 5));
-    assert_eq!(early.turn(), lines);
+    assert_eq!(early.flush(), lines);
     assert_eq!(early.broadcast.held().upto(log(2)), 3);
 }
 
@@ -43,7 +43,7 @@ fn buffered_events_are_verified_against_their_chain() {
     let (log, events_) = (log(2), vec![event(2, 2)]);
     world.frame(2, Frame::Events(Events { log, base: 2, hops: 0, events: events_, chain: 5 }));
     world.frame(2, events(2, 1, 1, 0));
-    assert_eq!(world.turn()[0], "log Error: FORK");
+    assert_eq!(world.flush()[0], "log Error: FORK");
     assert_eq!(world.broadcast.held().upto(log), 1);
 }
 
@@ -52,10 +52,10 @@ fn foreign_events_of_own_run_reveal_a_clone() {
     let clone = |frame: Frame| {
         let mut world = World::linked(&config(2));
         world.frame(2, frame.clone());
-        assert_eq!(world.turn(), ["log Error: FORK"]);
+        assert_eq!(world.flush(), ["log Error: FORK"]);
         world.frame(2, frame);
-        assert_eq!(world.turn(), NOTHING, "told once");
-        world.broadcast.runs_twice()
+        assert_eq!(world.flush(), NOTHING, "told once");
+        world.broadcast.is_own_log_forked()
     };
     assert!(clone(events(1, 1, 1, 1)));
     assert!(clone(have(&[(1, 1)])));
@@ -64,8 +64,8 @@ fn foreign_events_of_own_run_reveal_a_clone() {
     assert!(clone(forked(1)));
     let mut world = World::linked(&config(2));
     world.frame(2, forked(2));
-    assert_eq!(world.turn(), NOTHING);
-    assert!(!world.broadcast.runs_twice());
+    assert_eq!(world.flush(), NOTHING);
+    assert!(!world.broadcast.is_own_log_forked());
 }
 
 #[test]
@@ -83,22 +83,22 @@ fn origin_of_forked_log_is_notified_on_link_up() {
             _ => unreachable!(),
         }),
     );
-    assert_eq!(world.turn(), ["log Error: FORK", "write s2 1"]);
+    assert_eq!(world.flush(), ["log Error: FORK", "write s2 1"]);
     world.link(2);
-    assert_eq!(world.turn(), ["to s2: digest", "to s2: forked s2"]);
+    assert_eq!(world.flush(), ["to s2: digest", "to s2: forked s2"]);
 }
 
 #[test]
 fn identical_copies_are_no_fork() {
     let mut world = World::linked(&config(3));
-    (0..3).for_each(|_| world.say());
+    (0..3).for_each(|_| world.append_event());
     world.frame(2, events(2, 1, 3, 0));
     world.settle();
     world.frame(3, events(1, 2, 3, 1)); // this run's own, as far as it made them
     world.frame(3, events(1, 1, 2, 1));
     world.frame(3, events(2, 1, 2, 1));
-    assert_eq!(world.turn(), NOTHING);
-    assert!(!world.broadcast.runs_twice() && !world.broadcast.is_forked(log(2)));
+    assert_eq!(world.flush(), NOTHING);
+    assert!(!world.broadcast.is_own_log_forked() && !world.broadcast.is_forked(log(2)));
     assert_eq!(world.broadcast.counts().duplicates, 6);
 }
 
@@ -108,11 +108,11 @@ fn fork_clears_only_its_own_buffer() {
     world.frame(2, events(2, 1, 1, 0));
     world.frame(2, events(2, 5, 6, 0));
     world.frame(3, events(3, 2, 2, 0));
-    world.turn();
+    world.flush();
     let Frame::Have(mut haves) = have(&[(2, 1)]) else { unreachable!() };
     haves.haves[0].chain ^= 1;
     world.frame(3, Frame::Have(haves));
-    world.turn(); // the buffered bytes are counted
+    world.flush(); // the buffered bytes are counted
     world.frame(3, events(3, 1, 1, 0));
     assert_eq!(world.broadcast.held().upto(log(3)), 2);
 }
@@ -142,7 +142,7 @@ fn announcement_with_different_chain_is_a_fork() {
     world.frame(2, events(2, 1, 3, 0));
     world.settle();
     for upto in 1..=3 {
-        let mut world = world.branch();
+        let mut world = world.fork_state();
         world.frame(3, have(&[(2, upto)]));
         assert!(!world.broadcast.is_forked(log(2)), "the same content up to {upto}");
         let Frame::Have(mut haves) = have(&[(2, upto)]) else { unreachable!() };
@@ -192,7 +192,7 @@ fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
         }
     }
     for (side, other) in sides.iter().zip([2, 1]) {
-        assert!(side.broadcast.has_told(link(other)));
+        assert!(side.broadcast.has_announced(link(other)));
         let counted = side.broadcast.on_disk_of(&slot(other), log(101));
         assert_eq!(counted, if chain_here == chain_there { 3 } else { 0 });
     }

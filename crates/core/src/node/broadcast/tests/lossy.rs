@@ -1,21 +1,21 @@
 //! Links that lose frames silently.
 
-use super::world::*;
-use crate::config::{Config, Links, Mesh};
+use super::harness::*;
+use crate::config::{Config, LinkReliability, Mesh};
 use crate::wire::frame::Class;
 
 const NOTHING: [&str; 0] = [];
 
 /// s1 of three on lossy links, with one own event that is on its disk but was lost when pushed.
 fn lossy() -> World {
-    let mesh = Mesh { links: Links::Lossy, ..Mesh::default() };
+    let mesh = Mesh { links: LinkReliability::Lossy, ..Mesh::default() };
     let mut world = World::new(&Config { mesh, ..config(3) }, &loaded(&[]));
     world.link(2);
     world.link(3);
-    assert_eq!(world.turn(), NOTHING, "nothing is there to tell");
+    assert_eq!(world.flush(), NOTHING, "nothing is there to tell");
     world.persist();
-    world.say();
-    assert_eq!(world.turn()[0], "to s2 s3: events s1 1..1, 0 hops");
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2 s3: events s1 1..1, 0 hops");
     world.persist();
     world
 }
@@ -34,11 +34,11 @@ fn news_is_sent_once_when_idle() {
 
 #[test]
 fn new_link_gets_full_announcement() {
-    let mesh = Mesh { links: Links::Lossy, ..Mesh::default() };
+    let mesh = Mesh { links: LinkReliability::Lossy, ..Mesh::default() };
     let mut world = World::new(&Config { mesh, ..config(3) }, &loaded(&[(1, 2), (2, 1)]));
     world.link(2);
-    assert_eq!(world.turn(), ["to s2: have s1 2, s2 1"]);
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), ["to s2: have s1 2, s2 1"]);
+    assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn every_frame_carries_full_announcement() {
     world.pass_ms(100);
     world.frame(2, events(2, 1, 1, 0));
     let lines = ["to s3: events s2 1..1, 1 hops", "to s3: have s1 1", "write s2 1"];
-    assert_eq!(world.turn(), lines);
+    assert_eq!(world.flush(), lines);
     world.persist();
     // s2 is the origin and is notified immediately. s3 is notified at its tick.
     assert_eq!(world.pass_ms(0), ["100 ms: to s2: have s1 1, s2 1"]);
@@ -61,14 +61,14 @@ fn lagging_peer_gets_own_events_again() {
     world.frame(3, have(&[(1, 1)]));
     world.pass_ms(99);
     world.frame(2, have(&[]));
-    assert_eq!(world.turn(), NOTHING, "the last word may be on its way");
+    assert_eq!(world.flush(), NOTHING, "the last word may be on its way");
     world.pass_ms(1);
     world.broadcast.wrote(link(2), Class::CatchUp, COST);
     world.frame(2, have(&[]));
-    let told: Vec<String> = world.turn();
+    let told: Vec<String> = world.flush();
     assert_eq!(told, ["to s2: range s1 1..1, done", "to s2: have s1 1"]);
     world.frame(2, have(&[]));
-    assert_eq!(world.turn(), NOTHING, "that may be on its way, too");
+    assert_eq!(world.flush(), NOTHING, "that may be on its way, too");
     world.frame(2, have(&[(1, 1)]));
     assert_eq!(world.pass_ms(60_000), NOTHING, "it has shown that it has it");
 }
@@ -95,7 +95,7 @@ fn long_silent_peer_is_probed() {
     assert!(suspect(&world));
     world.frame(2, have(&[(1, 1)]));
     assert!(!suspect(&world));
-    world.turn();
+    world.flush();
     assert_eq!(probes(world.pass_ms(60_000)), NOTHING);
 }
 
@@ -105,8 +105,8 @@ fn slightly_lagging_link_proves_enough() {
     world.frame(3, have(&[(1, 1)]));
     for seq in 1..=10 {
         world.pass_ms(1500);
-        world.say();
-        world.turn();
+        world.append_event();
+        world.flush();
         world.persist();
         world.frame(2, have(&[(1, seq)]));
         world.frame(3, have(&[(1, seq + 1)]));
@@ -128,8 +128,8 @@ fn suspect_feed_is_replaced() {
     world.settle();
     world.frame(4, have(&[(1, 1)]));
     world.frame(4, crate::wire::frame::Frame::Lagging(crate::wire::frame::Lagging {}));
-    world.say();
-    world.turn();
+    world.append_event();
+    world.flush();
     world.persist();
     world.frame(3, have(&[(1, 2)]));
     world.frame(4, have(&[(1, 2)]));
@@ -144,12 +144,12 @@ fn only_a_have_reveals_missing_events() {
     let mut world = lossy();
     world.pass_ms(100); // s2 was told again
     world.frame(3, events(3, 1, 1, 0));
-    let said = world.turn();
+    let said = world.flush();
     assert!(!said.iter().any(|line| line.contains("range")), "a push is none: {said:?}");
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(3, have(&[]));
-    assert_eq!(world.turn()[0], "to s3: range s1 1..1, done");
+    assert_eq!(world.flush()[0], "to s3: range s1 1..1, done");
 }
 
 #[test]
@@ -157,13 +157,13 @@ fn heal_fanout_skips_peers_with_response_in_flight() {
     let mut world = lossy();
     world.pass_ms(150); // s2 was told again at 100 ms
     world.frame(3, have(&[]));
-    assert_eq!(world.turn(), ["to s3: range s1 1..1, done", "to s3: have s1 1"]);
+    assert_eq!(world.flush(), ["to s3: range s1 1..1, done", "to s3: have s1 1"]);
     // A little later its response would have arrived.
     let mut world = lossy();
     world.pass_ms(200);
     world.broadcast.wrote(link(2), Class::CatchUp, COST);
     world.frame(3, have(&[]));
-    let told: Vec<String> = world.turn();
+    let told: Vec<String> = world.flush();
     assert!(told.contains(&"to s2: have s1 1".into()), "{told:?}");
 }
 
@@ -173,8 +173,8 @@ fn overdue_own_event_is_resent_despite_recent_proof() {
     world.frame(3, have(&[(1, 1)]));
     let say = |world: &mut World, at: u64| {
         world.pass_ms(at - world.now.time.as_micros() / 1000);
-        world.say();
-        world.turn();
+        world.append_event();
+        world.flush();
         world.persist();
     };
     say(&mut world, 50);
@@ -186,10 +186,10 @@ fn overdue_own_event_is_resent_despite_recent_proof() {
     let ranges = |said: Vec<String>| -> Vec<String> {
         said.into_iter().filter(|line| line.contains("range")).collect()
     };
-    assert_eq!(ranges(world.turn()), NOTHING, "90 ms after the second event");
+    assert_eq!(ranges(world.flush()), NOTHING, "90 ms after the second event");
     world.pass_ms(15);
     world.frame(2, have(&[(1, 1)]));
-    let told = ranges(world.turn());
+    let told = ranges(world.flush());
     assert_eq!(told, ["to s2: range s1 2..3, done"], "105 ms after it");
 }
 
@@ -197,7 +197,7 @@ fn overdue_own_event_is_resent_despite_recent_proof() {
 fn peer_lacking_foreign_events_is_updated_too() {
     let mut world = lossy();
     world.frame(3, events(3, 1, 1, 0));
-    world.turn();
+    world.flush();
     world.persist();
     world.pass_ms(10);
     for n in [2, 3] {
@@ -205,7 +205,7 @@ fn peer_lacking_foreign_events_is_updated_too() {
     }
     world.pass_ms(240); // s2 was told again before
     world.frame(2, have(&[(1, 1)]));
-    assert_eq!(world.turn(), ["to s2: have s1 1, s3 1"]);
+    assert_eq!(world.flush(), ["to s2: have s1 1, s3 1"]);
 }
 
 #[test]
@@ -215,8 +215,8 @@ fn proof_is_owed_since_first_unconfirmed_event() {
     let suspect = |world: &World| world.broadcast.rank(link(2), log(3)).0;
     for seq in 2..=4 {
         world.pass_ms(500);
-        world.say();
-        world.turn();
+        world.append_event();
+        world.flush();
         world.persist();
         world.frame(3, have(&[(1, seq)]));
     }
@@ -230,7 +230,7 @@ fn proof_is_owed_since_first_unconfirmed_event() {
         world.frame(n, have(&[(1, 5), (2, 1)]));
     }
     world.frame(2, events(2, 1, 1, 0));
-    world.turn();
+    world.flush();
     world.persist();
     world.frame(3, have(&[(1, 5), (2, 1)]));
     world.pass_ms(5000);

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::world::*;
+use super::harness::*;
 use crate::config::Limits;
-use crate::store::Loaded;
+use crate::store::LoadedState;
 use crate::types::event::{BODY_BYTES_MAX, Event};
 use crate::types::time::Hlc;
 use crate::wire::frame::{Class, Frame, PresenceUpdate};
@@ -15,10 +15,10 @@ const NOTHING: [&str; 0] = [];
 fn an_own_event_is_pushed_to_all_then_written_then_announced() {
     let mut world = World::linked(&config(3));
     assert_eq!(world.broadcast.next_seq(), 1);
-    world.say();
-    world.say();
+    world.append_event();
+    world.append_event();
     assert_eq!(world.broadcast.next_seq(), 3);
-    assert_eq!(world.turn(), ["to s2 s3: events s1 1..2, 0 hops", "write s1 1, s1 2"]);
+    assert_eq!(world.flush(), ["to s2 s3: events s1 1..2, 0 hops", "write s1 1, s1 2"]);
     assert_eq!(world.broadcast.held().upto(log(1)), 2);
     assert_eq!(world.broadcast.durable().upto(log(1)), 0);
     assert!(!world.broadcast.is_saved());
@@ -26,7 +26,7 @@ fn an_own_event_is_pushed_to_all_then_written_then_announced() {
     assert!(world.persist());
     assert_eq!(world.broadcast.durable().upto(log(1)), 2);
     assert!(world.broadcast.is_saved());
-    assert_eq!(world.turn(), NOTHING, "announced at the tick, or with what goes anyway");
+    assert_eq!(world.flush(), NOTHING, "announced at the tick, or with what goes anyway");
     assert_eq!(world.pass_ms(99), NOTHING);
     assert_eq!(world.pass_ms(1), ["100 ms: to s2: have s1 2", "100 ms: to s3: have s1 2"]);
     let counts = world.broadcast.counts();
@@ -36,15 +36,15 @@ fn an_own_event_is_pushed_to_all_then_written_then_announced() {
 #[test]
 fn next_batch_accumulates_during_write() {
     let mut world = World::linked(&config(1));
-    world.say();
-    assert_eq!(world.turn(), ["write s1 1"]);
-    world.say();
-    assert_eq!(world.turn(), NOTHING);
-    world.say();
-    assert_eq!(world.turn(), NOTHING);
+    world.append_event();
+    assert_eq!(world.flush(), ["write s1 1"]);
+    world.append_event();
+    assert_eq!(world.flush(), NOTHING);
+    world.append_event();
+    assert_eq!(world.flush(), NOTHING);
     assert_eq!(world.broadcast.durable().upto(log(1)), 0);
     world.persist();
-    assert_eq!(world.turn(), ["write s1 2, s1 3"]);
+    assert_eq!(world.flush(), ["write s1 2, s1 3"]);
     assert_eq!(world.broadcast.durable().upto(log(1)), 1);
     let (token, batch) = world.broadcast.saving().map(|(t, b)| (t, b.clone())).unwrap();
     assert_eq!(batch.entries, [entry(1, 2), entry(1, 3)]);
@@ -63,7 +63,7 @@ fn large_backlog_is_written_in_parts() {
         world.broadcast.append(Event { body, ..Arc::unwrap_or_clone(event(1, seq)) });
     }
     let mut parts = Vec::new();
-    while let [write] = &world.turn()[..] {
+    while let [write] = &world.flush()[..] {
         parts.push(write.split(", ").count());
         world.persist();
     }
@@ -77,16 +77,16 @@ fn pushed_event_is_forwarded_except_to_sender_and_origin() {
     world.frame(3, events(2, 1, 2, 1));
     assert_eq!(world.broadcast.take_received(), [event(2, 1).hlc, event(2, 2).hlc]);
     assert_eq!(world.broadcast.take_received(), [] as [Hlc; 0]);
-    assert_eq!(world.turn(), ["to s4: events s2 1..2, 2 hops", "write s2 1, s2 2"]);
+    assert_eq!(world.flush(), ["to s4: events s2 1..2, 2 hops", "write s2 1, s2 2"]);
 
     // Duplicates are recognized by number and not forwarded.
     world.frame(4, events(2, 1, 2, 1));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     assert_eq!(world.broadcast.counts().duplicates, 2);
     // Only the new half of a partly known frame is forwarded.
     world.frame(2, events(2, 2, 3, 0));
     assert_eq!(world.broadcast.counts().duplicates, 3);
-    assert_eq!(world.turn(), ["to s3 s4: events s2 3..3, 1 hops"]);
+    assert_eq!(world.flush(), ["to s3 s4: events s2 3..3, 1 hops"]);
     assert_eq!(world.broadcast.held().upto(log(2)), 3);
 }
 
@@ -95,23 +95,23 @@ fn events_a_peer_has_are_not_pushed() {
     let mut world = World::linked(&config(4));
     world.frame(4, have(&[(2, 1)]));
     world.frame(3, events(2, 1, 1, 1));
-    assert_eq!(world.turn(), ["write s2 1"]);
+    assert_eq!(world.flush(), ["write s2 1"]);
     world.frame(3, events(2, 2, 2, 1));
-    assert_eq!(world.turn(), ["to s4: events s2 2..2, 2 hops"]);
+    assert_eq!(world.flush(), ["to s4: events s2 2..2, 2 hops"]);
 }
 
 #[test]
 fn origin_is_acknowledged_immediately_and_others_at_their_tick() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
-    assert_eq!(world.turn(), ["to s3: events s2 1..1, 1 hops", "write s2 1"]);
+    assert_eq!(world.flush(), ["to s3: events s2 1..1, 1 hops", "write s2 1"]);
     world.persist();
     assert_eq!(world.pass_ms(0), ["0 ms: to s2: have s2 1"]);
     world.pass_ms(50);
     // The announcement is piggybacked on any frame in the second half of the tick.
-    world.say();
+    world.append_event();
     let lines = ["to s2 s3: events s1 1..1, 0 hops", "to s3: have s2 1", "write s1 1"];
-    assert_eq!(world.turn(), lines);
+    assert_eq!(world.flush(), lines);
     assert_eq!(world.pass_ms(1000), NOTHING);
 }
 
@@ -149,13 +149,13 @@ fn one_announcement_covers_half_a_tick() {
 fn pushed_frames_have_bounded_size() {
     let mut world = World::linked(&config(2));
     let most = crate::wire::frame::EVENTS_BYTES_MAX / COST;
-    (0..=most).for_each(|_| world.say());
+    (0..=most).for_each(|_| world.append_event());
     let last = most + 1;
     let lines = [
         format!("to s2: events s1 1..{most}, 0 hops"),
         format!("to s2: events s1 {last}..{last}, 0 hops"),
     ];
-    assert_eq!(world.turn()[..2], lines);
+    assert_eq!(world.flush()[..2], lines);
 }
 
 #[test]
@@ -165,52 +165,52 @@ fn dead_servers_events_are_announced_immediately() {
     world.settle();
     world.pass_ms(200);
     world.broadcast.link_down(world.now, link(2));
-    assert_eq!(world.turn(), ["to s3: have s2 1", "to s4: have s2 1"]);
+    assert_eq!(world.flush(), ["to s3: have s2 1", "to s4: have s2 1"]);
     // Nothing is announced for a server without events.
     world.broadcast.link_down(world.now, link(3));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
 fn slow_link_is_notified_and_muted() {
     let limits = Limits { live_queue_bytes: 2 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(3) });
-    world.say();
-    world.say();
-    assert_eq!(world.turn()[0], "to s2 s3: events s1 1..2, 0 hops");
+    world.append_event();
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2 s3: events s1 1..2, 0 hops");
     world.broadcast.wrote(link(3), Class::CatchUp, COST);
     world.broadcast.wrote(link(2), Class::Live, COST);
-    world.say();
+    world.append_event();
     let lines = [
         "to s2 s3: events s1 3..3, 0 hops",
         "log Info: slow peer s3",
         "drop the Live queue of s3",
         "to s3: lagging",
     ];
-    assert_eq!(world.turn(), lines, "s2 wrote some of it");
+    assert_eq!(world.flush(), lines, "s2 wrote some of it");
     world.persist();
     world.broadcast.wrote(link(2), Class::Live, 5 * COST);
-    world.say();
-    assert_eq!(world.turn()[0], "to s2: events s1 4..4, 0 hops");
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2: events s1 4..4, 0 hops");
     assert_eq!(world.broadcast.counts().overflows, 1);
     // It asks to be pushed to again.
     world.frame(3, want(1, 4, 4, crate::wire::frame::Push::Start));
-    world.turn();
-    world.say();
-    assert_eq!(world.turn()[0], "to s2 s3: events s1 5..5, 0 hops");
+    world.flush();
+    world.append_event();
+    assert_eq!(world.flush()[0], "to s2 s3: events s1 5..5, 0 hops");
 }
 
 #[test]
 fn announcements_piggyback_on_presence() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
-    world.turn();
+    world.flush();
     world.persist();
     world.pass_ms(0);
     let update = PresenceUpdate { full: false, here: Vec::new(), gone: Vec::new() };
     let mut presence = || {
         world.broadcast.send_presence(vec![link(3)], Frame::Presence(update.clone()));
-        let lines = world.turn();
+        let lines = world.flush();
         world.pass_ms(50);
         lines
     };
@@ -226,16 +226,16 @@ fn events_loaded_at_startup_are_announced() {
     assert_eq!(world.broadcast.next_seq(), 3);
     assert_eq!(world.broadcast.durable().upto(log(2)), 3);
     world.link(2);
-    assert_eq!(world.turn(), ["to s2: digest"]);
+    assert_eq!(world.flush(), ["to s2: digest"]);
     world.frame(2, digest(&[]));
     assert_eq!(world.settle(), ["to s2: vector s1 2, s2 3"]);
     world.frame(2, events(2, 4, 4, 0));
-    assert_eq!(world.turn(), ["write s2 4"]);
+    assert_eq!(world.flush(), ["write s2 4"]);
 }
 
 #[test]
 fn unknown_logs_become_known_when_named() {
-    let mut world = World::new(&config(3), &Loaded::default());
+    let mut world = World::new(&config(3), &LoadedState::default());
     assert!(world.broadcast.knows(log(1)) && !world.broadcast.knows(log(2)));
     world.link(2);
     assert!(world.broadcast.knows(log(2)), "its own, when it links");

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::world::*;
+use super::harness::*;
 use crate::config::Limits;
 use crate::types::event::BODY_BYTES_MAX;
 use crate::types::server::LinkState;
@@ -15,15 +15,15 @@ fn early_events_wait_for_predecessors() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 3, 4, 0));
     world.frame(2, events(2, 6, 6, 0));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     assert_eq!(world.broadcast.held().upto(log(2)), 0);
     world.frame(2, events(2, 1, 2, 0));
     let lines = ["to s3: events s2 1..4, 1 hops", "write s2 1, s2 2, s2 3, s2 4"];
-    assert_eq!(world.turn(), lines, "up to the next hole");
+    assert_eq!(world.flush(), lines, "up to the next hole");
     world.frame(2, events(2, 4, 5, 0));
     world.persist();
     let lines = ["to s3: events s2 5..6, 1 hops", "to s2: have s2 4", "write s2 5, s2 6"];
-    assert_eq!(world.turn(), lines);
+    assert_eq!(world.flush(), lines);
     assert_eq!(world.broadcast.held().upto(log(2)), 6);
     assert_eq!(world.pass_ms(15), NOTHING, "the hole is filled, nobody is asked");
 }
@@ -52,7 +52,7 @@ fn duplicate_early_event_is_counted_once() {
     let mut world = World::linked(&crate::config::Config { limits, ..config(3) });
     for _ in 0..5 {
         world.frame(2, events(2, 2, 3, 0));
-        world.turn();
+        world.flush();
     }
     world.frame(2, events(2, 4, 4, 0));
     world.frame(2, events(2, 1, 1, 0));
@@ -63,11 +63,11 @@ fn duplicate_early_event_is_counted_once() {
 fn full_write_queue_drops_events_and_requests_later() {
     let limits = Limits { unsaved_bytes: 2 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(2) });
-    world.say();
+    world.append_event();
     assert_eq!((world.broadcast.is_full(), world.broadcast.unsaved_bytes()), (false, COST));
-    world.say();
+    world.append_event();
     assert_eq!((world.broadcast.is_full(), world.broadcast.unsaved_bytes()), (true, 2 * COST));
-    world.turn();
+    world.flush();
     world.frame(2, events(2, 1, 1, 0));
     assert_eq!(world.broadcast.held().upto(log(2)), 0);
     world.persist();
@@ -124,6 +124,6 @@ fn buffered_duplicates_are_dropped() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 3, 3, 0));
     world.frame(2, events(2, 1, 4, 0));
-    assert_eq!(world.turn(), ["to s3: events s2 1..4, 1 hops", "write s2 1, s2 2, s2 3, s2 4"]);
+    assert_eq!(world.flush(), ["to s3: events s2 1..4, 1 hops", "write s2 1, s2 2, s2 3, s2 4"]);
     assert_eq!(world.broadcast.held().upto(log(2)), 4);
 }

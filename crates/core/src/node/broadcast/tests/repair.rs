@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::world::*;
+use super::harness::*;
 use crate::config::{Config, Limits};
 use crate::types::event::Event;
 use crate::types::server::LinkState;
@@ -29,7 +29,7 @@ fn announced_but_unpushed_events_are_requested() {
     assert_eq!(world.broadcast.behind(link(9)), 0);
     assert_eq!(world.pass_ms(1), ["50 ms: to s2: want s2 1..3, and push"], "of its maker");
     world.frame(2, range(2, 1, 3, true));
-    assert_eq!(world.turn(), ["to s4: events s2 1..3, 255 hops", "write s2 1, s2 2, s2 3"]);
+    assert_eq!(world.flush(), ["to s4: events s2 1..3, 255 hops", "write s2 1, s2 2, s2 3"]);
     // Received events count as lag until they are on disk.
     assert_eq!((world.broadcast.lag(), world.broadcast.missing()), (4, 1));
     assert_eq!((world.broadcast.behind(link(2)), world.broadcast.behind(link(3))), (3, 4));
@@ -75,7 +75,7 @@ fn later_announcement_gets_its_own_timeout() {
 fn new_links_events_are_requested_immediately() {
     let mut world = World::new(&config(2), &loaded(&[]));
     world.link(2);
-    world.turn();
+    world.flush();
     world.frame(2, vector(&[(2, 2), (3, 1)]));
     let lines = ["0 ms: to s2: want s2 1..2, and push", "0 ms: to s2: want s3 1..1, and push"];
     assert_eq!(world.pass_ms(0), lines);
@@ -93,7 +93,7 @@ fn hole_is_requested_from_link_that_revealed_it() {
     world.frame(3, events(2, 3, 3, 1));
     world.frame(2, events(2, 3, 3, 1));
     world.broadcast.link_down(world.now, link(3));
-    assert_eq!(world.turn(), ["to s2: want s2 1..3, and push"]);
+    assert_eq!(world.flush(), ["to s2: want s2 1..3, and push"]);
 }
 
 #[test]
@@ -194,13 +194,13 @@ fn lost_links_request_is_redirected() {
     world.frame(3, have(&[(2, 1)]));
     world.pass_ms(50);
     world.broadcast.link_down(world.now, link(2));
-    assert_eq!(world.turn(), ["to s3: want s2 1..1, and push"]);
+    assert_eq!(world.flush(), ["to s3: want s2 1..1, and push"]);
     world.broadcast.link_down(world.now, link(3));
     assert_eq!(world.pass_ms(10_000), NOTHING, "nobody alive claims it");
     assert_eq!(world.broadcast.lag(), 0);
     // A new link that claims the events is asked.
     world.link(3);
-    world.turn();
+    world.flush();
     world.frame(3, vector(&[(2, 1)]));
     assert_eq!(moments(&world.pass_ms(0), "to s3: want s2 1..1, and push"), [10_050]);
 }
@@ -217,7 +217,7 @@ fn multipart_response_is_awaited_and_next_window_requested() {
     world.settle();
     assert_eq!(moments(&world.pass_ms(399), "want"), []);
     world.frame(2, range(2, 3, 4, true));
-    let said = world.turn();
+    let said = world.flush();
     assert!(said.contains(&"to s2: want s2 5..10, and push".to_string()), "{said:?}");
     world.frame(2, range(2, 5, 10, true));
     world.settle();
@@ -231,7 +231,7 @@ fn empty_response_moves_request_to_another_link() {
     world.frame(3, have(&[(2, 2)]));
     world.pass_ms(50);
     world.frame(2, range(2, 1, 0, true));
-    assert_eq!(world.turn(), NOTHING, "not at once: it may be everybody's answer");
+    assert_eq!(world.flush(), NOTHING, "not at once: it may be everybody's answer");
     let said = world.pass_ms(100);
     assert_eq!(said, ["150 ms: to s3: want s2 1..2, and push"]);
     // An unsolicited response is handled like any other events.
@@ -246,7 +246,7 @@ fn request_waits_until_disk_has_space() {
     world.frame(2, have(&[(2, 4)]));
     world.pass_ms(50);
     world.frame(2, range(2, 1, 2, true));
-    let said = world.turn();
+    let said = world.flush();
     assert_eq!(said, ["write s2 1, s2 2"], "no next window into a full queue");
     assert_eq!(moments(&world.pass_ms(60_000), "want"), [], "it would be dropped");
     world.persist();
@@ -261,7 +261,7 @@ fn far_behind_server_pulls_then_grafts() {
     assert_eq!(world.pass_ms(50), ["50 ms: to s2: want s2 1..1001"]);
     assert!(world.broadcast.is_pruned(link(2), log(2)));
     world.frame(2, range(2, 1, 1, true));
-    let said = world.turn();
+    let said = world.flush();
     assert!(said.contains(&"to s2: want s2 2..1001, and push".to_string()), "{said:?}");
     assert!(!world.broadcast.is_pruned(link(2), log(2)));
 }
@@ -322,7 +322,7 @@ fn assert_asks_for_what_did_not_fit(before: &[Frame]) {
     world.pass_ms(10);
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
-    world.broadcast.assert_asks();
+    world.broadcast.assert_repair_pending();
     assert_eq!(moments(&world.pass_ms(1000), "want s2 2..3")[0], 60);
 }
 
@@ -350,7 +350,7 @@ fn incomplete_response_keeps_request_open() {
     world.pass_ms(50);
     world.frame(2, range(2, 1, 2, false));
     world.settle();
-    world.broadcast.assert_asks();
+    world.broadcast.assert_repair_pending();
     assert_eq!(moments(&world.pass_ms(400), "want s2 3..3"), [450]);
 }
 
@@ -362,18 +362,18 @@ fn lost_link_with_request_and_hole_is_replaced() {
     assert_eq!(moments(&world.pass_ms(50), "to s2: want s2 1..5"), [50]);
     world.frame(2, events(2, 4, 4, 0));
     world.broadcast.link_down(world.now, link(2));
-    assert_eq!(world.turn(), ["to s3: want s2 1..5, and push"]);
+    assert_eq!(world.flush(), ["to s3: want s2 1..5, and push"]);
 }
 
 #[test]
 fn claimed_events_are_held_or_awaited() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 2)]));
-    world.broadcast.assert_asks();
+    world.broadcast.assert_repair_pending();
     world.frame(2, events(2, 1, 2, 0));
     world.settle();
     world.pass_ms(1000);
-    world.broadcast.assert_asks();
+    world.broadcast.assert_repair_pending();
 }
 
 #[test]
@@ -381,5 +381,5 @@ fn claimed_events_are_held_or_awaited() {
 fn forgotten_claim_violates_invariant() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_has(link(3), log(2), 3);
-    world.broadcast.assert_asks();
+    world.broadcast.assert_repair_pending();
 }

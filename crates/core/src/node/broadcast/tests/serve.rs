@@ -1,6 +1,6 @@
 //! Serving peers' requests for events.
 
-use super::world::*;
+use super::harness::*;
 use crate::config::{Config, Limits};
 use crate::store::Rows;
 use crate::wire::frame::{Class, EVENTS_BYTES_MAX, Push};
@@ -13,7 +13,7 @@ fn world(n: u64, tail: usize, window: usize) -> World {
     let limits =
         Limits { tail_events: tail, range_window_bytes: window * COST, ..Limits::default() };
     let mut world = World::linked(&Config { limits, ..config(3) });
-    (0..n).for_each(|_| world.say());
+    (0..n).for_each(|_| world.append_event());
     world.settle();
     world.pass_ms(200);
     world
@@ -21,7 +21,7 @@ fn world(n: u64, tail: usize, window: usize) -> World {
 
 fn ask(world: &mut World, from: u64, to: u64) -> Vec<String> {
     world.frame(2, want(1, from, to, Push::Unchanged));
-    world.turn()
+    world.flush()
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn cached_events_are_served() {
     // An empty request gets no response.
     assert_eq!(ask(&mut world, 5, 4), NOTHING);
     world.frame(2, want(9, 1, 1, Push::Start));
-    assert_eq!(world.turn(), NOTHING, "of a log that nobody knows here");
+    assert_eq!(world.flush(), NOTHING, "of a log that nobody knows here");
     let refusal = world.refusal(2, want(1, 0, 1, Push::Start));
     assert_eq!(refusal.as_deref(), Some("a request for event 0; events are numbered from 1"));
 }
@@ -45,17 +45,17 @@ fn cached_events_are_served() {
 fn uncached_events_are_read_from_disk() {
     let mut world = world(6, 2, 100);
     assert_eq!(ask(&mut world, 2, 6), ["read s1 2..6, 10000 bytes"]);
-    assert_eq!(world.turn(), NOTHING, "the disk is awaited");
+    assert_eq!(world.flush(), NOTHING, "the disk is awaited");
     let (token, _) = world.reads.pop_front().unwrap();
     let rows = || Rows::Events(vec![entry(1, 2), entry(1, 3)]);
     world.broadcast.read_done(token, rows());
-    assert_eq!(world.turn(), ["to s2: range s1 2..3", "read s1 4..6, 9800 bytes"]);
+    assert_eq!(world.flush(), ["to s2: range s1 2..3", "read s1 4..6, 9800 bytes"]);
     world.broadcast.read_done(token, rows());
-    assert_eq!(world.turn(), NOTHING, "an answer that was given already");
+    assert_eq!(world.flush(), NOTHING, "an answer that was given already");
     let (second, _) = world.reads.pop_front().unwrap();
     assert_ne!(second, token);
     world.broadcast.read_done(second, Rows::Events(vec![entry(1, 4)]));
-    assert_eq!(world.turn(), ["to s2: range s1 4..4", "to s2: range s1 5..6, done"]);
+    assert_eq!(world.flush(), ["to s2: range s1 4..4", "to s2: range s1 5..6, done"]);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn failed_read_sends_empty_response() {
     ask(&mut world, 2, 6);
     let (token, _) = world.reads.pop_front().unwrap();
     world.broadcast.read_done(token, Rows::Failed("bad sector".into()));
-    let said = world.turn();
+    let said = world.flush();
     assert_eq!(said.len(), 2, "{said:?}");
     assert!(said[0].starts_with("log Error: could not read log"), "{said:?}");
     assert_eq!(said[1], "to s2: nothing of s1 from 2, done");
@@ -78,9 +78,9 @@ fn read_for_lost_link_is_discarded() {
     world.broadcast.link_down(world.now, link(2));
     world.settle();
     world.link(2);
-    world.turn();
+    world.flush();
     world.broadcast.read_done(token, Rows::Events(vec![entry(1, 2)]));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
@@ -89,9 +89,9 @@ fn response_ends_with_its_window() {
     assert_eq!(ask(&mut world, 1, 9), ["to s2: range s1 1..3, done"]);
     assert_eq!(ask(&mut world, 4, 9), NOTHING, "a window waits for the network");
     world.broadcast.wrote(link(2), Class::Live, 3 * COST);
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     world.broadcast.wrote(link(2), Class::CatchUp, 1);
-    assert_eq!(world.turn(), ["to s2: range s1 4..6, done"]);
+    assert_eq!(world.flush(), ["to s2: range s1 4..6, done"]);
     world.broadcast.wrote(link(2), Class::CatchUp, 9 * COST);
     assert_eq!(ask(&mut world, 7, 9), ["to s2: range s1 7..9, done"]);
 }
@@ -100,8 +100,8 @@ fn response_ends_with_its_window() {
 fn window_smaller_than_an_event_serves_one() {
     let limits = Limits { range_window_bytes: 1, ..Limits::default() };
     let mut world = World::linked(&Config { limits, ..config(2) });
-    world.say();
-    world.say();
+    world.append_event();
+    world.append_event();
     world.settle();
     world.pass_ms(200);
     assert_eq!(ask(&mut world, 1, 2), ["to s2: range s1 1..1, done"]);
@@ -117,16 +117,16 @@ fn newest_request_per_log_wins() {
     world.frame(2, want(3, 2, 2, Push::Unchanged));
     world.frame(2, want(1, 5, 6, Push::Unchanged));
     world.frame(2, want(3, 1, 2, Push::Unchanged));
-    assert_eq!(world.turn(), NOTHING);
+    assert_eq!(world.flush(), NOTHING);
     let (token, _) = world.reads.pop_front().unwrap();
     let rows = Rows::Events((1..=3).map(|seq| entry(1, seq)).collect());
     world.broadcast.read_done(token, rows);
-    assert_eq!(world.turn(), ["to s2: range s1 1..3, done"]);
+    assert_eq!(world.flush(), ["to s2: range s1 1..3, done"]);
     world.broadcast.wrote(link(2), Class::CatchUp, 3 * COST);
-    assert_eq!(world.turn(), ["read s1 5..6, 300 bytes"]);
+    assert_eq!(world.flush(), ["read s1 5..6, 300 bytes"]);
     let (token, _) = world.reads.pop_front().unwrap();
     world.broadcast.read_done(token, Rows::Events(vec![entry(1, 5), entry(1, 6)]));
-    assert_eq!(world.turn(), ["to s2: range s1 5..6, done", "to s2: range s3 1..2, done"]);
+    assert_eq!(world.flush(), ["to s2: range s1 5..6, done", "to s2: range s3 1..2, done"]);
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn links_are_served_independently() {
     let mut world = world(4, 100, 2);
     assert_eq!(ask(&mut world, 1, 4), ["to s2: range s1 1..2, done"]);
     world.frame(3, want(1, 3, 4, Push::Unchanged));
-    assert_eq!(world.turn(), ["to s3: range s1 3..4, done"]);
+    assert_eq!(world.flush(), ["to s3: range s1 3..4, done"]);
 }
 
 #[test]
@@ -160,29 +160,29 @@ fn one_read_is_split_into_frames() {
         format!("to s2: range s1 {0}..{0}", most + 1),
         format!("read s1 {next}..{last}, 83600 bytes"),
     ];
-    assert_eq!(world.turn(), lines);
+    assert_eq!(world.flush(), lines);
 }
 
 #[test]
 fn announcements_piggyback_on_responses() {
     let mut world = world(1, 100, 100);
     world.frame(3, events(3, 1, 1, 0));
-    world.turn();
+    world.flush();
     world.persist();
     world.pass_ms(50);
     world.frame(2, want(1, 1, 1, Push::Unchanged));
-    assert_eq!(world.turn(), ["to s2: range s1 1..1, done", "to s2: have s3 1"]);
+    assert_eq!(world.flush(), ["to s2: range s1 1..1, done", "to s2: have s3 1"]);
 }
 
 #[test]
 fn lost_link_cancels_only_its_own_reads() {
     let mut world = world(6, 2, 100);
     world.frame(3, want(1, 2, 3, Push::Unchanged));
-    assert_eq!(world.turn(), ["read s1 2..3, 10000 bytes"]);
+    assert_eq!(world.flush(), ["read s1 2..3, 10000 bytes"]);
     ask(&mut world, 2, 6);
     world.broadcast.link_down(world.now, link(2));
     world.settle();
     let (token, _) = world.reads.pop_front().unwrap();
     world.broadcast.read_done(token, Rows::Events(vec![entry(1, 2), entry(1, 3)]));
-    assert_eq!(world.turn(), ["to s3: range s1 2..3, done"]);
+    assert_eq!(world.flush(), ["to s3: range s1 2..3, done"]);
 }

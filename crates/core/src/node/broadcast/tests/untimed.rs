@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use super::world::*;
-use crate::config::{Config, Mesh, Start};
-use crate::node::broadcast::{Broadcast, Restarts, Spent, Timer};
+use super::harness::*;
+use crate::config::{Config, InitialPush, Mesh};
+use crate::node::broadcast::{Broadcast, Redundancy, Restarts, Timer};
 use crate::types::event::{CHAIN_START, Event};
 use crate::types::id::AccountId;
 use crate::types::time::Time;
@@ -37,7 +37,7 @@ fn checker_fires_exactly_the_chosen_timer() {
     let all = [&[Timer::Repair(log(2))], &digests[..]].concat();
     assert_eq!(world.broadcast.timers(), all);
     for n in [2, 3, 4] {
-        let digest = fire(&mut world.branch(), Timer::Digest(link(n)));
+        let digest = fire(&mut world.fork_state(), Timer::Digest(link(n)));
         assert_eq!(digest, [format!("to s{n}: digest")]);
     }
     assert_eq!(fire(&mut world, Timer::Repair(log(2))), ["to s2: want s2 1..1, and push"]);
@@ -47,7 +47,7 @@ fn checker_fires_exactly_the_chosen_timer() {
         let want = format!("to s{n}: want s2 1..1, and push");
         assert_eq!(fire(&mut world, Timer::Repair(log(2))), [want]);
     }
-    world.say();
+    world.append_event();
     world.settle();
     world.broadcast.forget_time();
     let announces = [2, 3, 4].map(|n| Timer::Announce(link(n)));
@@ -79,7 +79,7 @@ fn times_and_counters_do_not_distinguish_states() {
             world.settle();
             pass(&mut world);
         }
-        world.say();
+        world.append_event();
         world.settle();
         pass(&mut world);
         world.frame(2, have(&[(2, 7)]));
@@ -91,7 +91,7 @@ fn times_and_counters_do_not_distinguish_states() {
     };
     let one = at_a_pace_of(1);
     assert_eq!(one, at_a_pace_of(3));
-    assert_eq!(one.counts(), crate::node::broadcast::Counts::default());
+    assert_eq!(one.counts(), crate::node::broadcast::BroadcastStats::default());
     let deadlines = one.next_deadline();
     assert_eq!(deadlines, Some(LATER), "nothing is due until the checker says so");
 }
@@ -133,7 +133,7 @@ fn retry_count_is_forgotten() {
 
 /// s1 of three, where every server receives every log from both others.
 fn flooded() -> World {
-    let mesh = Mesh { start: Start::Flooded, ..Mesh::default() };
+    let mesh = Mesh { start: InitialPush::Flooded, ..Mesh::default() };
     World::linked(&Config { mesh, ..config(3) })
 }
 
@@ -151,7 +151,7 @@ fn take(world: &mut World, frames: &[(u8, Frame)]) {
 fn forgotten(world: &World, restarts: Restarts) -> Broadcast {
     let mut broadcast = world.broadcast.clone();
     broadcast.forget_time();
-    broadcast.forget_spent(restarts);
+    broadcast.forget_redundant(restarts);
     broadcast
 }
 
@@ -180,16 +180,16 @@ fn disk_counts_are_written_only_if_restart_is_possible() {
         let mut world = flooded();
         take(&mut world, &[(2, events(2, 1, 1, 0)), (2, have(&[(2, 1)])), (3, have(&[(2, 1)]))]);
         world.broadcast = forgotten(&world, restarts);
-        world.say();
-        world.turn();
+        world.append_event();
+        world.flush();
         world.broadcast.saving().map_or(0, |(_, batch)| batch.disks.len())
     };
     assert_eq!([written(Restarts::Maybe), written(Restarts::Never)], [2, 0]);
     let being_written = |restarts: Restarts| {
         let mut world = flooded();
         take(&mut world, &[(2, events(2, 1, 1, 0)), (2, have(&[(2, 1)])), (3, have(&[(2, 1)]))]);
-        world.say();
-        world.turn();
+        world.append_event();
+        world.flush();
         forgotten(&world, restarts).saving().map_or(0, |(_, batch)| batch.disks.len())
     };
     assert_eq!([being_written(Restarts::Maybe), being_written(Restarts::Never)], [2, 0]);
@@ -199,7 +199,7 @@ fn disk_counts_are_written_only_if_restart_is_possible() {
 fn next_announcement_is_exposed() {
     let mut world = flooded();
     take(&mut world, &[(3, events(4, 1, 1, 0))]);
-    assert_eq!(world.broadcast.untold(link(2)).collect::<Vec<_>>(), [(log(4), 1)]);
+    assert_eq!(world.broadcast.unannounced(link(2)).collect::<Vec<_>>(), [(log(4), 1)]);
     let holds = [(log(4), 1), (log(4), 2), (log(5), 0)];
     let holds = holds.map(|(log, upto)| world.broadcast.holds(log, upto));
     assert_eq!(holds, [true, false, false], "an unknown log is not held");
@@ -210,27 +210,27 @@ fn frame_without_effect_is_redundant() {
     let mut world = flooded();
     let all = [events(2, 1, 1, 1), have(&[(2, 1)]), vector(&[(2, 1)])];
     let spent = |world: &World| {
-        let of = |frame: &Frame| world.broadcast.is_spent(link(3), frame);
+        let of = |frame: &Frame| world.broadcast.redundancy(link(3), frame);
         all.iter().map(of).collect::<Vec<_>>()
     };
     assert_eq!(spent(&world), [None; 3], "the event is not here");
     take(&mut world, &[(2, events(2, 1, 1, 0))]);
-    let counted = Some(Spent::ButCounted);
-    assert_eq!(spent(&world), [Some(Spent::Wholly), counted, counted]);
+    let counted = Some(Redundancy::ExceptDiskCount);
+    assert_eq!(spent(&world), [Some(Redundancy::Total), counted, counted]);
     take(&mut world, &[(3, have(&[(2, 1)]))]);
-    assert_eq!(spent(&world), [Some(Spent::Wholly), Some(Spent::Wholly), counted]);
+    assert_eq!(spent(&world), [Some(Redundancy::Total), Some(Redundancy::Total), counted]);
     let before = forgotten(&world, Restarts::Maybe);
     take(&mut world, &[(3, all[0].clone()), (3, all[1].clone())]);
     assert_eq!(forgotten(&world, Restarts::Maybe), before);
     for frame in
         [have(&[(2, 2)]), have(&[(2, 1), (4, 1)]), have(&[(4, 0)]), want(2, 1, 1, Push::Start)]
     {
-        assert_eq!(world.broadcast.is_spent(link(3), &frame), None, "{frame:?}");
+        assert_eq!(world.broadcast.redundancy(link(3), &frame), None, "{frame:?}");
     }
     // With more links than feeds, a duplicate reveals who pushes and may be surplus.
     let mut four = World::linked(&config(4));
     take(&mut four, &[(2, events(2, 1, 1, 0))]);
-    assert_eq!(four.broadcast.is_spent(link(3), &all[0]), None);
+    assert_eq!(four.broadcast.redundancy(link(3), &all[0]), None);
 }
 
 /// The first event of server `n`, sent by `actor`.
@@ -245,15 +245,15 @@ fn first(n: u8, actor: u128) -> Frame {
 fn batch_order_matters_only_within_one_message() {
     let batch = |frames: [Frame; 2], being_written: bool| {
         let mut world = flooded();
-        world.say();
-        world.turn(); // the disk is busy
+        world.append_event();
+        world.flush(); // the disk is busy
         for frame in frames {
             world.frame(2, frame);
-            world.turn();
+            world.flush();
         }
         if being_written {
             world.persist();
-            world.turn();
+            world.flush();
             return forgotten(&world, Restarts::Never).saving().unwrap().1.clone();
         }
         Arc::new(forgotten(&world, Restarts::Never).writing.next)
@@ -267,9 +267,13 @@ fn batch_order_matters_only_within_one_message() {
 #[test]
 fn pending_digest_can_be_forgotten() {
     let mut world = flooded();
-    assert!(world.broadcast.has_asked(link(2)) && world.broadcast.has_asked(link(3)));
-    world.broadcast.forget_asked(link(2));
-    assert!(!world.broadcast.has_asked(link(2)) && world.broadcast.has_asked(link(3)));
+    assert!(
+        world.broadcast.has_pending_digest(link(2)) && world.broadcast.has_pending_digest(link(3))
+    );
+    world.broadcast.forget_pending_digest(link(2));
+    assert!(
+        !world.broadcast.has_pending_digest(link(2)) && world.broadcast.has_pending_digest(link(3))
+    );
 }
 
 #[test]

@@ -2,12 +2,12 @@
 
 use std::future::Future;
 
-use chatty_client::{Failure, Target, safe};
+use chatty_client::{Failure, Target, sanitize};
 use chatty_core::event::Rank;
 use chatty_core::session::id_and_name;
 
 use super::{Outcome, Session};
-use crate::out;
+use crate::output::printer;
 use crate::piped::conversations::Membership;
 use crate::piped::format::{RoomLabel, Span, error, info, message, own_message, room_name};
 use crate::piped::parser::{self, Command};
@@ -55,11 +55,11 @@ impl Session {
             Command::History(count) => self.history(count),
             Command::Nick(nick) => self.lines(async move {
                 let named = chat.nick(&nick).await?;
-                let now = safe::one_line(&named.nick);
+                let now = sanitize::one_line(&named.nick);
                 Ok(vec![match named.taken {
                     None => info(format!("you are {now}")),
                     Some(taken) => {
-                        let taken = safe::one_line(&taken);
+                        let taken = sanitize::one_line(&taken);
                         info(format!("somebody else is called {taken}: you are {now}"))
                     }
                 }])
@@ -158,7 +158,7 @@ impl Session {
                     // The change is printed when its event arrives.
                     (_, Some(_)) => Vec::new(),
                     ("", None) => vec![info(format!("{room} has no topic"))],
-                    (topic, None) => vec![info(format!("{room}: {}", safe::one_line(topic)))],
+                    (topic, None) => vec![info(format!("{room}: {}", sanitize::one_line(topic)))],
                 })
             }),
             Command::Kick(nick, reason) => self
@@ -202,14 +202,14 @@ impl Session {
         let room = room.map(Target::Room);
         let of = match room.map_or_else(|| self.conversations.target(), Ok) {
             Ok(of) => of,
-            Err(reason) => return self.line(error(safe::one_line(&reason))),
+            Err(reason) => return self.line(error(sanitize::one_line(&reason))),
         };
         let chat = self.chat.clone();
         self.lines(async move {
             let history = chat.history(of, count).await?;
             let mut lines: Vec<_> =
                 history.messages.iter().map(|m| message(m, RoomLabel::Hidden)).collect();
-            let incomplete = out::incomplete_line(history.complete, &history.unreachable);
+            let incomplete = printer::incomplete_line(history.complete, &history.unreachable);
             lines.extend(incomplete.map(info));
             Ok(lines)
         });
@@ -240,7 +240,7 @@ impl Session {
 
     /// Rejects a message without sending it.
     fn reject(&mut self, reason: &str) {
-        let reason = safe::one_line(reason);
+        let reason = sanitize::one_line(reason);
         self.line(error(format!("not said: {reason}")));
         self.rejected.add(reason);
     }

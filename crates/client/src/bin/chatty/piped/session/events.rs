@@ -1,13 +1,13 @@
 //! Turns client events into output lines.
 
 use chatty_client::{
-    Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What, safe,
+    Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What, sanitize,
 };
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
 use super::{MessageId, Session};
-use crate::out;
+use crate::output::printer;
 use crate::piped::format::{RoomLabel, Span, error, excerpt, failure_prefix, info, message};
 
 impl Session {
@@ -25,7 +25,7 @@ impl Session {
                 self.restored.remove(&ticket);
                 let left = self.chat.left().iter().find(|left| left.ticket == ticket);
                 let text = left.map_or(String::new(), |left| excerpt(&left.text));
-                let reason = safe::one_line(&failure.to_string());
+                let reason = sanitize::one_line(&failure.to_string());
                 let not = failure_prefix(&failure);
                 self.line(error(format!("{not}, from last time: {reason} (\"{text}\")")));
             }
@@ -40,32 +40,32 @@ impl Session {
                     Rejoin::Allowed => self.conversations.closed(closed.room),
                     _ => self.conversations.forbid(closed.room),
                 }
-                self.line(info(out::closed_line(&closed, rejoin)));
+                self.line(info(printer::closed_line(&closed, rejoin)));
             }
             Event::Named { nick, taken: Some(taken) } => {
-                let (nick, taken) = (safe::one_line(&nick), safe::one_line(&taken));
+                let (nick, taken) = (sanitize::one_line(&nick), sanitize::one_line(&taken));
                 self.line(info(format!("somebody else is called {taken}: you are {nick}")));
             }
             Event::Named { taken: None, .. } => {}
             // Successful messages produce no further output.
             Event::Kept(_) => {}
             Event::Unkept(reason) => {
-                let reason = safe::one_line(&reason);
+                let reason = sanitize::one_line(&reason);
                 self.line(error(format!("what you say is no longer kept in a file: {reason}")));
             }
-            Event::Notice(text) => self.line(info(safe::one_line(&text))),
+            Event::Notice(text) => self.line(info(sanitize::one_line(&text))),
             // Already reported by `Event::Held`.
             Event::Lost { why: LostWhy::Looking, .. } => {}
             Event::Lost { server, why: reason } => self.lost = Some((server.to_string(), reason)),
             Event::Attached(attached) => self.on_attached(&attached),
             Event::Held { server, why: reason } => {
-                self.line(error(safe::one_line(&out::held_line(&server, &reason))));
+                self.line(error(sanitize::one_line(&printer::held_line(&server, &reason))));
             }
             // Reported by `tick` if it lasts.
             Event::Unreachable { .. } => {}
             Event::Ended(reason) => {
                 if let Some(failure) = reason {
-                    self.line(error(safe::one_line(&failure.to_string())));
+                    self.line(error(sanitize::one_line(&failure.to_string())));
                 }
                 return false;
             }
@@ -75,7 +75,7 @@ impl Session {
 
     fn on_attached(&mut self, attached: &chatty_client::Attached) {
         if let (Some((server, reason)), Some(outage)) = (self.lost.take(), attached.outage) {
-            let reason = safe::one_line(&reason.to_string());
+            let reason = sanitize::one_line(&reason.to_string());
             let after = match outage.as_secs_f64() {
                 seconds if seconds < 1.0 => String::new(),
                 seconds => format!(" after {seconds:.1} s"),
@@ -83,7 +83,7 @@ impl Session {
             let next = &attached.server;
             self.line(info(format!("{server}: {reason}; going on at {next}{after}")));
         }
-        if let Some(stale) = out::stale_line(attached) {
+        if let Some(stale) = printer::stale_line(attached) {
             self.line(info(stale));
         }
     }
@@ -128,7 +128,7 @@ impl Session {
         if matches!(&happening.what, What::Kicked { account, .. } if me == Some(*account)) {
             return;
         }
-        let line = info(out::happening_line(happening, self.chat.is_ban(happening)));
+        let line = info(printer::happening_line(happening, self.chat.is_ban(happening)));
         self.arrived(happening.late, happening.key, line);
     }
 
@@ -151,7 +151,7 @@ impl Session {
         self.unacknowledged.remove(&id);
         let text = self.echoes.refused(id);
         let text = text.map_or(String::new(), |text| format!(" (\"{}\")", excerpt(&text)));
-        let reason = safe::one_line(&failure.to_string());
+        let reason = sanitize::one_line(&failure.to_string());
         let not = failure_prefix(failure);
         self.line(error(format!("{not}: {reason}{text}")));
         self.rejected.add(reason);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::BufMut as _;
 use chatty_client::{Events, IdentityAt, Options};
-use chatty_core::chat::features::names::FindRoom;
+use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::{Close, Feature as _, Open, Topic};
 use chatty_core::event::{Body, Event, Msg, Retention};
 use chatty_core::id::{ClusterId, Mid, Origin, RequestId, RoomId, ServerId, Slot};
@@ -24,7 +24,7 @@ use chatty_net::{
 use tokio::task::JoinHandle;
 
 use super::*;
-use crate::clock::in_days;
+use crate::output::clock::in_days;
 use crate::piped::parser::parse;
 
 const ANN: AccountId = AccountId::new(1);

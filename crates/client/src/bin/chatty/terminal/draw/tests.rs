@@ -1,7 +1,7 @@
 //! Hand-built screens, compared with the text snapshots in `snapshots/*.txt`. Set
 //! `CHATTY_SNAPSHOTS=write` to update the snapshots instead.
 
-use chatty_core::chat::features::people::{Person, State as Where};
+use chatty_core::chat::features::members::member_list::{Person, State as Where};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId, Slot};
 use chatty_view::{
@@ -15,10 +15,12 @@ use ratatui::style::Modifier;
 
 use super::*;
 use crate::terminal::clear::Cleared;
-use crate::terminal::help::Help;
-use crate::terminal::keys::Leaving;
-use crate::terminal::own::{Boxed, Focus, Found, Hit, Jump, Place, Zone};
-use crate::terminal::theme::Links;
+use crate::terminal::input::keys::QuitPrompt;
+use crate::terminal::state::{
+    ClickTarget, ComposerLayout, Focus, LocalZone, ScrollPosition, SwitcherMatch, SwitcherView,
+};
+use crate::terminal::theme::HyperlinkMode;
+use crate::terminal::widgets::help::Help;
 
 const MINUTE_MS: u64 = 60_000;
 /// Friday, 18 December 2026, 00:00 UTC.
@@ -26,7 +28,7 @@ const FRIDAY_MS: u64 = 1_797_552_000_000;
 /// 17:33 and some seconds on that day.
 const NOW_MS: u64 = FRIDAY_MS + (17 * 60 + 33) * MINUTE_MS + 40_000;
 
-static ZONE: Zone = Zone(TimeZone::UTC);
+static ZONE: LocalZone = LocalZone(TimeZone::UTC);
 
 /// The screen as text, without trailing spaces.
 fn picture(buffer: &Buffer) -> String {
@@ -58,29 +60,29 @@ fn snapshot(name: &str, buffer: &Buffer) {
 fn drawn<'a>(
     size: (u16, u16),
     screen: &Snapshot,
-    change: impl FnOnce(&mut Own<'a>),
-) -> (Buffer, Drawn) {
-    painted(size, screen, &Theme { links: Links::Plain, ..Theme::DARK }, change)
+    change: impl FnOnce(&mut UiState<'a>),
+) -> (Buffer, FrameLayout) {
+    painted(size, screen, &Theme { links: HyperlinkMode::Plain, ..Theme::DARK }, change)
 }
 
 fn painted<'a>(
     size: (u16, u16),
     screen: &Snapshot,
     theme: &Theme,
-    change: impl FnOnce(&mut Own<'a>),
-) -> (Buffer, Drawn) {
+    change: impl FnOnce(&mut UiState<'a>),
+) -> (Buffer, FrameLayout) {
     let area = Rect::new(0, 0, size.0, size.1);
     let mut buffer = Buffer::empty(area);
-    let boxed = Boxed { rows: vec![String::new()], cursor: (0, 0) };
-    let mut own = Own {
-        boxed,
-        jump: None,
-        focus: Focus::Box,
-        leaving: Leaving::No,
-        lift: 0,
-        knows_new: false,
+    let boxed = ComposerLayout { rows: vec![String::new()], cursor: (0, 0) };
+    let mut own = UiState {
+        composer: boxed,
+        switcher: None,
+        focus: Focus::Composer,
+        quit_prompt: QuitPrompt::No,
+        rows_below: 0,
+        has_shown_unread: false,
         zone: &ZONE,
-        sides: Sides::Shown,
+        sidebars: Sidebars::Shown,
         list_from: None,
         help: None,
     };
@@ -90,7 +92,7 @@ fn painted<'a>(
 }
 
 /// The click target at a position.
-fn hit(drawn: &Drawn, at: Position) -> Option<&Hit> {
+fn hit(drawn: &FrameLayout, at: Position) -> Option<&ClickTarget> {
     drawn.hits.iter().rev().find(|(area, _)| area.contains(at)).map(|(_, hit)| hit)
 }
 
@@ -103,7 +105,7 @@ fn text(text: &str) -> TextSpan {
 }
 
 /// A message sent at this time on that Friday. Entries get their IDs when the screen is built.
-fn said(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
+fn message(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
     fixture!(TimelineEntry {
         id: EntryId(0),
         kind: EntryKind::Message,
@@ -183,33 +185,37 @@ fn ship_lines() -> Vec<TimelineEntry> {
     let topic = "skipper set the topic: Anchor watch from eight.";
     let soup = vec![TextSpan::Highlight("@bosun".to_owned()), text(" dinner at seven. It's soup.")];
     vec![
-        said(
+        message(
             "skipper",
             (16, 2),
             vec![text(
                 "The wind turns to south-west tonight, 6 to 7. Second anchor before dinner, please.",
             )],
         ),
-        said(
+        message(
             "engineer",
             (16, 4),
             vec![text("On it. The port winch still slips, so I need a second pair of hands.")],
         ),
-        said("engineer", (16, 4), vec![text("After that it comes apart. I have the parts.")]),
-        said("radio", (16, 20), vec![text("New forecast, more at "), link, text("\n"), forecast]),
+        message("engineer", (16, 4), vec![text("After that it comes apart. I have the parts.")]),
+        message(
+            "radio",
+            (16, 20),
+            vec![text("New forecast, more at "), link, text("\n"), forecast],
+        ),
         fixture!(TimelineEntry {
             kind: EntryKind::Event,
-            ..said("skipper", (16, 30), vec![text(topic)])
+            ..message("skipper", (16, 30), vec![text(topic)])
         }),
         fixture!(TimelineEntry {
             is_first_unread: true,
             mentions_me: true,
-            ..said("cook", (17, 31), soup)
+            ..message("cook", (17, 31), soup)
         }),
-        said("bosun", (17, 33), vec![text("Anchor is out, sixty metres of chain.")]),
+        message("bosun", (17, 33), vec![text("Anchor is out, sixty metres of chain.")]),
         fixture!(TimelineEntry {
             delivery: DeliveryState::Sending,
-            ..said("bosun", (17, 33), vec![text("It holds.")])
+            ..message("bosun", (17, 33), vec![text("It holds.")])
         }),
     ]
 }
@@ -255,7 +261,7 @@ fn example_renders_at_all_sizes() {
 #[test]
 fn all_themes_show_the_same_text() {
     let seen = |theme| picture(&painted((112, 24), &ship(), &theme, |_| {}).0);
-    let plain = |theme| Theme { links: Links::Plain, ..theme };
+    let plain = |theme| Theme { links: HyperlinkMode::Plain, ..theme };
     assert_eq!(seen(plain(Theme::LIGHT)), seen(plain(Theme::DARK)));
     assert_eq!(seen(plain(Theme::PLAIN)), seen(plain(Theme::DARK)));
 }
@@ -279,17 +285,17 @@ fn outage_shows_duration_and_reasons() {
 #[test]
 fn delivery_problems_appear_beside_their_message() {
     let line = |state, words| {
-        fixture!(TimelineEntry { delivery: state, ..said("bosun", (17, 33), vec![text(words)]) })
+        fixture!(TimelineEntry { delivery: state, ..message("bosun", (17, 33), vec![text(words)]) })
     };
     let here = |kind, words| {
-        fixture!(TimelineEntry { kind, author: None, ..said("", (17, 33), vec![text(words)]) })
+        fixture!(TimelineEntry { kind, author: None, ..message("", (17, 33), vec![text(words)]) })
     };
     let lines = vec![
         line(DeliveryState::Rejected("you are muted here".to_owned()), "Drop the anchor."),
         line(DeliveryState::Unconfirmed("the server went away".to_owned()), "Drop it now."),
         fixture!(TimelineEntry {
             kind: EntryKind::Emote,
-            ..said("cook", (17, 33), vec![text("stirs the soup.")])
+            ..message("cook", (17, 33), vec![text("stirs the soup.")])
         }),
         here(EntryKind::Info, "The topic is: Anchor watch from eight."),
         here(EntryKind::Error, "There is no command /jion. Did you mean /join?"),
@@ -322,36 +328,40 @@ fn scrolling_back_shows_link_to_newest() {
     if let Some(front) = &mut screen.active {
         front.newer = 4;
     }
-    let (buffer, drawn) = drawn((80, 12), &screen, |own| own.lift = 1);
+    let (buffer, drawn) = drawn((80, 12), &screen, |own| own.rows_below = 1);
     snapshot("scrolled-back", &buffer);
     assert_eq!((drawn.highest, drawn.lowest), (Some(EntryId(2)), Some(EntryId(3))));
-    assert_eq!(drawn.rows.first(), Some(&Place { line: EntryId(2), lift: 0 }));
+    assert_eq!(drawn.rows.first(), Some(&ScrollPosition { line: EntryId(2), rows_below: 0 }));
 }
 
 #[test]
 fn every_script_keeps_to_its_column() {
     let lines = vec![
-        said("דוד", (16, 2), vec![text("שלום לכולם, העוגן למטה ב 7")]),
-        said("ليلى", (16, 3), vec![text("مرحبا، البحر هادئ اليوم")]),
-        said(
+        message("דוד", (16, 2), vec![text("שלום לכולם, העוגן למטה ב 7")]),
+        message("ليلى", (16, 3), vec![text("مرحبا، البحر هادئ اليوم")]),
+        message(
             "船長",
             (16, 4),
             vec![text("今夜は南西の風が強くなるので、夕食の前に二つ目の錨を下ろしてください。")],
         ),
-        said("zoe\u{308}", (16, 5), vec![text("ok 👍🏽👍🏽👍🏽 👩‍👩‍👧‍👦 thanks 🇳🇱")]),
+        message("zoe\u{308}", (16, 5), vec![text("ok 👍🏽👍🏽👍🏽 👩‍👩‍👧‍👦 thanks 🇳🇱")]),
     ];
     snapshot("scripts", &drawn((80, 16), &ship_with(lines), |_| {}).0);
 }
 
 #[test]
 fn switcher_renders_with_click_targets() {
-    let found = |label: &str, unread, calls| Found { label: label.to_owned(), unread, calls };
+    let found = |label: &str, unread, calls| SwitcherMatch {
+        label: label.to_owned(),
+        unread,
+        mentions: calls,
+    };
     let found = vec![found("@cook", 3, 3), found("galley", 12, 0)];
-    let jump = Jump { typed: "co".to_owned(), found, at: 0 };
-    let (buffer, drawn) = drawn((40, 12), &ship(), |own| own.jump = Some(&jump));
+    let jump = SwitcherView { typed: "co".to_owned(), matches: found, at: 0 };
+    let (buffer, drawn) = drawn((40, 12), &ship(), |own| own.switcher = Some(&jump));
     snapshot("jump", &buffer);
     assert_eq!(drawn.cursor, Some(Position::new(4, 1)));
-    assert_eq!(hit(&drawn, Position::new(5, 2)), Some(&Hit::Found(0)));
+    assert_eq!(hit(&drawn, Position::new(5, 2)), Some(&ClickTarget::SwitcherMatch(0)));
 }
 
 #[test]
@@ -408,8 +418,10 @@ fn off_screen_mention_is_shown_above_list() {
 fn cleared_screen_shows_only_later_messages() {
     let mut screen = ship();
     let cleared = Cleared::of(&screen).unwrap();
-    let soup =
-        fixture!(TimelineEntry { id: EntryId(99), ..said("cook", (17, 34), vec![text("Soup.")]) });
+    let soup = fixture!(TimelineEntry {
+        id: EntryId(99),
+        ..message("cook", (17, 34), vec![text("Soup.")])
+    });
     screen.active.as_mut().unwrap().entries.push(soup);
     cleared.hide(&mut screen);
     let (buffer, drawn) = drawn((80, 24), &screen, |_| {});
@@ -423,15 +435,18 @@ fn unread_indicator_stays_until_seen() {
         let first_unread = minute == 1;
         fixture!(TimelineEntry {
             is_first_unread: first_unread,
-            ..said("cook", (16, minute), vec![text("Soup.")])
+            ..message("cook", (16, minute), vec![text("Soup.")])
         })
     };
     let screen = ship_with((0..20).map(line).collect());
     let told = |knows_new| {
-        let (buffer, drawn) = drawn((80, 12), &screen, |own| own.knows_new = knows_new);
-        (picture(&buffer).contains("unread messages above, Alt-U to jump"), drawn.new)
+        let (buffer, drawn) = drawn((80, 12), &screen, |own| own.has_shown_unread = knows_new);
+        (picture(&buffer).contains("unread messages above, Alt-U to jump"), drawn.unread)
     };
-    assert_eq!([false, true].map(told), [(true, New::Above), (false, New::Above)]);
+    assert_eq!(
+        [false, true].map(told),
+        [(true, UnreadPosition::Above), (false, UnreadPosition::Above)]
+    );
 }
 
 #[test]
@@ -446,7 +461,7 @@ fn help_covers_whole_screen() {
 
 #[test]
 fn selection_mode_hides_sidebars() {
-    let (buffer, _) = drawn((112, 24), &ship(), |own| own.sides = Sides::Away);
+    let (buffer, _) = drawn((112, 24), &ship(), |own| own.sidebars = Sidebars::Hidden);
     let seen = picture(&buffer);
     assert!(seen.contains("\n bosun  17:33\n   Anchor is out, sixty metres of chain.\n"), "{seen}");
     assert!(!seen.contains('│'), "{seen}");
@@ -456,7 +471,7 @@ fn selection_mode_hides_sidebars() {
 fn composer_scrolls_with_cursor() {
     let rows: Vec<_> = (0..20).map(|row| format!("row {row}")).collect();
     let (buffer, drawn) =
-        drawn((80, 24), &ship(), |own| own.boxed = Boxed { rows, cursor: (3, 10) });
+        drawn((80, 24), &ship(), |own| own.composer = ComposerLayout { rows, cursor: (3, 10) });
     let seen = picture(&buffer);
     let boxed: Vec<_> =
         seen.lines().filter_map(|row| row.split_once('▏')).map(|(_, row)| row).collect();
@@ -491,7 +506,7 @@ fn selected_entry_is_reversed_without_colours() {
 #[test]
 fn notice_looks_different_from_emote() {
     let line = |kind, who, words| {
-        fixture!(TimelineEntry { kind, ..said(who, (17, 33), vec![text(words)]) })
+        fixture!(TimelineEntry { kind, ..message(who, (17, 33), vec![text(words)]) })
     };
     let does = line(EntryKind::Emote, "cook", "stirs the soup.");
     let tells = line(EntryKind::Notice, "backup", "all is stored.");

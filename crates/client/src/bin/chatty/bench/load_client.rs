@@ -1,0 +1,379 @@
+//! One client of the throughput and latency benchmark.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use chatty_client::driver::Driver;
+use chatty_client::identity::{Found, IdentityFile, Kept, Minting};
+use chatty_client::{Cluster, Level, Target, Ticket};
+use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Config, Failure, Roam};
+use chatty_core::event::Body;
+use chatty_core::id::RoomId;
+use chatty_core::session::{Line, Mode};
+
+use super::Shared;
+use super::histogram::{Histogram, SeenNumbers};
+use super::transport::Connector;
+use crate::Trouble;
+
+/// How many timeline entries per room a client remembers beyond its cursor.
+const REMEMBERED: usize = 256;
+/// How long to wait for messages in flight after sending stops.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// If an open-loop sender is later than this, latency counts from the scheduled send time. The
+/// runtime's timers are only accurate to a millisecond or two.
+const LATE: Duration = Duration::from_millis(5);
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The measurements of one client.
+#[derive(Debug, Default)]
+pub struct ClientReport {
+    pub client: usize,
+    pub stored: Histogram,
+    pub replicated: Histogram,
+    pub same: Histogram,
+    pub other: Histogram,
+    /// Acknowledgements and deliveries within the measured interval.
+    pub acknowledged: u64,
+    pub delivered: u64,
+    /// Per room: how many messages the client sent, and which were never acknowledged.
+    pub sent: BTreeMap<usize, u64>,
+    pub unanswered: Vec<(usize, u64)>,
+    /// The message numbers received, by room and sender.
+    pub received_numbers: BTreeMap<usize, BTreeMap<usize, SeenNumbers>>,
+    pub repeated: u64,
+    /// How often the client lost its server, by reason.
+    pub lost_servers: BTreeMap<String, u64>,
+}
+
+/// A client that sends and receives benchmark messages.
+pub struct LoadClient {
+    n: usize,
+    shared: Arc<Shared>,
+    driver: Driver,
+    file: IdentityFile,
+    minting: Option<Minting>,
+    rooms: Vec<usize>,
+    open: BTreeMap<RoomId, usize>,
+    server: String,
+    report: ClientReport,
+    received: BTreeMap<usize, u64>,
+    /// Unacknowledged messages: their room, their number and how late they were sent.
+    pending: BTreeMap<Ticket, (usize, u64, u64)>,
+    last_ticket: u64,
+    /// The next room to send to.
+    next_room: usize,
+    padding: String,
+    /// The measured interval, in microseconds since the run started.
+    measured: std::ops::Range<u64>,
+    flow: Flow,
+}
+
+/// Whether an acknowledgement triggers a closed-loop sender's next message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Flow {
+    Sending,
+    Over,
+}
+
+impl LoadClient {
+    pub async fn new(
+        n: usize,
+        shared: Arc<Shared>,
+        cluster: &Cluster,
+        way: &Connector,
+        addrs: &[String],
+    ) -> Result<Self, Trouble> {
+        let nick = format!("bench-{n}");
+        let file = IdentityFile::of(cluster, &nick)?;
+        let (token, minting) = match file.find(TIMEOUT).await? {
+            Found::Account(kept) => (kept.token(), None),
+            Found::None(minting) => (Vec::new(), Some(minting)),
+        };
+        let first = addrs.get(n % addrs.len().max(1)).cloned();
+        let config = Config {
+            servers: cluster.servers.clone(),
+            seeds: cluster.seeds.clone(),
+            roam: first.map_or(Roam::Anywhere, Roam::First),
+            token,
+            nick: minting.is_some().then_some(nick),
+            remembered: REMEMBERED,
+            timing: shared.plan.through.timing(TIMEOUT),
+            ..Config::default()
+        };
+        let seed = chatty_client::chat::seed()?;
+        let rooms = shared.plan.rooms_of(n);
+        Ok(Self {
+            n,
+            driver: way.drive(Client::new(config, seed)),
+            file,
+            minting,
+            open: BTreeMap::new(),
+            server: String::new(),
+            report: ClientReport { client: n, ..ClientReport::default() },
+            received: rooms.iter().map(|room| (*room, 0)).collect(),
+            pending: BTreeMap::new(),
+            last_ticket: 0,
+            next_room: n,
+            padding: "x".repeat(shared.plan.body),
+            measured: 0..0,
+            flow: Flow::Over,
+            rooms,
+            shared,
+        })
+    }
+
+    pub async fn run(mut self) -> Result<ClientReport, String> {
+        self.open_rooms().await?;
+        let mut start = self.shared.start.subscribe();
+        self.shared.ready.fetch_add(1, Ordering::AcqRel);
+        let start = loop {
+            tokio::select! {
+                event = self.driver.next() => self.on_event(event)?,
+                changed = start.changed() => {
+                    if changed.is_err() {
+                        return Err("the measurement was aborted".into());
+                    }
+                    let at = *start.borrow();
+                    if let Some(at) = at {
+                        break at;
+                    }
+                }
+            }
+        };
+        let plan = &self.shared.plan;
+        let from = start.duration_since(self.shared.started) + plan.warmup;
+        let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
+        self.measured = micros(from)..micros(from + plan.seconds);
+        if self.n < self.shared.plan.senders() && !self.rooms.is_empty() {
+            self.send(start).await?;
+            self.shared.finished.fetch_add(1, Ordering::AcqRel);
+        } else if self.n < self.shared.plan.senders() {
+            self.shared.finished.fetch_add(1, Ordering::AcqRel);
+        }
+        self.drain(start).await?;
+        self.report.unanswered = self.pending.values().map(|(room, n, _)| (*room, *n)).collect();
+        Ok(self.report)
+    }
+
+    async fn open_rooms(&mut self) -> Result<(), String> {
+        for room in self.rooms.clone() {
+            let name = Shared::room(room);
+            self.open.insert(RoomId::public(&name), room);
+            let ticket = self.ticket();
+            let ask = Ask::Open { room: name, last: 0, mode: Mode::Watch };
+            self.driver.command(Command::Ask { ticket, ask });
+        }
+        let mut left = self.rooms.len();
+        while left > 0 || self.server.is_empty() {
+            match self.driver.next().await {
+                ClientEvent::Answered { answer: Answer::Opened(_), .. } => left -= 1,
+                ClientEvent::Failed { failure, .. } => return Err(self.describe_failure(&failure)),
+                event => self.on_event(event)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn describe_failure(&self, failure: &Failure) -> String {
+        format!("client {}: {failure}", self.n)
+    }
+
+    fn ticket(&mut self) -> Ticket {
+        self.last_ticket += 1;
+        Ticket(self.last_ticket)
+    }
+
+    /// Sends until the time is up.
+    async fn send(&mut self, start: Instant) -> Result<(), String> {
+        let plan = self.shared.plan.clone();
+        let end = start + plan.warmup + plan.seconds;
+        self.flow = Flow::Sending;
+        match plan.window {
+            Some(window) => {
+                self.until(start).await?;
+                for _ in 0..window {
+                    self.send_message(Duration::ZERO);
+                }
+                self.until(end).await?;
+            }
+            None => {
+                let senders = u32::try_from(plan.senders()).unwrap_or(u32::MAX);
+                let every = Duration::from_secs_f64(f64::from(senders) / plan.rate);
+                // Stagger the senders over the first interval, so that they don't all send at once.
+                let offset = every
+                    .mul_f64(f64::from(u32::try_from(self.n).unwrap_or(0)) / f64::from(senders));
+                let mut next = start + offset;
+                while next < end {
+                    self.until(next).await?;
+                    while next <= Instant::now() && next < end {
+                        let late = next.elapsed();
+                        self.send_message(if late > LATE { late } else { Duration::ZERO });
+                        next += every;
+                    }
+                }
+                self.until(end).await?;
+            }
+        }
+        self.flow = Flow::Over;
+        Ok(())
+    }
+
+    async fn until(&mut self, at: Instant) -> Result<(), String> {
+        let sleep = tokio::time::sleep_until(at.into());
+        tokio::pin!(sleep);
+        loop {
+            tokio::select! { biased;
+                () = &mut sleep => return Ok(()),
+                event = self.driver.next() => {
+                    self.on_event(event)?;
+                    while let Some(event) = self.driver.next_ready() {
+                        self.on_event(event)?;
+                    }
+                }
+            }
+        }
+    }
+
+    fn send_message(&mut self, late: Duration) {
+        let Some(room) = self.rooms.get(self.next_room % self.rooms.len().max(1)).copied() else {
+            return;
+        };
+        self.next_room += 1;
+        let late = u64::try_from(late.as_micros()).unwrap_or(0);
+        let number = self.report.sent.entry(room).or_insert(0);
+        let n = *number;
+        *number += 1;
+        self.shared.sent.get(room).map(|said| said.fetch_add(1, Ordering::Relaxed));
+        let at = self.shared.micros().saturating_sub(late);
+        let mut text = format!("{:08x} {} {n} {at} {} ", self.shared.run, self.n, self.server);
+        let padding = self.shared.plan.body.saturating_sub(text.len());
+        text.push_str(self.padding.get(..padding).unwrap_or_default());
+        let ticket = self.ticket();
+        self.pending.insert(ticket, (room, n, late));
+        let to = Target::Room(Shared::room(room));
+        self.driver.command(Command::Send { ticket, to, text, level: Level::Stored });
+    }
+
+    fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
+        match event {
+            ClientEvent::Line { line, .. } => self.on_line(&line),
+            ClientEvent::Message(state) => {
+                let elapsed = u64::try_from(state.elapsed.as_micros()).unwrap_or(u64::MAX);
+                self.on_state(state.ticket, state.level, elapsed);
+            }
+            ClientEvent::Failed { ticket, failure } => {
+                if self.pending.contains_key(&ticket) {
+                    crate::output::printer::print_error(&self.describe_failure(&failure));
+                }
+            }
+            ClientEvent::Attached(attached) => {
+                self.server = attached.server.to_string();
+                if let (Some(minting), Some(account)) =
+                    (self.minting.take(), self.driver.client().account())
+                {
+                    let kept = Kept::new(account, self.driver.client().token());
+                    self.file.save(&kept).map_err(|error| error.to_string())?;
+                    drop(minting);
+                }
+            }
+            ClientEvent::Lost { why, .. } => {
+                *self.report.lost_servers.entry(why.to_string()).or_insert(0) += 1;
+            }
+            ClientEvent::Ended(why) => {
+                let why = why.unwrap_or(Failure::Ended);
+                return Err(self.describe_failure(&why));
+            }
+            ClientEvent::Unreachable { .. }
+            | ClientEvent::Held { .. }
+            | ClientEvent::Direct { .. }
+            | ClientEvent::Answered { .. }
+            | ClientEvent::RoomClosed(_)
+            | ClientEvent::Named { .. }
+            | ClientEvent::Kept(_)
+            | ClientEvent::Unkept(_)
+            | ClientEvent::Notice(_) => {}
+        }
+        Ok(())
+    }
+
+    fn on_state(&mut self, ticket: Ticket, level: Level, elapsed: u64) {
+        let wanted = Level::from(self.shared.plan.level);
+        let Some((_, _, late)) = self.pending.get(&ticket).copied() else { return };
+        let now = self.shared.micros();
+        let latency = elapsed.saturating_add(late);
+        if self.measured.contains(&now.saturating_sub(latency)) {
+            match level {
+                Level::Stored => self.report.stored.add(latency),
+                Level::Replicated => self.report.replicated.add(latency),
+            }
+        }
+        let counts = level == wanted || (level == Level::Replicated && wanted == Level::Stored);
+        if counts {
+            self.pending.remove(&ticket);
+            if self.measured.contains(&now) {
+                self.report.acknowledged += 1;
+            }
+            if self.flow == Flow::Sending && self.shared.plan.window.is_some() {
+                self.send_message(Duration::ZERO);
+            }
+        }
+    }
+
+    fn on_line(&mut self, line: &Line) {
+        let Some(room) = self.open.get(&line.event.room).copied() else { return };
+        let Some(Body::Msg(msg)) = line.event.body() else { return };
+        // Messages from an earlier run may still arrive.
+        let Some((sender, number, at, server)) = parse(&msg.text, self.shared.run) else { return };
+        let numbers =
+            self.report.received_numbers.entry(room).or_default().entry(sender).or_default();
+        if !numbers.insert(number) {
+            self.report.repeated += 1;
+            return;
+        }
+        *self.received.entry(room).or_insert(0) += 1;
+        let now = self.shared.micros();
+        if self.measured.contains(&now) {
+            self.report.delivered += 1;
+        }
+        if self.measured.contains(&at) {
+            let latency = now.saturating_sub(at);
+            if server == self.server {
+                self.report.same.add(latency);
+            } else {
+                self.report.other.add(latency);
+            }
+        }
+    }
+
+    /// Waits for all acknowledgements and all other clients' messages.
+    async fn drain(&mut self, start: Instant) -> Result<(), String> {
+        let plan = &self.shared.plan;
+        let end = start + plan.warmup + plan.seconds;
+        let senders = plan.senders();
+        while Instant::now() < end + DRAIN_TIMEOUT {
+            let all_said = self.shared.finished.load(Ordering::Acquire) >= senders;
+            let has_all = self.received.iter().all(|(room, received)| {
+                let said = self.shared.sent.get(*room);
+                said.is_none_or(|said| said.load(Ordering::Relaxed) == *received)
+            });
+            if all_said && has_all && self.pending.is_empty() {
+                break;
+            }
+            self.until(Instant::now() + Duration::from_millis(20)).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Parses the sender, number, send time and server from a message of this run.
+fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &str)> {
+    let mut words = text.split(' ');
+    let is_ours = u32::from_str_radix(words.next()?, 16) == Ok(run);
+    let sender = words.next()?.parse().ok()?;
+    let number = words.next()?.parse().ok()?;
+    let at = words.next()?.parse().ok()?;
+    is_ours.then_some((sender, number, at, words.next()?))
+}

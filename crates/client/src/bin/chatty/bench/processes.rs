@@ -1,0 +1,164 @@
+//! CPU and memory use of the server processes, read from `/proc`. This only works for a cluster on
+//! this machine.
+
+use std::path::Path;
+
+use chatty_client::Cluster;
+use serde::Serialize;
+
+use crate::Trouble;
+
+/// Clock ticks per second as Linux reports them to programs, regardless of the kernel's own tick
+/// rate.
+const TICKS_PER_SECOND: f64 = 100.0;
+
+/// The resource use of one process.
+#[derive(Clone, Debug, Serialize)]
+pub struct ProcessUsage {
+    pub server: String,
+    pub cpu_s: f64,
+    pub rss_mib: f64,
+}
+
+/// The resource use of all servers and of this process.
+#[derive(Clone, Debug, Default)]
+pub struct Usage {
+    pub servers: Vec<ProcessUsage>,
+    pub own_cpu_s: f64,
+}
+
+impl Usage {
+    pub fn of(cluster: &Cluster) -> Self {
+        let mut usage = Self { own_cpu_s: cpu("self").unwrap_or(0.0), ..Self::default() };
+        let Some(folder) = &cluster.folder else { return usage };
+        for server in &cluster.servers {
+            let name = server.name.to_string();
+            let pid = pid_of(&folder.join("servers").join(&name));
+            if let Some((cpu_s, rss_mib)) = pid.and_then(|pid| Some((cpu(&pid)?, rss(&pid)?))) {
+                usage.servers.push(ProcessUsage { server: name, cpu_s, rss_mib });
+            }
+        }
+        usage
+    }
+
+    /// Returns the CPU time used since `before`, and the current memory. A restarted server counts
+    /// from its restart.
+    pub fn since(mut self, before: &Self) -> Self {
+        self.own_cpu_s -= before.own_cpu_s;
+        for process in &mut self.servers {
+            let then = before.servers.iter().find(|then| then.server == process.server);
+            let then = then.map_or(0.0, |then| then.cpu_s);
+            if then <= process.cpu_s {
+                process.cpu_s -= then;
+            }
+        }
+        self
+    }
+}
+
+/// A server's process on this machine.
+pub struct ServerProcess {
+    pid: String,
+}
+
+impl ServerProcess {
+    /// Finds the process of a server, given its name or address.
+    pub fn find(cluster: &Cluster, server: &str) -> Result<Self, Trouble> {
+        let addr = cluster.address_of(server)?;
+        let known = cluster.servers.iter().find(|known| known.addr == addr);
+        let folder = cluster.folder.as_ref().zip(known);
+        let folder = folder.map(|(folder, known)| folder.join("servers").join(known.name.as_str()));
+        let pid = folder.and_then(|folder| pid_of(&folder));
+        let why = || Trouble::Say(format!("{server} does not run on this machine"));
+        Ok(Self { pid: pid.ok_or_else(why)? })
+    }
+
+    /// The process with this ID.
+    pub fn from_pid(pid: u32) -> Self {
+        Self { pid: pid.to_string() }
+    }
+
+    /// Whether the process has exited. A zombie counts too, because its command line is empty.
+    pub fn has_exited(&self) -> bool {
+        std::fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default().is_empty()
+    }
+
+    /// MiB of resident memory.
+    pub fn memory(&self) -> Result<f64, Trouble> {
+        rss(&self.pid).ok_or_else(|| Trouble::Say(format!("there is no process {}", self.pid)))
+    }
+}
+
+/// The process ID of the server in this folder.
+fn pid_of(folder: &Path) -> Option<String> {
+    pid_from_file(folder).or_else(|| listening(folder))
+}
+
+/// The ID that `scripts/cluster` recorded, if that process is still a server.
+fn pid_from_file(folder: &Path) -> Option<String> {
+    let file = std::fs::read_to_string(folder.join("pid")).ok()?;
+    let pid = file.split_whitespace().next()?;
+    let command = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).ok()?;
+    command.contains("chatty-server").then(|| pid.to_owned())
+}
+
+/// The ID of the process that listens on the control socket, from the peer credentials.
+#[cfg(target_os = "linux")]
+fn listening(folder: &Path) -> Option<String> {
+    use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
+
+    let socket = std::os::unix::net::UnixStream::connect(folder.join("data/control.sock")).ok()?;
+    Some(getsockopt(&socket, PeerCredentials).ok()?.pid().to_string())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn listening(_folder: &Path) -> Option<String> {
+    None
+}
+
+/// CPU time in seconds.
+fn cpu(pid: &str) -> Option<f64> {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    // The program name, in parentheses, may contain spaces, so fields are counted after it.
+    let (_, fields) = stat.rsplit_once(") ")?;
+    let fields: Vec<&str> = fields.split(' ').collect();
+    let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
+    Some((ticks(11)? + ticks(12)?) / TICKS_PER_SECOND)
+}
+
+/// MiB of resident memory.
+fn rss(pid: &str) -> Option<f64> {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    let kib: f64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
+    Some(kib / 1024.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_process_counts_as_exited() {
+        let ended = ["self", "0"].map(|pid| ServerProcess { pid: pid.to_owned() });
+        assert_eq!(ended.map(|process| process.has_exited()), [false, true]);
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn server_is_found_by_its_control_socket() {
+        let folder = std::env::temp_dir().join(format!("chatty-bench-{}", std::process::id()));
+        std::fs::create_dir_all(folder.join("data")).unwrap();
+        let socket = std::os::unix::net::UnixListener::bind(folder.join("data/control.sock"));
+        let found = pid_of(&folder);
+        std::fs::remove_dir_all(&folder).unwrap();
+        assert!(socket.is_ok());
+        assert_eq!(found, Some(std::process::id().to_string()));
+    }
+
+    #[test]
+    fn this_process_uses_memory() {
+        assert!(rss("self").unwrap() > 0.5);
+        assert!(cpu("self").unwrap() >= 0.0);
+    }
+}

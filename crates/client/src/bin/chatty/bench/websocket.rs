@@ -1,0 +1,191 @@
+//! The web app's transport, for benchmark clients: a WebSocket whose concatenated messages are the
+//! same bytes that a native client exchanges over QUIC. `crates/page/web/src/session/connections.ts` opens the
+//! same connection.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use chatty_client::driver::{Door, Opening, Streams};
+use futures_util::{SinkExt as _, StreamExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
+use tokio::net::{TcpSocket, TcpStream, lookup_host};
+use tokio::sync::Semaphore;
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
+use tokio_tungstenite::tungstenite::{Error, Message};
+
+use crate::Trouble;
+
+/// Limits how many sockets are opened concurrently. A server rejects an address with 512
+/// connections that have no session yet. Real users have separate addresses.
+static OPENING: Semaphore = Semaphore::const_new(256);
+/// The read buffer size of each socket.
+const READ_BYTES: usize = 4 << 10;
+/// The maximum size of a response head, in bytes.
+const HEAD_BYTES_MAX: usize = 16 << 10;
+/// The end of a response head.
+const HEAD_END: &[u8] = b"\r\n\r\n";
+
+/// The WebSocket transport. It connects from the given local address, or from the default one.
+pub fn door(from: Option<Ipv4Addr>) -> Door {
+    Arc::new(move |addr| -> Opening { Box::pin(connect(addr, from)) })
+}
+
+/// Checks that at least one of these servers accepts web clients.
+pub async fn probe(addrs: &[String]) -> Result<(), Trouble> {
+    let mut whys = Vec::new();
+    for addr in addrs {
+        match open(addr, None).await {
+            Ok(_) => return Ok(()),
+            Err(why) => whys.push(format!("{addr}: {why}")),
+        }
+    }
+    Err(Trouble::Say(format!("no server accepts web clients: {}", whys.join("; "))))
+}
+
+async fn connect(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> {
+    let page = open(&addr, from).await.map_err(|error| error.to_string())?;
+    let (from, to) = tokio::io::split(page);
+    Ok(Streams { from: Box::new(from), to: Box::new(to) })
+}
+
+async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
+    let _turn = OPENING.acquire().await.map_err(io::Error::other)?;
+    let found = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
+    let near = || io::Error::other("only servers on this machine accept unencrypted web clients");
+    let server = found.ok_or_else(near)?;
+    let mut stream = match from {
+        None => TcpStream::connect(server).await?,
+        Some(from) => {
+            let socket = TcpSocket::new_v4()?;
+            socket.bind(SocketAddr::from((from, 0)))?;
+            socket.connect(server).await?
+        }
+    };
+    stream.set_nodelay(true)?;
+    let asked = format!(
+        "GET /ws HTTP/1.1\r\nHost: {addr}\r\nOrigin: http://{addr}\r\nConnection: Upgrade\r\n\
+         Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
+         Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+    );
+    stream.write_all(asked.as_bytes()).await?;
+    let (head, rest) = read_head(&mut stream).await?;
+    if !head.starts_with(b"HTTP/1.1 101") {
+        let why = [head, rest].concat();
+        return Err(io::Error::other(String::from_utf8_lossy(&why).into_owned()));
+    }
+    let config = WebSocketConfig::default().read_buffer_size(READ_BYTES);
+    let socket =
+        WebSocketStream::from_partially_read(stream, rest, Role::Client, Some(config)).await;
+    Ok(WebSocketIo { socket, unread: Bytes::new() })
+}
+
+/// Returns the response head and any bytes that followed it.
+async fn read_head(stream: &mut TcpStream) -> io::Result<(Vec<u8>, Vec<u8>)> {
+    let mut come = Vec::with_capacity(READ_BYTES);
+    loop {
+        if let Some(at) = come.windows(HEAD_END.len()).position(|bytes| bytes == HEAD_END) {
+            let rest = come.split_off(at + HEAD_END.len());
+            return Ok((come, rest));
+        }
+        if come.len() > HEAD_BYTES_MAX || stream.read_buf(&mut come).await? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+    }
+}
+
+/// A WebSocket as a byte stream.
+struct WebSocketIo {
+    socket: WebSocketStream<TcpStream>,
+    /// The unread part of the last message.
+    unread: Bytes,
+}
+
+impl AsyncRead for WebSocketIo {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        to: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        while self.unread.is_empty() {
+            match ready!(self.socket.poll_next_unpin(context)) {
+                Some(Ok(Message::Binary(bytes))) => self.unread = bytes,
+                Some(Ok(Message::Close(Some(why)))) => {
+                    return Poll::Ready(Err(io::Error::other(why.to_string())));
+                }
+                Some(Ok(Message::Close(None))) | None => return Poll::Ready(Ok(())),
+                // Pings are answered by the library.
+                Some(Ok(_)) => {}
+                Some(Err(error)) => return Poll::Ready(Err(to_io_error(error))),
+            }
+        }
+        let fits = self.unread.len().min(to.remaining());
+        to.put_slice(&self.unread.split_to(fits));
+        Poll::Ready(Ok(()))
+    }
+}
+
+/// Each write becomes one message.
+impl AsyncWrite for WebSocketIo {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.socket.poll_ready_unpin(context)).map_err(to_io_error)?;
+        let message = Message::Binary(Bytes::copy_from_slice(bytes));
+        self.socket.start_send_unpin(message).map_err(to_io_error)?;
+        Poll::Ready(Ok(bytes.len()))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.socket.poll_flush_unpin(context).map_err(to_io_error)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.socket.poll_close_unpin(context).map_err(to_io_error)
+    }
+}
+
+fn to_io_error(error: Error) -> io::Error {
+    match error {
+        Error::Io(error) => error,
+        error => io::Error::other(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn messages_form_one_byte_stream() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let addr = listener.local_addr().unwrap().to_string();
+        let server = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            read_head(&mut stream).await.unwrap();
+            stream.write_all(b"HTTP/1.1 101 Switching Protocols\r\n\r\n").await.unwrap();
+            let mut socket = WebSocketStream::from_raw_socket(stream, Role::Server, None).await;
+            for part in ["he", "llo"] {
+                socket.send(Message::binary(part.to_owned())).await.unwrap();
+            }
+            socket.next().await.unwrap().unwrap()
+        };
+        let client = async {
+            let (mut streams, mut heard) = (connect(addr, None).await.unwrap(), [0; 5]);
+            streams.from.read_exact(&mut heard).await.unwrap();
+            streams.to.write_all(&heard).await.unwrap();
+            tokio::io::AsyncWriteExt::flush(&mut streams.to).await.unwrap();
+            heard
+        };
+        let (said, heard) = tokio::join!(server, client);
+        assert_eq!((said, &heard), (Message::binary("hello"), b"hello"));
+    }
+}

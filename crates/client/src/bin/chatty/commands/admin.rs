@@ -1,0 +1,182 @@
+//! `people`, `suspend`, `free` and `appoint`: cluster administration for its owner.
+
+use chatty_client::Chat;
+use chatty_client::sanitize::{self, rfc3339};
+use chatty_core::chat::features::admin::census::{Kind, Place, Resident, Seen};
+use chatty_core::chat::features::admin::suspend::Term;
+use chatty_core::event::Rank;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::{Answers, Office};
+use crate::commands::run::CommandContext;
+use crate::output::clock::{format_time, in_days};
+use crate::output::json::DoneObject;
+use crate::output::printer::Printer;
+
+/// An account of the cluster.
+#[derive(Serialize)]
+struct AccountObject<'a> {
+    nick: &'a str,
+    account: String,
+    registered: bool,
+    /// `owner`, `inviter` or nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    office: Option<&'static str>,
+    rooms: u32,
+    here: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seen: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    suspended: Option<&'a str>,
+}
+
+const fn role_name(rank: Rank) -> Option<&'static str> {
+    match rank {
+        Rank::Founder => Some("owner"),
+        Rank::Op => Some("inviter"),
+        Rank::Member => None,
+    }
+}
+
+impl<'a> AccountObject<'a> {
+    fn of(resident: &'a Resident) -> Self {
+        Self {
+            nick: &resident.nick,
+            account: resident.account.to_string(),
+            registered: resident.kind == Kind::Registered,
+            office: role_name(resident.rank),
+            rooms: resident.rooms,
+            here: resident.seen == Seen::Now,
+            seen: match resident.seen {
+                Seen::Until(ms) => Some(rfc3339(ms)),
+                Seen::Now | Seen::Unknown => None,
+            },
+            suspended: resident.suspended.as_deref(),
+        }
+    }
+
+    fn line(resident: &Resident) -> String {
+        let nick = sanitize::one_line(&resident.nick);
+        let kind = if resident.kind == Kind::Registered { "registered" } else { "guest" };
+        let seen = match resident.seen {
+            Seen::Now => "here".to_owned(),
+            Seen::Until(ms) => format!("seen {}", format_time(ms)),
+            Seen::Unknown => "away".to_owned(),
+        };
+        let rooms = crate::output::printer::count(resident.rooms.into(), "room", "rooms");
+        let office = role_name(resident.rank).map_or(String::new(), |office| format!(", {office}"));
+        let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
+        format!("{nick:<20} {kind:<10} {rooms:>9}  {seen}{office}{suspended}")
+    }
+}
+
+/// A room of the cluster.
+#[derive(Serialize)]
+struct RoomSummaryObject<'a> {
+    room: &'a str,
+    members: u32,
+    ops: u32,
+}
+
+pub async fn people(run: &CommandContext) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    for resident in chat.people_of_cluster().await? {
+        run.out.print(&AccountObject::of(&resident), |_| AccountObject::line(&resident))?;
+    }
+    Ok(())
+}
+
+pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    for Place { name, members, ops, .. } in chat.rooms_of_cluster().await? {
+        run.out.print(&RoomSummaryObject { room: &name, members, ops }, |_| {
+            let members = crate::output::printer::count(members.into(), "member", "members");
+            let ops = if ops == 0 {
+                "no op".into()
+            } else {
+                crate::output::printer::count(ops.into(), "op", "ops")
+            };
+            format!("{:<20} {members:>13}, {ops}", sanitize::one_line(&name))
+        })?;
+    }
+    Ok(())
+}
+
+/// Suspends a user for this many days, or permanently.
+pub async fn suspend(
+    run: &CommandContext,
+    whom: &str,
+    days: Option<u32>,
+    reason: Option<&str>,
+) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let term = match days {
+        Some(days) => Term::Until(in_days(chat, days).await?),
+        None => Term::ForGood,
+    };
+    chat.suspend(whom, term, reason.unwrap_or_default()).await?;
+    confirm(run.out, "suspended", whom, reason)
+}
+
+/// Lifts a suspension.
+pub async fn readmit(run: &CommandContext, whom: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    chat.suspend(whom, Term::Over, "").await?;
+    confirm(run.out, "readmitted", whom, None)
+}
+
+fn confirm(
+    out: Printer,
+    kind: &'static str,
+    whom: &str,
+    reason: Option<&str>,
+) -> Result<(), Trouble> {
+    let object = DoneObject { kind, nick: Some(whom), reason, ..Default::default() };
+    out.print(&object, |_| format!("{} is {kind}", sanitize::one_line(whom)))
+}
+
+pub async fn free(run: &CommandContext, whom: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    chat.free_name(whom).await?;
+    let object = DoneObject { kind: "freed", nick: Some(whom), ..Default::default() };
+    run.out.print(&object, |_| format!("the name {} is available again", sanitize::one_line(whom)))
+}
+
+pub async fn appoint(
+    run: &CommandContext,
+    first: &str,
+    whom: Option<&str>,
+    office: Option<Office>,
+) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    match (whom, office) {
+        (Some(whom), _) => assign_role(chat, run.out, Some(first), whom, Rank::Op).await,
+        (None, Some(office)) => assign_role(chat, run.out, None, first, office.into()).await,
+        (None, None) => {
+            let why = "name the room to make them a moderator of, or use --as to set their role in the cluster";
+            Err(Trouble::Usage(why.into()))
+        }
+    }
+}
+
+async fn assign_role(
+    chat: &Chat,
+    out: Printer,
+    room: Option<&str>,
+    whom: &str,
+    rank: Rank,
+) -> Result<(), Trouble> {
+    chat.appoint(room, whom, rank).await?;
+    let what = match (room, role_name(rank)) {
+        (Some(_), _) => "op",
+        (None, Some(office)) => office,
+        (None, None) => "member",
+    };
+    let rank = Some(what.to_owned());
+    let object = DoneObject { kind: "role", room, nick: Some(whom), rank, ..Default::default() };
+    out.print(&object, |_| {
+        let place = room.map_or("the cluster".into(), sanitize::one_line);
+        format!("{} is now {what} of {place}", sanitize::one_line(whom))
+    })
+}

@@ -1,0 +1,200 @@
+//! `own` and `accept`: redeeming ownership and invitation links. Links are read from standard
+//! input, which keeps their secrets out of the process list and the shell history.
+
+use std::io::{self, BufRead, IsTerminal as _, Read as _};
+
+use chatty_client::cluster::unbroken;
+use chatty_client::{Cluster, sanitize};
+use chatty_core::chat::features::account::reset::{ResetTarget, split_link};
+use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::{LinkPurpose, parts};
+
+use crate::Trouble;
+use crate::args::{Answers, Args, Command};
+use crate::commands::run::CommandContext;
+use crate::output::json::DoneObject;
+use crate::output::printer;
+
+/// The size of the secret in an ownership link.
+const OWNER_BYTES: usize = 32;
+/// The size of the secret in an invitation.
+const INVITATION_BYTES: usize = 16;
+/// The maximum size of pasted input. The longest link names 64 servers.
+const PASTED_BYTES_MAX: u64 = 32 * 1024;
+
+/// The cluster and secret of the command's link, or `None` if the command takes no link.
+///
+/// # Errors
+/// The link is invalid or of the wrong kind, or its cluster is unknown.
+pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
+    let (typed, wanted) = match &args.command {
+        Some(Command::Own { link }) => (link, LinkPurpose::Own),
+        Some(Command::Accept { link, .. }) => (link, LinkPurpose::Join),
+        _ => return Ok(None),
+    };
+    let link = if typed == "-" { read_pasted()? } else { unbroken(typed) };
+    // A reset link is opened by the same command as an invitation.
+    let reset = split_link(&link).map(|(place, secret)| (place, LinkPurpose::Join, secret));
+    if let Some((.., secret)) = &reset {
+        crate::commands::password_reset::target(secret)?;
+    }
+    let (place, secret) = match reset.or_else(|| parts(&link)) {
+        Some((place, purpose, secret)) if purpose == wanted => (place, secret),
+        Some((_, LinkPurpose::Own, _)) => {
+            let why = "this is an owner's link; open it with `chatty own`";
+            return Err(Trouble::Say(why.into()));
+        }
+        Some(_) => {
+            return Err(Trouble::Say("this is an invitation; use it with `chatty accept`".into()));
+        }
+        None => {
+            let why = "that is not a valid link: it should end with `join/` or `own/` and a code; copy all of it";
+            return Err(Trouble::Say(why.into()));
+        }
+    };
+    let named = args.cluster();
+    if !place.starts_with("chatty://") {
+        // A web link doesn't say where native clients connect.
+        return Ok(Some((named?, secret)));
+    }
+    let linked = Cluster::parse_url(place)?;
+    // If it is the same cluster, its folder has more details than the link.
+    let named = named.ok().filter(|named| named.authority == linked.authority);
+    Ok(Some((named.unwrap_or(linked), secret)))
+}
+
+/// Reads a link from standard input.
+pub fn read_pasted() -> Result<String, Trouble> {
+    let input = io::stdin();
+    let has_person = input.is_terminal();
+    let ask = |what| {
+        if has_person {
+            printer::note(what);
+        }
+    };
+    ask("paste the link, and press Enter");
+    let input = input.lock().take(PASTED_BYTES_MAX);
+    Ok(read(input, || ask("the link is incomplete: paste the rest, and press Enter"))?)
+}
+
+/// Reads a whole link, even if email wrapped it across lines. Otherwise the shell would run the
+/// rest as a command and store the secret in its history. `goes_on` is called when more input is
+/// needed. An empty line ends the input regardless.
+fn read(mut from: impl BufRead, goes_on: impl Fn()) -> io::Result<String> {
+    let mut pasted = String::new();
+    loop {
+        let mut line = String::new();
+        let is_end = from.read_line(&mut line)? == 0;
+        pasted.push_str(&line);
+        let link = unbroken(&pasted);
+        let is_over = line.trim().is_empty() && !link.is_empty();
+        if is_end || is_over || is_complete(&link) {
+            return Ok(link);
+        }
+        if !link.is_empty() {
+            goes_on();
+        }
+    }
+}
+
+/// Whether the link needs no more input. Text that doesn't start like a link counts as complete.
+fn is_complete(text: &str) -> bool {
+    let is_whole = |(_, purpose, secret): (&str, LinkPurpose, Secret)| {
+        let wanted = match purpose {
+            LinkPurpose::Own => OWNER_BYTES,
+            LinkPurpose::Join => INVITATION_BYTES,
+        };
+        secret.bytes().is_some_and(|bytes| bytes.len() >= wanted)
+    };
+    let is_begun = text.is_empty() || text.contains("://");
+    let is_reset = split_link(text).is_some_and(|(_, secret)| ResetTarget::of(&secret).is_some());
+    !is_begun || is_reset || parts(text).is_some_and(is_whole)
+}
+
+/// Makes this the default cluster and tells the user. If another cluster takes precedence, explains
+/// how to select this one.
+pub fn remember(cluster: &Cluster) {
+    let is_usual = || Cluster::usual().is_ok_and(|usual| usual.authority == cluster.authority);
+    let was_usual = is_usual();
+    cluster.remember();
+    if !is_usual() {
+        printer::note(&format!("to start chatting: chatty --cluster '{}'", cluster.url()));
+    } else if !was_usual {
+        printer::note("saved as your default cluster: `chatty` no longer needs --cluster");
+    }
+}
+
+pub async fn own(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
+    let chat = run.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
+    chat.own(secret).await?;
+    let nick = chat.state().nick;
+    let object = DoneObject { kind: "owner", nick: Some(&nick), ..Default::default() };
+    run.out.print(&object, |_| {
+        let nick = sanitize::one_line(&nick);
+        format!("{nick} owns this cluster; `chatty invite` creates invitation links")
+    })?;
+    if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
+        printer::note("Your account exists only on this computer. Set a password: chatty register");
+    }
+    remember(&run.cluster);
+    Ok(())
+}
+
+pub async fn accept(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
+    let chat = run.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
+    let opened = chat.accept(secret).await?;
+    let nick = chat.state().nick;
+    let mut object = DoneObject { kind: "accepted", nick: Some(&nick), ..Default::default() };
+    if let Some(opened) = &opened {
+        object.room = Some(&opened.room.name);
+        crate::commands::pins::show_on_join(chat, run.out, &opened.room.name).await?;
+    }
+    run.out.print(&object, |_| match &opened {
+        Some(opened) => {
+            format!(
+                "you joined {} as {}",
+                sanitize::one_line(&opened.room.name),
+                sanitize::one_line(&nick)
+            )
+        }
+        None => format!("you joined as {}", sanitize::one_line(&nick)),
+    })?;
+    remember(&run.cluster);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::types::secret_link::link;
+
+    use super::*;
+
+    #[test]
+    fn link_wrapped_at_any_position_is_read_completely() {
+        let hash = "0f".repeat(32);
+        for (purpose, bytes) in
+            [(LinkPurpose::Own, OWNER_BYTES), (LinkPurpose::Join, INVITATION_BYTES)]
+        {
+            let made = link(
+                &format!("chatty://a.b:1,c.d:2/#{hash}"),
+                purpose,
+                &Secret::of(&vec![7; bytes]),
+            );
+            let made = made.reveal();
+            for at in "chatty://".len()..made.len() {
+                let (begin, end) = made.split_at(at);
+                let pasted = format!("\n{begin}\r\n> {end}\nnext");
+                assert_eq!(read(pasted.as_bytes(), || {}).unwrap(), made);
+            }
+        }
+    }
+
+    #[test]
+    fn reading_stops_at_non_link_or_empty_line() {
+        for (typed, taken) in
+            [("lobby\nnext", "lobby"), ("chatty://a:1/#0f\n\nnext", "chatty://a:1/#0f")]
+        {
+            assert_eq!(read(typed.as_bytes(), || {}).unwrap(), taken);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! Offers to log in when a user at a terminal is about to get a new account under a name that is taken. Scripts are
+//! never asked: they get an account with a suffix.
+
+use chatty_client::Chat;
+use chatty_client::chat::accounts::{Secret, taken_name};
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::accounts::sign_in;
+use crate::commands::password_input::PasswordSource;
+use crate::commands::run::{CommandContext, TIMEOUT};
+use crate::output::printer;
+
+/// Returns once the user has logged in or has chosen a new account. `link` is the invitation they came with, if any.
+pub async fn offer_login(run: &CommandContext, link: Option<&Secret>) -> Result<(), Trouble> {
+    let options = run.args.options(Answers::Anywhere, TIMEOUT)?;
+    let Some(name) = taken_name(&run.cluster, &options, link).await else { return Ok(()) };
+    printer::note(&format!(
+        "The name {name} is taken. If it is yours, enter your password to log in."
+    ));
+    printer::note(
+        "If you forgot it, ask the owner for a reset link. For a new account, press Enter.",
+    );
+    loop {
+        let password = match PasswordSource::Prompt.next("password") {
+            Ok(password) => password,
+            Err(Trouble::Silent) => return Err(Trouble::Silent),
+            // The line was empty.
+            Err(_) => return Ok(()),
+        };
+        let start = async |options| Chat::log_in(&run.cluster, options, &name, password).await;
+        match sign_in(run, &name, start).await {
+            Err(Trouble::Say(why)) => printer::print_error(&why),
+            result => return result.map(drop),
+        }
+    }
+}

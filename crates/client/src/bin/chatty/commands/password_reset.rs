@@ -1,0 +1,75 @@
+//! `reset-password`, and `accept` with the link that it prints.
+
+use std::path::Path;
+
+use chatty_client::{Chat, sanitize};
+use chatty_core::chat::features::account::reset::{ResetTarget, link_to};
+use chatty_core::types::secret::Secret;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::accounts::sign_in;
+use crate::commands::links::remember;
+use crate::commands::password_input::PasswordSource;
+use crate::commands::run::CommandContext;
+use crate::output::json::DoneObject;
+use crate::output::printer;
+
+#[derive(Serialize)]
+struct ResetLinkObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    nick: &'a str,
+    expires: String,
+    links: Vec<&'a str>,
+}
+
+/// Prints the links with which a user sets a new password.
+pub async fn make_link(run: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let mut made = chat.reset_link(nick).await?;
+    if made.links.is_empty() {
+        made.links.push(link_to(&run.cluster.url(), &made.secret));
+    }
+    let object = ResetLinkObject {
+        kind: "reset-link",
+        nick: &made.name,
+        expires: sanitize::rfc3339(made.expires_ms),
+        links: made.links.iter().map(Secret::reveal).collect(),
+    };
+    run.out.print(&object, |_| object.links.join("\n"))?;
+    printer::note(&format!(
+        "Send a link to {} privately. It works once, for a day, in a browser or with `chatty accept`.",
+        sanitize::one_line(&made.name)
+    ));
+    Ok(())
+}
+
+/// Whose password a secret resets.
+pub fn target(secret: &Secret) -> Result<ResetTarget, Trouble> {
+    let incomplete = "This password reset link is incomplete. Copy all of it.";
+    ResetTarget::of(secret).ok_or_else(|| Trouble::Say(incomplete.into()))
+}
+
+/// Sets a new password with a link, and logs in on this computer.
+pub async fn accept(
+    run: &CommandContext,
+    secret: Secret,
+    file: Option<&Path>,
+) -> Result<(), Trouble> {
+    let name = target(&secret)?.name;
+    let prompt = format!("new password for {}", sanitize::one_line(&name));
+    let password = PasswordSource::new(file)?.next_new(&prompt)?;
+    let start = async |options| Chat::reset_password(&run.cluster, options, secret, password).await;
+    let (nick, key) = sign_in(run, &name, start).await?;
+    let object = DoneObject { kind: "password-reset", nick: Some(&nick), ..Default::default() };
+    run.out.print(&object, |_| {
+        let (nick, key) = (sanitize::one_line(&nick), sanitize::one_line(key));
+        format!(
+            "The password of {nick} is reset, and all other devices are logged out. To chat: chatty --nick {key}"
+        )
+    })?;
+    remember(&run.cluster);
+    Ok(())
+}

@@ -1,0 +1,59 @@
+//! `pin`, `unpin` and `pins`: a room's pinned messages, which are shown to everyone who joins.
+
+use chatty_client::{Chat, sanitize};
+use chatty_core::client::Failure;
+use chatty_core::id::Mid;
+use chatty_core::session::Code;
+
+pub use chatty_core::chat::features::timeline::pins::Place;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::run::{CommandContext, require_room};
+use crate::output::json::DoneObject;
+use crate::output::printer::{self, Printer};
+
+pub async fn set_pin(
+    run: &CommandContext,
+    room: &str,
+    message: Mid,
+    place: Place,
+) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    let kind = match place {
+        Place::Up => {
+            chat.pin(room, message).await?;
+            "pinned"
+        }
+        Place::Down => {
+            chat.unpin(room, message).await?;
+            "unpinned"
+        }
+    };
+    let mid = Some(message.to_string());
+    let object = DoneObject { kind, room: Some(room), mid, ..Default::default() };
+    run.out.print(&object, |_| format!("{kind} in {}", sanitize::one_line(room)))
+}
+
+pub async fn list(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    let room = &require_room(chat, room).await?;
+    for message in chat.pins(room).await? {
+        run.out.message(&message)?;
+    }
+    Ok(())
+}
+
+/// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other
+/// failure is reported but doesn't fail the join.
+pub async fn show_on_join(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
+    match chat.pins(room).await {
+        Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),
+        Err(Failure::Refused(Code::Unknown, _)) => Ok(()),
+        Err(failure) => {
+            printer::print_error(&format!("could not load the pins of {room}: {failure}"));
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! `new`, `rename` and `delete`, and the warning that `send` prints when it creates a room.
+
+use std::io::IsTerminal as _;
+
+use chatty_client::{Chat, Target, sanitize};
+use chatty_core::types::strings::name::fold;
+use chatty_view::commands::nearest::nearest;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::run::{CommandContext, require_room};
+use crate::output::json::DoneObject;
+
+pub async fn create(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    chat.make_room(room).await?;
+    let object = DoneObject { kind: "made", room: Some(room), ..Default::default() };
+    run.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
+}
+
+pub async fn rename(run: &CommandContext, room: &str, new: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let before = &require_room(chat, room).await?;
+    chat.rename_room(before, new).await?;
+    let (room, before) = (Some(new), Some(before.as_str()));
+    let object = DoneObject { kind: "renamed", room, before, ..Default::default() };
+    let before = sanitize::one_line(before.unwrap_or_default());
+    run.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
+}
+
+pub async fn delete(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &match chat.room_of_cluster(room).await {
+        Some(place) => place.name,
+        None => require_room(chat, room).await?,
+    };
+    chat.delete_room(room).await?;
+    let object = DoneObject { kind: "deleted", room: Some(room), ..Default::default() };
+    run.out.print(&object, |_| format!("deleted {}", sanitize::one_line(room)))
+}
+
+/// The warning for a user at a terminal who sends to a room that doesn't exist yet, since the name
+/// may be a typo. Call this before sending the message.
+pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
+    let Target::Room(room) = to else { return None };
+    let has_reader = std::io::stderr().is_terminal();
+    if !has_reader || !matches!(chat.find_room(room).await, Ok(None)) {
+        return None;
+    }
+    // Without the list, only the suggestion is lost. The list may already include the new room.
+    let rooms = chat.rooms().await.unwrap_or_default();
+    let others =
+        rooms.iter().map(|room| room.name.as_str()).filter(|name| fold(name) != fold(room));
+    let near = nearest(room, others);
+    let near = near.map_or_else(String::new, |near| format!(" Did you mean {near}?"));
+    let typed = shell_quote(room);
+    Some(format!("{room} is a new room.{near} To undo: `chatty delete {typed}`"))
+}
+
+/// Quotes a name for a shell.
+fn shell_quote(name: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
+    if name.chars().all(is_plain) {
+        return name.to_owned();
+    }
+    format!("'{}'", name.replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_with_shell_metacharacters_are_quoted() {
+        let typed = ["tea-2", "thé", "a;b", "it's"].map(shell_quote);
+        assert_eq!(typed, ["tea-2", "thé", "'a;b'", r"'it'\''s'"]);
+    }
+}

@@ -1,0 +1,320 @@
+//! The context shared by all subcommands, and the subcommands that make one request and print the
+//! answer.
+
+use std::cell::OnceCell;
+use std::time::Duration;
+
+use chatty_client::{Chat, Cluster, ConnectError, Event, Events, Message, Target, sanitize};
+use chatty_core::event::{Rank, Retention};
+use chatty_core::session::RoomOpened;
+use chatty_core::types::secret::Secret;
+use chatty_view::commands::nearest::nearest;
+
+use crate::Trouble;
+use crate::args::{Answers, Args};
+use crate::output::json::{DoneObject, ParticipantObject, RoomObject};
+use crate::output::printer::{self, Printer};
+
+/// How long a command waits for a server, and for its answer.
+pub const TIMEOUT: Duration = Duration::from_secs(10);
+/// The timeout that the contract specifies when only one server may answer.
+const PINNED_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The context of a subcommand: its arguments, its cluster and its output.
+pub struct CommandContext {
+    pub args: Args,
+    pub cluster: Cluster,
+    pub out: Printer,
+    chat: OnceCell<Chat>,
+}
+
+impl CommandContext {
+    pub fn new(args: Args, cluster: Cluster) -> Self {
+        let out = Printer::new(args.json);
+        Self { args, cluster, out, chat: OnceCell::new() }
+    }
+
+    /// Attaches for the duration of the command. Connection problems are reported on standard
+    /// error.
+    pub async fn connect(&self, answers: Answers) -> Result<&Chat, Trouble> {
+        self.connect_with(answers, None).await
+    }
+
+    /// Like [`Self::connect`], optionally presenting the secret of a link.
+    pub async fn connect_with(
+        &self,
+        answers: Answers,
+        invitation: Option<Secret>,
+    ) -> Result<&Chat, Trouble> {
+        let Self { args, cluster, .. } = self;
+        let pinned = answers == Answers::ThatServer && args.server.is_some();
+        let patience = if pinned { PINNED_TIMEOUT } else { TIMEOUT };
+        let options = args.options(answers, patience)?;
+        let (chat, events) = match invitation {
+            Some(secret) => {
+                crate::commands::waiting::start_invited(cluster, options, secret).await?
+            }
+            None => crate::commands::waiting::start(cluster, options).await?,
+        };
+        tokio::spawn(log_events(events));
+        match (chat.attached().await, &args.server) {
+            (Ok(()), _) => Ok(self.chat.get_or_init(|| chat)),
+            (Err(ConnectError::NoServer(troubles)), Some(server)) if pinned => {
+                let seconds = patience.as_secs();
+                Err(Trouble::Say(format!("{server} was not ready within {seconds} s{troubles}")))
+            }
+            (Err(error), _) => Err(error.into()),
+        }
+    }
+
+    /// Detaches, if the command has attached.
+    pub async fn end(&self) {
+        if let Some(chat) = self.chat.get() {
+            chat.leave_cluster().await;
+        }
+    }
+}
+
+/// Reports a session's problems on standard error.
+pub async fn log_events(mut events: Events) {
+    while let Some(event) = events.next().await {
+        // A taken name also comes back in the answer to `nick`, and is reported there.
+        printer::note_event(&event);
+        if matches!(event, Event::Ended(_)) {
+            return;
+        }
+    }
+}
+
+/// The most recent messages of a room that was just opened. A server limits the entries and bytes
+/// per response, so earlier ones are fetched if fewer than `last` came with it.
+pub async fn last_messages(
+    chat: &Chat,
+    opened: &RoomOpened,
+    last: u64,
+) -> Result<Vec<Message>, Trouble> {
+    let me = chat.state().account.unwrap_or_default();
+    let room = opened.room.name.as_str();
+    let read = |line| Message::of(line, false, Some(room), me);
+    let messages: Vec<_> = opened.lines.iter().filter_map(read).collect();
+    if messages.is_empty() || messages.len() as u64 >= last {
+        return Ok(messages);
+    }
+    let newest = messages.last().map(|message| message.key);
+    let history = chat.history(Target::Room(room.to_owned()), last).await?;
+    let old = |message: &Message| newest.is_none_or(|newest| message.key <= newest);
+    Ok(history.messages.into_iter().filter(old).collect())
+}
+
+pub async fn join(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let opened = chat.join(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
+    for message in last_messages(chat, &opened, last).await? {
+        run.out.message(&message)?;
+    }
+    printer::note_complete(opened.complete, &opened.unreachable);
+    crate::commands::pins::show_on_join(chat, run.out, room).await?;
+    let (room, topic) = (opened.room.name.as_str(), opened.room.topic.as_str());
+    let object =
+        DoneObject { kind: "joined", room: Some(room), topic: Some(topic), ..Default::default() };
+    run.out.print(&object, |_| match topic {
+        "" => format!("joined {}", sanitize::one_line(room)),
+        topic => format!("joined {}: {}", sanitize::one_line(room), sanitize::one_line(topic)),
+    })
+}
+
+pub async fn leave(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    chat.leave(room).await?;
+    let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
+    run.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))
+}
+
+pub async fn nick(run: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let named = chat.nick(nick).await?;
+    let taken = named.taken.as_deref();
+    let object = DoneObject { kind: "nick", nick: Some(&named.nick), taken, ..Default::default() };
+    let name = sanitize::one_line(&named.nick);
+    run.out.print(&object, |_| match taken {
+        None => format!("you are {name}"),
+        Some(taken) => {
+            format!("the name {} is taken: you are {name}", sanitize::one_line(taken))
+        }
+    })
+}
+
+/// The error message for a missing room, with a suggestion if one has a similar name.
+pub async fn no_room_message(chat: &Chat, room: &str) -> String {
+    suggest_room(chat, room)
+        .await
+        .unwrap_or_else(|| format!("there is no room {room}; `chatty rooms` lists the rooms"))
+}
+
+/// That message, only if a room has a similar name.
+pub async fn suggest_room(chat: &Chat, room: &str) -> Option<String> {
+    // Without the list, only the suggestion is lost.
+    let rooms = chat.rooms().await.unwrap_or_default();
+    let name = nearest(room, rooms.iter().map(|room| room.name.as_str()))?;
+    Some(format!("there is no room {room}; did you mean {name}?"))
+}
+
+/// Returns the room's name as its founder spelled it, or fails if it doesn't exist.
+pub async fn require_room(chat: &Chat, room: &str) -> Result<String, Trouble> {
+    match chat.find_room(room).await? {
+        Some(name) => Ok(name),
+        None => Err(Trouble::Say(no_room_message(chat, room).await)),
+    }
+}
+
+/// Parses a room name, or `@nick` for a direct conversation.
+pub fn target(room: &str) -> Result<Target, Trouble> {
+    match room.strip_prefix('@') {
+        Some(nick) => Ok(Target::Nick(nick.to_owned())),
+        None => {
+            chatty_core::session::check_room(room).map_err(Trouble::Say)?;
+            Ok(Target::Room(room.to_owned()))
+        }
+    }
+}
+
+pub async fn history(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
+    let of = target(room)?;
+    let chat = run.connect(Answers::ThatServer).await?;
+    let history = chat.history(of.clone(), last).await?;
+    // Scripts query rooms that have no messages yet, so this is not a failure.
+    if let (Target::Room(room), true) = (&of, history.messages.is_empty())
+        && chat.find_room(room).await?.is_none()
+    {
+        printer::print_error(&no_room_message(chat, room).await);
+    }
+    for message in &history.messages {
+        run.out.message(message)?;
+    }
+    printer::note_complete(history.complete, &history.unreachable);
+    Ok(())
+}
+
+pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    for room in chat.rooms().await? {
+        run.out.print(&RoomObject::of(&room), |paint| {
+            let name = sanitize::one_line(&room.name);
+            let topic = match sanitize::one_line(&room.topic) {
+                topic if topic.is_empty() => topic,
+                topic => paint.dim(&format!("  {topic}")),
+            };
+            let (people, messages) = (room.participants, room.messages);
+            let person = if people == 1 { "person" } else { "people" };
+            let message = if messages == 1 { "message" } else { "messages" };
+            format!("{name:<20} {people:>5} {person} {messages:>8} {message}{topic}")
+        })?;
+    }
+    Ok(())
+}
+
+pub async fn who(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    let found = chat.find_room(room).await?;
+    let people = chat.who(room).await?;
+    // As in `history`: someone may be waiting for the room to be created.
+    if found.is_none() && people.is_empty() {
+        printer::print_error(&no_room_message(chat, room).await);
+    }
+    let room = found.as_deref().unwrap_or(room);
+    for person in people {
+        run.out.print(&ParticipantObject::of(room, &person), |paint| {
+            let nick = sanitize::one_line(&person.nick);
+            let servers: Vec<_> = person.servers.iter().map(|slot| slot.as_str()).collect();
+            let place = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
+            let rank = match (person.rank, person.member) {
+                (Rank::Member, false) => "watching".to_owned(),
+                (rank, _) => rank.to_string(),
+            };
+            format!("{nick:<20} {rank:<8} {}", paint.dim(&place))
+        })?;
+    }
+    Ok(())
+}
+
+pub async fn kick(
+    run: &CommandContext,
+    room: &str,
+    nick: &str,
+    reason: Option<&str>,
+) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    chat.kick(room, nick, reason.unwrap_or_default()).await?;
+    let object = DoneObject {
+        kind: "kicked",
+        room: Some(room),
+        nick: Some(nick),
+        reason,
+        ..Default::default()
+    };
+    run.out.print(&object, |_| {
+        format!("kicked {} out of {}", sanitize::one_line(nick), sanitize::one_line(room))
+    })
+}
+
+pub async fn role(run: &CommandContext, room: &str, nick: &str, rank: Rank) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    chat.role(room, nick, rank).await?;
+    let object = DoneObject {
+        kind: "role",
+        room: Some(room),
+        nick: Some(nick),
+        rank: Some(rank.to_string()),
+        ..Default::default()
+    };
+    run.out.print(&object, |_| {
+        format!("{} is now {rank} of {}", sanitize::one_line(nick), sanitize::one_line(room))
+    })
+}
+
+pub async fn keep(
+    run: &CommandContext,
+    room: &str,
+    days: Option<u64>,
+    messages: Option<u64>,
+) -> Result<(), Trouble> {
+    let age_ms = days.unwrap_or(0).saturating_mul(86_400_000);
+    let keep = Retention { age_ms, messages: messages.unwrap_or(0) };
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    chat.keep(room, keep).await?;
+    let object = DoneObject {
+        kind: "keep",
+        room: Some(room),
+        keep: Some(keep.into()),
+        ..Default::default()
+    };
+    run.out.print(&object, |_| format!("{room} keeps {}", printer::describe_retention(keep)))
+}
+
+pub async fn topic(run: &CommandContext, room: &str, text: Option<&str>) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    let topic = chat.topic(room, text).await?;
+    // Servers of the first release don't report this.
+    let set = match topic.as_str() {
+        "" => None,
+        topic => chat.topic_set(room, topic).await.unwrap_or_default(),
+    };
+    let (nick, time) = set.map(|(nick, at_ms)| (nick, sanitize::rfc3339(at_ms))).unzip();
+    let object = DoneObject {
+        kind: "topic",
+        room: Some(room),
+        topic: Some(&topic),
+        nick: nick.as_deref(),
+        time,
+        ..Default::default()
+    };
+    run.out.print(&object, |_| match topic.as_str() {
+        "" => format!("{} has no topic", sanitize::one_line(room)),
+        topic => sanitize::one_line(topic),
+    })
+}

@@ -1,0 +1,375 @@
+//! `send` and `dm`: one message, or a message for each line of standard input.
+
+use std::collections::BTreeMap;
+use std::future::Future;
+use std::pin::Pin;
+use std::time::Duration;
+
+use chatty_client::{Chat, Event, Events, Failure, Left, Level, MessageState, Target, Ticket, Why};
+use chatty_core::client::DRAFTS_MAX;
+use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_core::session::check_text;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep_until};
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::line_reader;
+use crate::commands::run::{CommandContext, target};
+use crate::output::json::{PersistedObject, Receipt, RefusedObject, RestoredObject, target_name};
+use crate::output::printer::{self, Printer};
+
+/// How long to wait for acknowledgements after the input ends.
+const ACK_TIMEOUT: Duration = Duration::from_secs(45);
+/// How long to wait for messages that are only stored to be replicated.
+const REPLICATION_TIMEOUT: Duration = Duration::from_secs(3);
+/// Explains what happens to an unacknowledged message that is in the outbox.
+const SENT_LATER: &str = "; do not repeat the message: the next `send` with this --state sends it";
+
+async fn start(run: &CommandContext) -> Result<(Chat, Events), Trouble> {
+    let options = run.args.options(Answers::Anywhere, ACK_TIMEOUT)?;
+    Ok(crate::commands::waiting::start(&run.cluster, options).await?)
+}
+
+fn print_receipt(out: Printer, line: u64, state: &MessageState) -> Result<(), Trouble> {
+    out.print(&Receipt::of(line, state), |paint| {
+        let ms = state.elapsed.as_secs_f64() * 1e3;
+        format!("{line} {} {}", describe_state(state), paint.dim(&format!("{ms:.1} ms")))
+    })
+}
+
+fn describe_state(state: &MessageState) -> String {
+    match state.level {
+        Level::Stored => format!("stored on {} ({} on disk)", state.server, state.replicas),
+        Level::Replicated => format!("replicated ({} on disk)", state.replicas),
+    }
+}
+
+/// The messages that earlier runs left in the outbox, and their progress.
+struct RestoredMessages {
+    chat: Chat,
+    /// Not acknowledged yet.
+    open: BTreeMap<Ticket, Left>,
+    /// Acknowledged as stored only.
+    stored: BTreeMap<Ticket, Left>,
+    refused: usize,
+}
+
+impl RestoredMessages {
+    fn of(chat: &Chat) -> Self {
+        let left: Vec<Left> = chat.left().to_vec();
+        if !left.is_empty() {
+            printer::note(&format!(
+                "{} sent again from last time",
+                printer::messages(left.len() as u64)
+            ));
+        }
+        let open = left.into_iter().map(|left| (left.ticket, left)).collect();
+        Self { chat: chat.clone(), open, stored: BTreeMap::new(), refused: 0 }
+    }
+
+    /// Handles an event if it concerns a restored message, and returns whether it did.
+    fn on_event(&mut self, out: Printer, event: &Event) -> Result<bool, Trouble> {
+        match event {
+            Event::State(state) if state.ticket.is_restored() => {
+                let open = self.open.remove(&state.ticket);
+                let Some(left) = open.or_else(|| self.stored.remove(&state.ticket)) else {
+                    return Ok(true);
+                };
+                out.print(&RestoredObject::of(&left, state), |_| {
+                    let text = chatty_client::sanitize::one_line(&left.text);
+                    format!("from last time: {} {text}", describe_state(state))
+                })?;
+                if state.level == Level::Stored {
+                    self.stored.insert(left.ticket, left);
+                }
+                Ok(true)
+            }
+            Event::Failed { ticket, failure } if ticket.is_restored() => {
+                if let Some(left) = self.open.remove(ticket) {
+                    self.refused += 1;
+                    let (text, room) = (&left.text, target_name(&left.to));
+                    printer::print_error(&format!(
+                        "from last time, to {room}: {failure} ({text:?})"
+                    ));
+                    let why = self.chat.why(*ticket, failure);
+                    out.print_json(&RestoredObject::refused(&left, failure, why))?;
+                }
+                Ok(true)
+            }
+            _ => Ok(false),
+        }
+    }
+}
+
+/// Sends one message. The text `-` means all of standard input.
+async fn send_text(
+    run: &CommandContext,
+    to: Target,
+    text: &str,
+    level: Level,
+) -> Result<(), Trouble> {
+    let out = run.out;
+    let input;
+    let text = if text == "-" {
+        input = line_reader::read_all(TEXT_BYTES_MAX).await?;
+        input.as_str()
+    } else {
+        text
+    };
+    check_text(text).map_err(Trouble::Say)?;
+    let (chat, mut events) = start(run).await?;
+    let mut leftover = RestoredMessages::of(&chat);
+    let said = async {
+        // Look the room up first, because sending creates it.
+        let new_room = crate::commands::rooms::new_room_warning(&chat, &to);
+        let (new_room, said) = tokio::join!(new_room, chat.say(to.clone(), text, level));
+        said.map(|state| (state, new_room))
+    };
+    let said = tokio::time::timeout(ACK_TIMEOUT, said);
+    tokio::pin!(said);
+    // Behind this many restored messages, it may not be in the outbox yet.
+    let mut is_kept = chat.keeps() && chat.left().len() < DRAFTS_MAX;
+    let answer = loop {
+        tokio::select! {
+            said = &mut said => match said {
+                // A message that is refused individually is removed from the outbox.
+                Ok(Err(failure)) if chat.state().ended.is_none() => return Err(failure.into()),
+                Ok(said) => break said.map_err(|failure| failure.to_string()),
+                Err(_) => {
+                    break Err(format!("the message was not acknowledged{}", chat.troubles()));
+                }
+            },
+            Some(event) = events.next() => match event {
+                Event::Ended(Some(failure)) => break Err(failure.to_string()),
+                event => {
+                    is_kept &= !matches!(event, Event::Unkept(_));
+                    if !leftover.on_event(out, &event)? {
+                        printer::note_event(&event);
+                    }
+                }
+            },
+        }
+    };
+    let (state, new_room) = match answer {
+        Ok(said) => said,
+        Err(why) if is_kept => {
+            // The outbox is fully written once the session has ended, which requires dropping its
+            // event stream.
+            drop(events);
+            chat.leave_cluster().await;
+            return Err(Trouble::Say(format!("{why}{SENT_LATER}")));
+        }
+        Err(why) => return Err(Trouble::Say(why)),
+    };
+    print_receipt(out, 1, &state)?;
+    new_room.iter().for_each(|new| printer::note(new));
+    let until = Instant::now() + ACK_TIMEOUT;
+    while !leftover.open.is_empty() {
+        match tokio::time::timeout_at(until, events.next()).await {
+            Ok(Some(event)) if leftover.on_event(out, &event)? => {}
+            Ok(Some(event)) => printer::note_event(&event),
+            Ok(None) | Err(_) => break,
+        }
+    }
+    chat.leave_cluster().await;
+    match leftover.open.len() + leftover.refused {
+        0 => Ok(()),
+        count => Err(Trouble::Say(format!(
+            "{} from last time not acknowledged",
+            printer::messages(count as u64)
+        ))),
+    }
+}
+
+pub async fn one(
+    run: &CommandContext,
+    room: &str,
+    text: &str,
+    level: Level,
+) -> Result<(), Trouble> {
+    send_text(run, target(room)?, text, level).await
+}
+
+pub async fn dm(run: &CommandContext, nick: &str, text: &str) -> Result<(), Trouble> {
+    let nick = nick.strip_prefix('@').unwrap_or(nick);
+    send_text(run, Target::Nick(nick.to_owned()), text, Level::Replicated).await
+}
+
+type Submitting = Pin<Box<dyn Future<Output = Result<Ticket, Failure>>>>;
+
+/// The input lines that are in flight.
+struct PendingLines {
+    leftover: RestoredMessages,
+    /// The error, if the outbox could not be written.
+    outbox_error: Option<String>,
+    read: u64,
+    refused: u64,
+    /// Not acknowledged yet.
+    open: BTreeMap<Ticket, u64>,
+    /// Acknowledged as stored only.
+    stored: BTreeMap<Ticket, u64>,
+}
+
+impl PendingLines {
+    /// Reports a failed line. `ticket` is set if it was submitted.
+    fn fail(
+        &mut self,
+        out: Printer,
+        line: u64,
+        ticket: Option<Ticket>,
+        failure: &Failure,
+    ) -> Result<(), Trouble> {
+        let why = self.leftover.chat.why(ticket.unwrap_or_default(), failure);
+        let (reason, unsure) = (failure.to_string(), !failure.is_certain());
+        self.refuse(out, &RefusedObject::new(line, &reason, unsure, why))
+    }
+
+    fn refuse(&mut self, out: Printer, refused: &RefusedObject<'_>) -> Result<(), Trouble> {
+        self.refused += 1;
+        let RefusedObject { line, reason, .. } = refused;
+        printer::print_error(&format!("line {line}: {reason}"));
+        out.print(refused, |_| format!("{line} refused"))
+    }
+
+    fn on_event(&mut self, out: Printer, event: Event) -> Result<(), Trouble> {
+        if self.leftover.on_event(out, &event)? {
+            return Ok(());
+        }
+        match event {
+            Event::Kept(tickets) => {
+                let line = tickets.iter().filter_map(|ticket| self.open.get(ticket)).max();
+                line.map_or(Ok(()), |line| out.print_json(&PersistedObject::new(*line)))
+            }
+            Event::Unkept(why) => {
+                printer::note_event(&Event::Unkept(why.clone()));
+                self.outbox_error = Some(why);
+                Ok(())
+            }
+            Event::State(state) => {
+                let line = self.open.remove(&state.ticket);
+                let Some(line) = line.or_else(|| self.stored.remove(&state.ticket)) else {
+                    return Ok(());
+                };
+                if state.level == Level::Stored {
+                    self.stored.insert(state.ticket, line);
+                }
+                print_receipt(out, line, &state)
+            }
+            Event::Failed { ticket, failure } => match self.open.remove(&ticket) {
+                Some(line) => self.fail(out, line, Some(ticket), &failure),
+                None => Ok(()),
+            },
+            Event::Ended(Some(failure)) => Err(failure.into()),
+            event => {
+                printer::note_event(&event);
+                Ok(())
+            }
+        }
+    }
+}
+
+pub async fn stdin(run: &CommandContext, room: &str, level: Level) -> Result<(), Trouble> {
+    let (to, out) = (target(room)?, run.out);
+    let (chat, mut events) = start(run).await?;
+    let (asker, room) = (chat.clone(), to.clone());
+    tokio::spawn(async move {
+        crate::commands::rooms::new_room_warning(&asker, &room)
+            .await
+            .iter()
+            .for_each(|new| printer::note(new));
+    });
+    let (read, mut input) = mpsc::channel(64);
+    tokio::spawn(line_reader::read(TEXT_BYTES_MAX, read));
+    let mut lines = PendingLines {
+        leftover: RestoredMessages::of(&chat),
+        outbox_error: None,
+        read: 0,
+        refused: 0,
+        open: BTreeMap::new(),
+        stored: BTreeMap::new(),
+    };
+    let mut submitting: Option<(u64, Submitting)> = None;
+    let mut until: Option<Instant> = None;
+    loop {
+        let ended = until.is_some();
+        let answered = lines.open.is_empty() && lines.leftover.open.is_empty();
+        if ended && submitting.is_none() && answered {
+            break;
+        }
+        let idle = !ended && submitting.is_none();
+        let submit = async {
+            match &mut submitting {
+                Some((_, submit)) => submit.await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! { biased;
+            Some(event) = events.next() => lines.on_event(out, event)?,
+            submitted = submit => {
+                let Some((line, _)) = submitting.take() else { continue };
+                match submitted {
+                    Ok(ticket) => {
+                        lines.open.insert(ticket, line);
+                    }
+                    Err(failure) => lines.fail(out, line, None, &failure)?,
+                }
+            }
+            line = input.recv(), if idle => match line.transpose()? {
+                None => until = Some(Instant::now() + ACK_TIMEOUT),
+                // A blank line is not sent. It is still counted, so that receipts match the file's
+                // line numbers.
+                Some(Ok(text)) if text.trim().is_empty() => lines.read += 1,
+                Some(line) => {
+                    lines.read += 1;
+                    match line.and_then(|text| check_text(&text).map(|()| text)) {
+                        Err(reason) => {
+                            let why = Some(Why::Invalid);
+                            lines.refuse(out, &RefusedObject::new(lines.read, &reason, false, why))?;
+                        }
+                        Ok(text) => {
+                            let (chat, to) = (chat.clone(), to.clone());
+                            let submit = async move { chat.submit(to, &text, level).await };
+                            submitting = Some((lines.read, Box::pin(submit)));
+                        }
+                    }
+                }
+            },
+            () = sleep_until(until.unwrap_or_else(Instant::now)), if ended => break,
+        }
+    }
+    wait_for_replication(out, &mut lines, &mut events).await?;
+    let missing = lines.open.len() as u64 + u64::from(submitting.is_some()) + lines.refused;
+    let left = lines.leftover.open.len() + lines.leftover.refused;
+    chat.leave_cluster().await;
+    if missing > 0 || left > 0 {
+        let (read, troubles) = (lines.read, chat.troubles());
+        let before = if left > 0 { format!(", nor were {left} of earlier") } else { String::new() };
+        let waiting = lines.open.len() + lines.leftover.open.len();
+        let next = if chat.keeps() && lines.outbox_error.is_none() && waiting > 0 {
+            format!("; {waiting} of them are sent at the next start with this --state")
+        } else {
+            String::new()
+        };
+        return Err(Trouble::Say(format!(
+            "{missing} of {read} lines were not acknowledged{before}{troubles}{next}"
+        )));
+    }
+    lines.outbox_error.map_or(Ok(()), |_| Err(Trouble::Silent))
+}
+
+/// After everything is sent, waits briefly for messages that are still on only one disk.
+async fn wait_for_replication(
+    out: Printer,
+    lines: &mut PendingLines,
+    events: &mut Events,
+) -> Result<(), Trouble> {
+    let until = Instant::now() + REPLICATION_TIMEOUT;
+    while !(lines.stored.is_empty() && lines.leftover.stored.is_empty()) {
+        match tokio::time::timeout_at(until, events.next()).await {
+            Ok(Some(event)) => lines.on_event(out, event)?,
+            Ok(None) | Err(_) => break,
+        }
+    }
+    Ok(())
+}

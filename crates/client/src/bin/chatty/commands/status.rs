@@ -1,0 +1,252 @@
+//! `status`: queries each configured server separately.
+
+use std::time::Duration;
+
+use chatty_client::{Cluster, sanitize};
+use chatty_core::io::Standing;
+use chatty_core::session::{LinkReport, ServerReport};
+use tokio::task::JoinHandle;
+
+use crate::Trouble;
+use crate::output::clock::now_ms;
+use crate::output::printer::{self, Paint, Printer};
+
+/// Server and link states as they are reported.
+const READY: &str = "ready";
+const DOWN: &str = "down";
+const UP: &str = "up";
+/// The entry in the room list that stands for all direct messages.
+pub const DIRECT_MESSAGES: &str = "direct messages";
+
+/// The timeout for a server to accept the connection and answer.
+const TIMEOUT: Duration = Duration::from_millis(2500);
+
+/// A certificate that expires in fewer days is highlighted.
+const CERTIFICATE_DAYS: i64 = 30;
+/// A certificate that expires in fewer days is urgent. The server's log uses the same thresholds.
+const CERTIFICATE_URGENT_DAYS: i64 = 7;
+
+/// A description of each server, in configuration order.
+pub async fn texts(cluster: &Cluster) -> Vec<String> {
+    let mut texts = Vec::new();
+    for one in query_all(cluster) {
+        // A failed task has no report.
+        if let Ok(object) = one.await {
+            texts.push(format_server(Paint::None, &object));
+        }
+    }
+    texts
+}
+
+fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerReport>> {
+    let named = cluster.servers.iter().map(|s| (s.name.to_string(), s.addr.clone()));
+    let seeds = cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone()));
+    let all = named.chain(seeds);
+    all.map(|(name, addr)| tokio::spawn(query(cluster.clone(), name, addr))).collect()
+}
+
+/// What is required for the command to succeed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HealthRequirement {
+    /// At least one server answers.
+    One,
+    /// Every server is ready and connected to all others.
+    All,
+}
+
+pub async fn run(
+    cluster: &Cluster,
+    out: Printer,
+    needed: HealthRequirement,
+) -> Result<(), Trouble> {
+    let mut all = Vec::new();
+    for one in query_all(cluster) {
+        let object = one.await?;
+        out.print(&object, |paint| format_server(paint, &object))?;
+        all.push(object);
+    }
+    if all.iter().all(|server| server.state == DOWN) {
+        return Err(Trouble::Say("no server of the cluster answers".into()));
+    }
+    let missing = problems(&all);
+    if needed == HealthRequirement::All && !missing.is_empty() {
+        return Err(Trouble::Say(missing.join("; ")));
+    }
+    Ok(())
+}
+
+/// Describes what is unhealthy in the cluster. A server that is down is reported once, not again
+/// for each link to it.
+fn problems(all: &[ServerReport]) -> Vec<String> {
+    let unready = all.iter().filter(|server| server.state != READY);
+    let mut missing: Vec<_> =
+        unready.clone().map(|server| format!("{} is {}", server.server, server.state)).collect();
+    for server in all {
+        let links = server.report.iter().flat_map(|report| &report.links);
+        for link in links.filter(|link| link.state != UP) {
+            if !unready.clone().any(|other| other.server == link.server) {
+                let (from, to, state) = (&server.server, &link.server, &link.state);
+                missing.push(format!("the link from {from} to {to} is {state}"));
+            }
+        }
+    }
+    missing
+}
+
+async fn query(cluster: Cluster, server: String, address: String) -> ServerReport {
+    let answer = chatty_client::query::status(&cluster, &address, TIMEOUT).await;
+    let server = answer.as_ref().map_or(server, |status| status.server.to_string());
+    ServerReport::of(server, address, answer, now_ms())
+}
+
+fn format_server(paint: Paint, object: &ServerReport) -> String {
+    let ServerReport { server, address, state, reason, report } = object;
+    let colour = match state.as_str() {
+        READY => "32",
+        DOWN => "31",
+        _ => "33",
+    };
+    let mut text = format!("{server:<8} {address:<22} {}", paint.text(colour, state));
+    if let Some(reason) = reason {
+        text += &paint.dim(&format!("  {}", sanitize::one_line(reason)));
+    }
+    let Some(report) = report else { return text };
+    let events: u64 = report.vector.values().sum();
+    let rooms = report.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count();
+    text += &format!(
+        "  up {}, {}, {}, {}, {} behind",
+        span(report.uptime_s),
+        printer::count(report.sessions.into(), "client", "clients"),
+        printer::count(rooms as u64, "room", "rooms"),
+        printer::count(events, "event", "events"),
+        report.lag
+    );
+    if let Some(days) = report.certificate_days_left {
+        text += &format!("\n  {}", certificate(paint, days));
+    }
+    if report.standing != Standing::Sound.to_string() {
+        let what = match report.standing.as_str() {
+            "lossy" => "it lost some data and is refetching it from the others",
+            _ => {
+                "it does not count toward the majority until it is wiped and rejoins as a new server"
+            }
+        };
+        text += &paint.text("31", &format!("\n  disk is {}: {what}", report.standing));
+    }
+    let (up, not_up): (Vec<_>, Vec<_>) = report.links.iter().partition(|link| link.state == UP);
+    if !up.is_empty() {
+        let links: Vec<_> = up.into_iter().map(link).collect();
+        text += &format!("\n  linked to {}", links.join(", "));
+    }
+    for LinkReport { server, state, .. } in not_up {
+        text += &paint.text("31", &format!("\n  link to {server} is {state}"));
+    }
+    text
+}
+
+/// `s2 (0.40 ms, 3 behind)`.
+fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
+    match behind {
+        0 => format!("{server} ({rtt_ms:.2} ms)"),
+        behind => format!("{server} ({rtt_ms:.2} ms, {behind} behind)"),
+    }
+}
+
+/// Describes when a certificate expires, more prominently the sooner that is.
+fn certificate(paint: Paint, days: i64) -> String {
+    let urgent = |left: &str| paint.text("31", &format!("{left}: renew it now"));
+    match days {
+        ..0 => urgent("certificate has expired"),
+        0 => urgent("certificate expires within a day"),
+        1..CERTIFICATE_URGENT_DAYS => {
+            urgent(&format!("certificate expires in {}", self::days(days)))
+        }
+        CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
+            paint.text("33", &format!("certificate expires in {days} days: renew it"))
+        }
+        _ => paint.dim(&format!("certificate valid for {days} days")),
+    }
+}
+
+fn days(days: i64) -> String {
+    if days == 1 { "1 day".into() } else { format!("{days} days") }
+}
+
+fn span(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use chatty_core::session::{Report, RoomReport};
+
+    use super::*;
+
+    /// A server with these links, each with its state.
+    fn server(name: &str, state: &str, links: &[(&str, &str)]) -> ServerReport {
+        let link = |(server, state): &(&str, &str)| LinkReport {
+            server: (*server).into(),
+            state: (*state).into(),
+            rtt_ms: 0.4,
+            behind: 0,
+        };
+        let room = |room: &str| RoomReport { room: room.into(), messages: 1, digest: "8f".into() };
+        let report = Report {
+            disk: String::new(),
+            standing: Standing::Sound.to_string(),
+            origin: String::new(),
+            uptime_s: 5,
+            sessions: 2,
+            lag: 0,
+            certificate_days_left: None,
+            links: links.iter().map(link).collect(),
+            vector: BTreeMap::from([(String::new(), 9)]),
+            rooms: ["lobby", "tea", DIRECT_MESSAGES].map(room).into(),
+        };
+        let report = (state != DOWN).then_some(report);
+        let (server, address) = (name.into(), "127.0.0.1:1".into());
+        ServerReport { server, address, state: state.into(), reason: None, report }
+    }
+
+    #[test]
+    fn server_takes_two_lines_regardless_of_room_count() {
+        let one = server("s1", READY, &[("s2", UP), ("s3", UP)]);
+        assert_eq!(
+            format_server(Paint::None, &one),
+            "s1       127.0.0.1:1            ready  up 5 s, 2 clients, 2 rooms, 9 events, 0 behind\n  \
+             linked to s2 (0.40 ms), s3 (0.40 ms)"
+        );
+    }
+
+    #[test]
+    fn cluster_is_healthy_when_all_are_ready_and_linked() {
+        let two = server("s2", READY, &[("s1", UP), ("s3", UP)]);
+        let whole = [server("s1", READY, &[("s2", UP), ("s3", UP)]), two];
+        assert_eq!(problems(&whole), [""; 0]);
+        let broken = [
+            server("s1", READY, &[("s2", "suspect"), ("s3", DOWN)]),
+            server("s2", READY, &[("s1", UP), ("s3", DOWN)]),
+            server("s3", DOWN, &[]),
+        ];
+        assert_eq!(problems(&broken), ["s3 is down", "the link from s1 to s2 is suspect"]);
+    }
+
+    #[test]
+    fn certificate_text_depends_on_days_left() {
+        let words = |days| certificate(Paint::None, days);
+        assert_eq!(words(-1), "certificate has expired: renew it now");
+        assert_eq!(words(0), "certificate expires within a day: renew it now");
+        assert_eq!(words(1), "certificate expires in 1 day: renew it now");
+        assert_eq!(words(6), "certificate expires in 6 days: renew it now");
+        assert_eq!(words(7), "certificate expires in 7 days: renew it");
+        assert_eq!(words(29), "certificate expires in 29 days: renew it");
+        assert_eq!(words(30), "certificate valid for 30 days");
+    }
+}

@@ -1,0 +1,226 @@
+//! `tail`: follows rooms live.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use chatty_client::{Chat, Direct, Event, Events};
+use chatty_core::id::RoomId;
+use chatty_core::time::Key;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::time::{Instant, sleep_until};
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::run::{CommandContext, last_messages, suggest_room};
+use crate::output::printer::{self, Printer};
+
+/// The timeout for opening rooms, and for reopening them on another server.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The maximum delay before shown direct messages are marked as shown.
+const MARK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Direct messages that were shown and not yet reported.
+#[derive(Debug, Default)]
+pub struct Marks(Vec<(RoomId, Key)>);
+
+impl Marks {
+    pub fn shown(&mut self, room: RoomId, key: Key) {
+        self.0.push((room, key));
+    }
+
+    /// Reports them in the background. If that fails, they are delivered again on the next attach.
+    pub fn report(&mut self, chat: &Chat) {
+        if !self.0.is_empty() {
+            let (chat, shown) = (chat.clone(), std::mem::take(&mut self.0));
+            tokio::spawn(async move { chat.mark(&shown).await });
+        }
+    }
+
+    /// Reports them and waits. Call this before detaching.
+    pub async fn finish(mut self, chat: &Chat) {
+        // Failure only means that they are shown again.
+        let _ = chat.mark(&std::mem::take(&mut self.0)).await;
+    }
+}
+
+/// Expires when nothing has arrived for long enough.
+struct IdleTimer {
+    limit: Option<Duration>,
+    until: Option<Instant>,
+}
+
+impl IdleTimer {
+    const fn new(limit: Option<Duration>) -> Self {
+        Self { limit, until: None }
+    }
+
+    /// Restarts the timer because something arrived.
+    fn restart(&mut self) {
+        self.until = self.limit.map(|limit| Instant::now() + limit);
+    }
+
+    /// Extends the timer while disconnected, when silence means nothing. The wait is still bounded.
+    fn without_server(&mut self) {
+        self.until = self.limit.map(|limit| Instant::now() + limit.max(TIMEOUT));
+    }
+}
+
+/// The signals that stop the command.
+struct StopSignals {
+    interrupt: Signal,
+    terminate: Signal,
+}
+
+impl StopSignals {
+    /// Installs the handlers. From then on, these signals no longer terminate the process.
+    fn listen() -> std::io::Result<Self> {
+        let (interrupt, terminate) = (SignalKind::interrupt(), SignalKind::terminate());
+        Ok(Self { interrupt: signal(interrupt)?, terminate: signal(terminate)? })
+    }
+
+    /// Waits for either signal. Cancel-safe.
+    async fn recv(&mut self) {
+        tokio::select! {
+            _ = self.interrupt.recv() => {}
+            _ = self.terminate.recv() => {}
+        }
+    }
+}
+
+pub async fn run(
+    run: &CommandContext,
+    rooms: &[String],
+    last: u64,
+    until_idle: Option<Duration>,
+) -> Result<(), Trouble> {
+    for room in rooms {
+        chatty_core::session::check_room(room).map_err(Trouble::Say)?;
+    }
+    let mut stop = StopSignals::listen()?;
+    let (chat, mut events, open) = tokio::select! {
+        begun = open_rooms(run, rooms, last) => begun?,
+        () = stop.recv() => return Ok(()),
+    };
+    let mut tail =
+        Tail { out: run.out, open, marks: Marks::default(), idle: IdleTimer::new(until_idle) };
+    tail.idle.restart();
+    let ended = tail.follow(&chat, &mut events, &mut stop).await;
+    if ended.is_ok() {
+        tail.marks.finish(&chat).await;
+        chat.leave_cluster().await;
+    }
+    ended
+}
+
+/// Attaches, opens the rooms and shows their last messages.
+async fn open_rooms(
+    run: &CommandContext,
+    rooms: &[String],
+    last: u64,
+) -> Result<(Chat, Events, Vec<RoomId>), Trouble> {
+    let mut options = run.args.options(Answers::Anywhere, TIMEOUT)?;
+    options.direct = Direct::Take;
+    let (chat, events) = crate::commands::waiting::start_unattended(&run.cluster, options).await?;
+    chat.attached().await?;
+    let mut open = Vec::new();
+    // A room that is named twice, in any case, is opened once.
+    let mut named = BTreeSet::new();
+    for room in rooms.iter().filter(|room| named.insert(RoomId::public(room))) {
+        let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
+        // A room may have several names.
+        if open.contains(&opened.room.id) {
+            continue;
+        }
+        // Either nobody has posted there yet, which is fine, or the name is misspelled.
+        if opened.lines.is_empty()
+            && matches!(chat.find_room(room).await, Ok(None))
+            && let Some(why) = suggest_room(&chat, room).await
+        {
+            printer::print_error(&why);
+        }
+        for message in last_messages(&chat, &opened, last).await? {
+            run.out.message(&message)?;
+        }
+        printer::note_complete(opened.complete, &opened.unreachable);
+        open.push(opened.room.id);
+    }
+    Ok((chat, events, open))
+}
+
+struct Tail {
+    out: Printer,
+    open: Vec<RoomId>,
+    marks: Marks,
+    idle: IdleTimer,
+}
+
+impl Tail {
+    async fn follow(
+        &mut self,
+        chat: &Chat,
+        events: &mut Events,
+        stop: &mut StopSignals,
+    ) -> Result<(), Trouble> {
+        let mut mark = tokio::time::interval(MARK_INTERVAL);
+        loop {
+            let until = self.idle.until;
+            tokio::select! { biased;
+                event = events.next() => match event {
+                    Some(event) => self.show(chat, event)?,
+                    None => return Ok(()),
+                },
+                () = stop.recv() => return Ok(()),
+                _ = mark.tick() => self.marks.report(chat),
+                () = sleep_until(until.unwrap_or_else(Instant::now)), if until.is_some() => {
+                    return match chat.state().server {
+                        Some(_) => Ok(()),
+                        None => {
+                            let troubles = chat.troubles();
+                            Err(Trouble::Say(format!("no server of the cluster answers{troubles}")))
+                        }
+                    };
+                }
+            }
+        }
+    }
+
+    fn show(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
+        match &event {
+            Event::Message(message) => self.out.message(message)?,
+            Event::Direct(message) => {
+                self.out.direct(message)?;
+                self.marks.shown(message.room_id, message.key);
+            }
+            Event::Happened(happening) => self.out.happening(happening, chat.is_ban(happening))?,
+            Event::RoomClosed(closed) => {
+                let rejoin = chat.rejoin(closed);
+                self.out.closed(closed, rejoin)?;
+                self.open.retain(|room| *room != closed.room);
+                if self.open.is_empty() {
+                    return Err(Trouble::Say(printer::closed_line(closed, rejoin)));
+                }
+            }
+            Event::Lost { .. } => {
+                printer::note_event(&event);
+                self.idle.without_server();
+                return Ok(());
+            }
+            Event::Ended(None) => return Ok(()),
+            Event::Ended(Some(failure)) => return Err(Trouble::Say(failure.to_string())),
+            Event::Attached(_) => printer::note_event(&event),
+            Event::Unreachable { .. }
+            | Event::Held { .. }
+            | Event::State(_)
+            | Event::Failed { .. }
+            | Event::Kept(_)
+            | Event::Unkept(_)
+            | Event::Named { .. }
+            | Event::Notice(_) => {
+                printer::note_event(&event);
+                return Ok(());
+            }
+        }
+        self.idle.restart();
+        Ok(())
+    }
+}

@@ -1,0 +1,60 @@
+//! The local clock, local time formatting, and expiry times by the servers' clock.
+
+use std::sync::OnceLock;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use chatty_client::{Chat, ConnectError};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ZonedDateTime};
+
+const DAY_MS: u64 = 86_400_000;
+
+/// The time `days` from now, in Unix milliseconds. Servers enforce expiry, so this counts from
+/// their clock. A time based on the local clock might already have passed.
+pub async fn in_days(chat: &Chat, days: u32) -> Result<u64, ConnectError> {
+    Ok(chat.clock_ms().await?.saturating_add(u64::from(days) * DAY_MS))
+}
+
+/// Unix milliseconds.
+pub fn now_ms() -> u64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Formats a time in the local time zone (`$TZ`, else the system's): `HH:MM:SS` for today,
+/// otherwise `YYYY-MM-DD HH:MM:SS`.
+pub fn format_time(unix_ms: u64) -> String {
+    static HERE: OnceLock<TimeZone> = OnceLock::new();
+    let here = HERE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC));
+    format_time_in(here, unix_ms, now_ms())
+}
+
+fn format_time_in(zone: &TimeZone, unix_ms: u64, now_ms: u64) -> String {
+    let at = |ms: u64| -> ZonedDateTime {
+        let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+        at.unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone())
+    };
+    let (then, now) = (at(unix_ms), at(now_ms));
+    let form = if then.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
+    then.strftime(form).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_is_local_and_includes_date_unless_today() {
+        let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        // 23:30 UTC on 30 June 2026, then noon on the next two days, and noon in the next winter.
+        let late = 1_782_862_200_000;
+        let (next, after, winter) = (1_782_907_200_000, 1_782_993_600_000, 1_797_854_400_000);
+        assert_eq!(format_time_in(&berlin, late, next), "01:30:00");
+        assert_eq!(format_time_in(&berlin, late, after), "2026-07-01 01:30:00");
+        assert_eq!(format_time_in(&berlin, late, winter), "2026-07-01 01:30:00");
+        assert_eq!(format_time_in(&berlin, winter, winter), "13:00:00");
+        assert_eq!(format_time_in(&TimeZone::UTC, late, next), "2026-06-30 23:30:00");
+        // A server's clock can have any value.
+        assert!(format_time_in(&berlin, u64::MAX, next).starts_with("9999-12-"));
+    }
+}

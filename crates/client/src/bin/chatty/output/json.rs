@@ -1,0 +1,425 @@
+//! The JSON objects that `docs/scripts.md` documents. Fields are written in declaration order.
+
+use chatty_client::sanitize::rfc3339;
+use chatty_client::{Failure, Happening, Left, Level, Message, MessageState, Target, What, Why};
+use chatty_core::event::Retention;
+use chatty_core::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
+use serde::Serialize;
+
+/// A message, as `tail`, `history` and `join` show it.
+#[derive(Serialize)]
+pub struct MessageObject<'a> {
+    /// `dm` for a direct message, `pinned` for a pinned message shown on joining. An ordinary room
+    /// message has no type.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    kind: Option<&'static str>,
+    room: &'a str,
+    mid: String,
+    key: String,
+    nick: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to: Option<&'a str>,
+    text: &'a str,
+    time: String,
+    late: bool,
+}
+
+impl<'a> MessageObject<'a> {
+    /// As part of a timeline.
+    pub fn of(message: &'a Message) -> Self {
+        Self {
+            kind: None,
+            room: &message.room,
+            mid: message.mid.to_string(),
+            key: message.key.to_string(),
+            nick: &message.nick,
+            to: message.to.as_deref(),
+            text: &message.text,
+            time: rfc3339(message.time_ms),
+            late: message.late,
+        }
+    }
+
+    /// As a pinned message.
+    pub fn pinned(message: &'a Message) -> Self {
+        Self { kind: Some("pinned"), ..Self::of(message) }
+    }
+
+    /// As a direct message among the events of rooms.
+    pub fn direct(message: &'a Message) -> Self {
+        Self { kind: Some("dm"), ..Self::of(message) }
+    }
+}
+
+/// Any event other than a message.
+#[derive(Serialize)]
+pub struct EventObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room: Option<&'a str>,
+    key: String,
+    nick: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    target: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    banned: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    topic: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rank: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep: Option<RetentionObject>,
+    time: String,
+    late: bool,
+}
+
+/// A retention policy. 0 means no limit.
+#[derive(Serialize)]
+pub struct RetentionObject {
+    seconds: u64,
+    messages: u64,
+}
+
+impl From<Retention> for RetentionObject {
+    fn from(keep: Retention) -> Self {
+        Self { seconds: keep.age_ms / 1000, messages: keep.messages }
+    }
+}
+
+impl<'a> EventObject<'a> {
+    pub fn of(happening: &'a Happening, banned: bool) -> Self {
+        let mut object = Self {
+            kind: "join",
+            room: happening.room.as_deref(),
+            key: happening.key.to_string(),
+            nick: &happening.nick,
+            target: None,
+            reason: None,
+            banned,
+            topic: None,
+            rank: None,
+            before: None,
+            keep: None,
+            time: rfc3339(happening.time_ms),
+            late: happening.late,
+        };
+        match &happening.what {
+            What::Joined => {}
+            What::Left => object.kind = "leave",
+            What::Kicked { nick, reason, .. } => {
+                object.kind = "kick";
+                object.target = Some(nick);
+                object.reason = Some(reason);
+            }
+            What::Role { nick, rank } => {
+                object.kind = "role";
+                object.target = Some(nick);
+                object.rank = Some(rank.to_string());
+            }
+            What::Topic(topic) => {
+                object.kind = "topic";
+                object.topic = Some(topic);
+            }
+            What::Kept(keep) => {
+                object.kind = "keep";
+                object.keep = Some((*keep).into());
+            }
+            What::Created => object.kind = "create",
+            What::Renamed { before } => {
+                object.kind = "nick";
+                object.before = Some(before);
+            }
+        }
+        object
+    }
+}
+
+/// This session was removed from a room.
+#[derive(Serialize)]
+pub struct ClosedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    room: &'a str,
+    why: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    banned: bool,
+}
+
+impl<'a> ClosedObject<'a> {
+    pub fn of(closed: &'a RoomClosed, banned: bool) -> Self {
+        let (why, by, reason) = match &closed.why {
+            ClosedWhy::Kicked { by, reason } => {
+                ("kicked", Some(by.as_str()), Some(reason.as_str()))
+            }
+            ClosedWhy::Left => ("left", None, None),
+        };
+        Self { kind: "closed", room: &closed.name, why, by, reason, banned }
+    }
+}
+
+/// The state of a message that was sent.
+#[derive(Serialize)]
+pub struct Receipt {
+    line: u64,
+    #[serde(flatten)]
+    state: DeliveryState,
+}
+
+impl Receipt {
+    pub fn of(line: u64, state: &MessageState) -> Self {
+        Self { line, state: DeliveryState::of(state) }
+    }
+}
+
+/// How durable a message is.
+#[derive(Serialize)]
+struct DeliveryState {
+    mid: String,
+    level: &'static str,
+    replicas: u16,
+    server: String,
+    ms: f64,
+}
+
+impl DeliveryState {
+    fn of(state: &MessageState) -> Self {
+        let level = match state.level {
+            Level::Stored => "stored",
+            Level::Replicated => "replicated",
+        };
+        Self {
+            mid: state.mid.to_string(),
+            level,
+            replicas: state.replicas,
+            server: state.server.to_string(),
+            ms: (state.elapsed.as_secs_f64() * 1e6).round() / 1e3,
+        }
+    }
+}
+
+/// An input line of `send` that failed.
+#[derive(Serialize)]
+pub struct RefusedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    pub line: u64,
+    pub reason: &'a str,
+    /// The message may have been posted anyway.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unsure: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    why: Option<&'static str>,
+}
+
+impl<'a> RefusedObject<'a> {
+    pub fn new(line: u64, reason: &'a str, unsure: bool, why: Option<Why>) -> Self {
+        Self { kind: "refused", line, reason, unsure, why: why.map(Why::word) }
+    }
+}
+
+/// Reports that the input lines up to this one are persisted in the outbox.
+#[derive(Serialize)]
+pub struct PersistedObject {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    upto: u64,
+}
+
+impl PersistedObject {
+    pub const fn new(upto: u64) -> Self {
+        Self { kind: "kept", upto }
+    }
+}
+
+/// The outcome of a message that an earlier run left in the outbox.
+#[derive(Serialize)]
+pub struct RestoredObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    room: String,
+    text: &'a str,
+    #[serde(flatten)]
+    state: Option<DeliveryState>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    /// The message may have been posted anyway.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unsure: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    why: Option<&'static str>,
+}
+
+impl<'a> RestoredObject<'a> {
+    pub fn of(left: &'a Left, state: &MessageState) -> Self {
+        let (state, room, text) =
+            (Some(DeliveryState::of(state)), target_name(&left.to), &left.text);
+        Self { kind: "resent", room, text, state, reason: None, unsure: false, why: None }
+    }
+
+    pub fn refused(left: &'a Left, failure: &Failure, why: Option<Why>) -> Self {
+        let (reason, unsure) = (Some(failure.to_string()), !failure.is_certain());
+        let (room, text) = (target_name(&left.to), &left.text);
+        let why = why.map(Why::word);
+        Self { kind: "refused", room, text, state: None, reason, unsure, why }
+    }
+}
+
+/// Formats a recipient for the `room` field of a message.
+pub fn target_name(to: &Target) -> String {
+    match to {
+        Target::Room(room) => room.clone(),
+        Target::Nick(nick) => format!("@{nick}"),
+        Target::Account(account) => format!("@{account}"),
+    }
+}
+
+/// A room in the list of rooms.
+#[derive(Serialize)]
+pub struct RoomObject<'a> {
+    room: &'a str,
+    topic: &'a str,
+    participants: u32,
+    messages: u64,
+}
+
+impl<'a> RoomObject<'a> {
+    pub fn of(room: &'a RoomInfo) -> Self {
+        let RoomInfo { name, topic, participants, messages, .. } = room;
+        Self { room: name, topic, participants: *participants, messages: *messages }
+    }
+}
+
+/// A participant of a room.
+#[derive(Serialize)]
+pub struct ParticipantObject<'a> {
+    room: &'a str,
+    nick: &'a str,
+    account: String,
+    rank: String,
+    member: bool,
+    servers: Vec<&'a str>,
+    away: bool,
+}
+
+impl<'a> ParticipantObject<'a> {
+    pub fn of(room: &'a str, person: &'a Participant) -> Self {
+        Self {
+            room,
+            nick: &person.nick,
+            account: person.account.to_string(),
+            rank: person.rank.to_string(),
+            member: person.member,
+            servers: person.servers.iter().map(|slot| slot.as_str()).collect(),
+            away: person.servers.is_empty(),
+        }
+    }
+}
+
+/// The confirmation of a command that has no other result.
+#[derive(Default, Serialize)]
+pub struct DoneObject<'a> {
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub room: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mid: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nick: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub taken: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rank: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topic: Option<&'a str>,
+    /// When the topic was set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep: Option<RetentionObject>,
+    /// The duration. 0 means permanent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seconds: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub door: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listing: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writers: Option<&'static str>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use chatty_core::id::{AccountId, Mid, Origin, RoomId};
+    use chatty_core::time::{Hlc, Key};
+
+    fn message() -> Message {
+        Message {
+            room: "lobby".into(),
+            room_id: RoomId::public("lobby"),
+            mid: Mid::new(1),
+            key: Key { hlc: Hlc::at_ms(1), origin: Origin::new(2), seq: 3 },
+            account: AccountId::new(4),
+            nick: "ann".into(),
+            to: None,
+            text: "hi\u{1b}".into(),
+            time_ms: 1000,
+            late: false,
+        }
+    }
+
+    #[test]
+    fn refusal_includes_reason_code_and_uncertainty() {
+        let written = |unsure, why| {
+            chatty_client::sanitize::json(&RefusedObject::new(8, "out", unsure, why)).unwrap()
+        };
+        let banned = r#"{"type":"refused","line":8,"reason":"out","why":"banned"}"#;
+        assert_eq!(written(false, Some(Why::Banned)), banned);
+        let unsure = r#"{"type":"refused","line":8,"reason":"out","unsure":true}"#;
+        assert_eq!(written(true, None), unsure);
+    }
+
+    #[test]
+    fn a_message_has_the_promised_keys_in_their_order() {
+        let written = chatty_client::sanitize::json(&MessageObject::of(&message())).unwrap();
+        assert_eq!(
+            written,
+            r#"{"room":"lobby","mid":"00000000-0000-0000-0000-000000000001","key":"000000000001000000000000000000000000000000000002-0000000000000003","nick":"ann","text":"hi\u001b","time":"1970-01-01T00:00:01.000Z","late":false}"#
+        );
+    }
+
+    #[test]
+    fn everything_but_room_messages_has_a_type() {
+        let direct = Message { to: Some("bob".into()), room: "@bob".into(), ..message() };
+        let written = chatty_client::sanitize::json(&MessageObject::direct(&direct)).unwrap();
+        assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");
+        let account = AccountId::new(5);
+        let kicked = What::Kicked { account, nick: "bob".into(), reason: "enough".into() };
+        let happening = Happening {
+            room: Some("lobby".into()),
+            key: message().key,
+            account: AccountId::new(4),
+            nick: "ann".into(),
+            time_ms: 0,
+            late: false,
+            what: kicked,
+        };
+        let written = chatty_client::sanitize::json(&EventObject::of(&happening, false)).unwrap();
+        assert!(written.starts_with(r#"{"type":"kick","room":"lobby""#), "{written}");
+        assert!(written.contains(r#""target":"bob","reason":"enough""#), "{written}");
+    }
+}

@@ -1,0 +1,5 @@
+//! Formats results for standard output, as text or as JSON.
+
+pub(crate) mod clock;
+pub(crate) mod json;
+pub(crate) mod printer;

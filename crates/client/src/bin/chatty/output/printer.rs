@@ -1,0 +1,324 @@
+//! Prints results to standard output and everything else to standard error.
+
+use std::io::{ErrorKind, IsTerminal as _, Write as _};
+
+use chatty_client::sanitize;
+use chatty_client::{Attached, Event, Happening, LostWhy, Message, Rejoin, What};
+use chatty_core::chat::features::room::naming::DELETED_REASON;
+use chatty_core::event::Retention;
+use chatty_core::id::Slot;
+use chatty_core::session::{ClosedWhy, RoomClosed};
+
+use crate::Trouble;
+use crate::output::clock::format_time;
+use crate::output::json::{ClosedObject, EventObject, MessageObject};
+
+/// Prints results as text or JSON.
+#[derive(Clone, Copy, Debug)]
+pub struct Printer {
+    form: OutputFormat,
+    paint: Paint,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum OutputFormat {
+    Json,
+    Plain,
+}
+
+/// Whether to use colours. They are on for a terminal unless the user opts out
+/// (<https://no-color.org>).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Paint {
+    Colours,
+    None,
+}
+
+impl Paint {
+    pub fn of_stdout() -> Self {
+        let unwanted = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+        if !unwanted && std::io::stdout().is_terminal() { Self::Colours } else { Self::None }
+    }
+
+    /// Styles text with an SGR parameter. An empty parameter leaves it unchanged.
+    pub fn text(self, sgr: &str, text: &str) -> String {
+        match self {
+            Self::Colours if !sgr.is_empty() => format!("\x1b[{sgr}m{text}\x1b[0m"),
+            Self::Colours | Self::None => text.to_owned(),
+        }
+    }
+
+    /// A name in its own colour.
+    pub fn nick(self, nick: &str) -> String {
+        self.text(colour_of(nick), &sanitize::one_line(nick))
+    }
+
+    /// Dims text that is not part of a message.
+    pub fn dim(self, text: &str) -> String {
+        self.text("2", text)
+    }
+}
+
+/// The SGR parameter of a name's colour, which is always the same for that name.
+pub fn colour_of(nick: &str) -> &'static str {
+    let sum = nick.bytes().fold(7u32, |sum, byte| sum.wrapping_mul(31) ^ u32::from(byte));
+    ["31", "32", "33", "34", "35", "36"][(sum % 6) as usize]
+}
+
+impl Printer {
+    pub fn new(json: bool) -> Self {
+        Self {
+            form: if json { OutputFormat::Json } else { OutputFormat::Plain },
+            paint: Paint::of_stdout(),
+        }
+    }
+
+    /// Prints an object as JSON, or a line of text, and flushes.
+    pub fn print<T: serde::Serialize>(
+        self,
+        object: &T,
+        plain: impl FnOnce(Paint) -> String,
+    ) -> Result<(), Trouble> {
+        let line = match self.form {
+            OutputFormat::Json => sanitize::json(object)?,
+            OutputFormat::Plain => plain(self.paint),
+        };
+        print(&line)
+    }
+
+    /// Prints an object that has no text form.
+    pub fn print_json<T: serde::Serialize>(self, object: &T) -> Result<(), Trouble> {
+        match self.form {
+            OutputFormat::Json => self.print(object, |_| String::new()),
+            OutputFormat::Plain => Ok(()),
+        }
+    }
+
+    pub fn message(self, message: &Message) -> Result<(), Trouble> {
+        self.print(&MessageObject::of(message), |paint| message_line(paint, message))
+    }
+
+    pub fn pinned(self, message: &Message) -> Result<(), Trouble> {
+        self.print(&MessageObject::pinned(message), |paint| {
+            format!("{} {}", paint.dim("pinned"), message_line(paint, message))
+        })
+    }
+
+    pub fn direct(self, message: &Message) -> Result<(), Trouble> {
+        self.print(&MessageObject::direct(message), |paint| message_line(paint, message))
+    }
+
+    pub fn happening(self, happening: &Happening, is_ban: bool) -> Result<(), Trouble> {
+        let object = EventObject::of(happening, is_ban);
+        self.print(&object, |paint| paint.dim(&happening_line(happening, is_ban)))
+    }
+
+    pub fn closed(self, closed: &RoomClosed, rejoin: Rejoin) -> Result<(), Trouble> {
+        let object = ClosedObject::of(closed, rejoin == Rejoin::Banned);
+        self.print(&object, |paint| paint.dim(&closed_line(closed, rejoin)))
+    }
+}
+
+/// Prints a line to standard output and flushes.
+pub fn print(line: &str) -> Result<(), Trouble> {
+    let mut stdout = std::io::stdout().lock();
+    let written = writeln!(stdout, "{line}").and_then(|()| stdout.flush());
+    written.map_err(|error| match error.kind() {
+        // A closed pipe ends the program without an error message.
+        ErrorKind::BrokenPipe => Trouble::Silent,
+        _ => Trouble::Say(format!("can't write to standard output: {error}")),
+    })
+}
+
+/// `23:31:07 lobby ann: hello`, or with the date in front.
+fn message_line(paint: Paint, message: &Message) -> String {
+    let time = paint.dim(&format_time(message.time_ms));
+    let late = if message.late { paint.dim("(late) ") } else { String::new() };
+    let room = sanitize::one_line(&message.room);
+    let (nick, text) = (paint.nick(&message.nick), sanitize::one_line(&message.text));
+    format!("{time} {room} {late}{nick}: {text}")
+}
+
+/// Describes an event.
+pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
+    let nick = sanitize::one_line(&happening.nick);
+    let what = match &happening.what {
+        What::Joined => format!("{nick} joined"),
+        What::Left => format!("{nick} left"),
+        What::Kicked { nick: whom, reason, .. } => {
+            let verb = if is_ban { "banned" } else { "kicked" };
+            format!("{nick} {verb} {}{}", sanitize::one_line(whom), because(reason))
+        }
+        What::Role { nick: whom, rank } => {
+            format!("{nick} made {} {rank}", sanitize::one_line(whom))
+        }
+        What::Topic(topic) if topic.is_empty() => format!("{nick} cleared the topic"),
+        What::Topic(topic) => format!("{nick} set the topic: {}", sanitize::one_line(topic)),
+        What::Kept(keep) => format!("{nick} set what is kept: {}", describe_retention(*keep)),
+        What::Created => "the room was made".to_owned(),
+        What::Renamed { before } => format!("{} is now {nick}", sanitize::one_line(before)),
+    };
+    match &happening.room {
+        Some(room) => format!("{}: {what}", sanitize::one_line(room)),
+        None => what,
+    }
+}
+
+/// Describes why a room was closed.
+pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
+    let room = sanitize::one_line(&closed.name);
+    match &closed.why {
+        ClosedWhy::Kicked { by, reason } if reason == DELETED_REASON && !by.is_empty() => {
+            format!("{} deleted {room}", sanitize::one_line(by))
+        }
+        ClosedWhy::Kicked { by, reason } if by.is_empty() => {
+            format!("you are out of {room}{}", because(reason))
+        }
+        ClosedWhy::Kicked { by, reason } if rejoin == Rejoin::Banned => {
+            format!("{} banned you from {room}{}", sanitize::one_line(by), because(reason))
+        }
+        ClosedWhy::Kicked { by, reason } => {
+            format!("{} kicked you out of {room}{}", sanitize::one_line(by), because(reason))
+        }
+        ClosedWhy::Left => format!("you left {room}"),
+    }
+}
+
+fn because(reason: &str) -> String {
+    if reason.is_empty() { String::new() } else { format!(" ({})", sanitize::one_line(reason)) }
+}
+
+/// Formats a count with its singular or plural noun.
+pub fn count(count: u64, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+/// Formats a number of messages.
+pub fn messages(many: u64) -> String {
+    count(many, "message", "messages")
+}
+
+/// Prints an error to standard error.
+pub fn print_error(text: &str) {
+    note(&format!("chatty: {text}"));
+}
+
+/// Prints a line to standard error. A failure is ignored, because there is nowhere left to report
+/// it.
+pub fn note(text: &str) {
+    let _ = writeln!(std::io::stderr().lock(), "{}", sanitize::one_line(text));
+}
+
+/// Reports the session events that the user of a command should know about.
+pub fn note_event(event: &Event) {
+    match event {
+        // This was already reported as `Event::Held`.
+        Event::Lost { why: LostWhy::Looking, .. } => {}
+        Event::Lost { server, why } => note(&format!("{server}: {why}; switching servers")),
+        Event::Attached(attached) => {
+            if attached.outage.is_some() {
+                note(&format!("connected to {}", attached.server));
+            }
+            if let Some(stale) = stale_line(attached) {
+                note(&stale);
+            }
+        }
+        Event::Named { nick, taken: Some(taken) } => {
+            note(&format!("the name {taken} is taken: you are {nick}"));
+        }
+        Event::Held { server, why } => note(&held_line(server, why)),
+        Event::Notice(text) => note(text),
+        Event::Unkept(why) => {
+            print_error(&format!("unsent messages are no longer saved to disk: {why}"))
+        }
+        _ => {}
+    }
+}
+
+/// Explains why messages can't be sent right now.
+pub fn held_line(server: &Slot, why: &LostWhy) -> String {
+    chatty_view::connection::held(server.as_str(), why)
+}
+
+/// Warns that a server lacks events that the client has seen elsewhere.
+pub fn stale_line(attached: &Attached) -> Option<String> {
+    let missing: u64 = attached.stale.iter().map(|(_, missing)| missing).sum();
+    (missing > 0).then(|| {
+        let server = &attached.server;
+        format!(
+            "{server} is missing {missing} events that were seen elsewhere; if they don't arrive, check its log"
+        )
+    })
+}
+
+/// Explains why an answer may be incomplete.
+pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
+    if !unreachable.is_empty() {
+        let names: Vec<_> = unreachable.iter().map(|slot| slot.as_str()).collect();
+        return Some(format!("unreachable: {}; there may be more", names.join(", ")));
+    }
+    (!complete).then(|| "incomplete: this server may be missing data that the others have".into())
+}
+
+/// Warns on standard error if an answer may be incomplete.
+pub fn note_complete(complete: bool, unreachable: &[Slot]) {
+    if let Some(why) = incomplete_line(complete, unreachable) {
+        note(&why);
+    }
+}
+
+/// Explains what happens to `count` unacknowledged messages, of which `kept` are in the outbox.
+pub fn unacknowledged(count: usize, kept: usize) -> String {
+    let next = match count.saturating_sub(kept) {
+        _ if kept == 0 => String::new(),
+        0 => "; they are sent at the next start".to_owned(),
+        lost => format!("; all but {lost} are sent at the next start, resend the last {lost}"),
+    };
+    format!("{count} of your messages were not acknowledged{next}")
+}
+
+/// Describes a retention policy.
+pub fn describe_retention(keep: Retention) -> String {
+    const DAY_MS: u64 = 86_400_000;
+    let age = match keep.age_ms {
+        0 => None,
+        ms if ms % DAY_MS == 0 => Some(count(ms / DAY_MS, "day", "days")),
+        ms => Some(format!("{} s", ms / 1000)),
+    };
+    let count = match keep.messages {
+        0 => None,
+        1 => Some("the last message".into()),
+        many => Some(format!("the last {many} messages")),
+    };
+    match (age, count) {
+        (None, None) => "everything".into(),
+        (Some(age), Some(count)) => format!("{age}, and {count} at most"),
+        (one, other) => one.or(other).unwrap_or_default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counts_use_singular_for_one() {
+        let keep = |days: u64, messages| {
+            describe_retention(Retention { age_ms: days * 86_400_000, messages })
+        };
+        assert_eq!(
+            [messages(0), messages(1), messages(2)],
+            ["0 messages", "1 message", "2 messages"]
+        );
+        assert_eq!(keep(1, 1), "1 day, and the last message at most");
+        assert_eq!(keep(2, 2), "2 days, and the last 2 messages at most");
+    }
+
+    #[test]
+    fn only_what_is_in_the_outbox_is_promised_for_the_next_start() {
+        let told = |kept| unacknowledged(3, kept);
+        assert!(told(3).ends_with("; they are sent at the next start"));
+        assert!(told(2).ends_with("; all but 1 are sent at the next start, resend the last 1"));
+        assert_eq!(told(0), "3 of your messages were not acknowledged");
+    }
+}

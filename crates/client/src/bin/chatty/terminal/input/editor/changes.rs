@@ -1,0 +1,156 @@
+//! Text changes: typing, cutting, pasting, undo and history.
+
+use std::collections::VecDeque;
+
+use chatty_view::commands::grammar::password_at;
+
+use super::{Editor, LastEdit};
+
+/// The maximum number of history entries.
+const HISTORY_MAX: usize = 500;
+/// The maximum number of undo steps.
+const CHANGES_MAX: usize = 200;
+/// The size limit of the history, and of the undo steps.
+const BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// At `at`, the text `removed` was replaced by `inserted_len` bytes.
+#[derive(Debug)]
+pub(super) struct Change {
+    at: usize,
+    removed: String,
+    inserted_len: usize,
+}
+
+impl Editor {
+    /// Types a character. A word is one undo step.
+    pub(super) fn type_char(&mut self, last: LastEdit, sign: char) {
+        let mut bytes = [0; 4];
+        let typed = sign.encode_utf8(&mut bytes);
+        let goes_on = last == LastEdit::Typed && !sign.is_whitespace();
+        if let Some(change) = self.changes.back_mut().filter(|_| goes_on) {
+            change.inserted_len += typed.len();
+            self.swap(self.cursor, self.cursor, typed);
+        } else {
+            self.replace(self.cursor, self.cursor, typed);
+        }
+        self.last = LastEdit::Typed;
+    }
+
+    /// Cuts a range for Ctrl-Y. Consecutive cuts are joined.
+    pub(super) fn cut(&mut self, last: LastEdit, from: usize, to: usize) {
+        if self.password.is_some() {
+            return self.replace(from, to, "");
+        }
+        let piece = self.slice(from, to).to_owned();
+        match last {
+            LastEdit::Cut if from < self.cursor => self.cut.insert_str(0, &piece),
+            LastEdit::Cut => self.cut.push_str(&piece),
+            _ if piece.is_empty() => return,
+            _ => self.cut = piece,
+        }
+        self.replace(from, to, "");
+        self.last = LastEdit::Cut;
+    }
+
+    /// Inserts the cut text. If it became part of a password, it is not kept for another paste.
+    pub(super) fn yank(&mut self) {
+        let piece = std::mem::take(&mut self.cut);
+        self.replace(self.cursor, self.cursor, &piece);
+        if self.password.is_none() {
+            self.cut = piece;
+        }
+    }
+
+    /// Replaces a range and records an undo step.
+    pub(super) fn replace(&mut self, from: usize, to: usize, with: &str) {
+        let out = self.slice(from, to).to_owned();
+        if out.is_empty() && with.is_empty() {
+            return;
+        }
+        self.changes.push_back(Change { at: from, removed: out, inserted_len: with.len() });
+        bound(&mut self.changes, CHANGES_MAX, |change| change.removed.len());
+        self.swap(from, to, with);
+    }
+
+    fn swap(&mut self, from: usize, to: usize, with: &str) {
+        let had_password = self.password.is_some();
+        self.text.replace_range(from..to, "");
+        self.text.insert_str(from, with);
+        self.cursor = from + with.len();
+        self.password = password_at(&self.text);
+        if had_password || self.password.is_some() {
+            self.changes.clear();
+        }
+        self.edits += 1;
+    }
+
+    pub(super) fn undo(&mut self) {
+        if let Some(Change { at, removed: out, inserted_len: put }) = self.changes.pop_back() {
+            self.swap(at, at + put, &out);
+            self.at = self.history.len();
+        }
+    }
+
+    pub(super) fn recall(&mut self, at: usize) {
+        if at > self.history.len() || at == self.at {
+            return;
+        }
+        if self.at == self.history.len() {
+            self.draft = if self.password.is_some() { String::new() } else { self.text.clone() };
+        }
+        let text = self.history.get(at).unwrap_or(&self.draft).clone();
+        self.replace(0, self.text.len(), &text);
+        self.at = at;
+    }
+
+    /// Adds the new text to the history if an older one is being edited, because it would otherwise
+    /// be lost.
+    pub(super) fn keep_draft(&mut self) {
+        let draft = std::mem::take(&mut self.draft);
+        if self.at < self.history.len() {
+            self.remember(draft);
+        }
+    }
+
+    pub(super) fn remember(&mut self, text: String) {
+        let is_new = !text.trim().is_empty() && self.history.back() != Some(&text);
+        if is_new && password_at(&text).is_none() {
+            self.history.push_back(text);
+            bound(&mut self.history, HISTORY_MAX, String::len);
+        }
+    }
+}
+
+/// Drops the oldest entries until the rest is within the limits. The newest always stays.
+fn bound<T>(of: &mut VecDeque<T>, count_max: usize, bytes: impl Fn(&T) -> usize) {
+    let mut sum: usize = of.iter().map(&bytes).sum();
+    while of.len() > count_max || (of.len() > 1 && sum > BYTES_MAX) {
+        sum -= of.pop_front().map_or(0, |oldest| bytes(&oldest));
+    }
+}
+
+/// Normalizes line endings to `\n`, and removes control characters and byte order marks.
+pub(super) fn clean(text: &str) -> String {
+    let is_odd = |c: char| match c {
+        '\n' | '\t' => false,
+        '\u{2028}' | '\u{2029}' | '\u{feff}' => true,
+        c => c.is_control(),
+    };
+    let mut clean = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some(at) = rest.find(is_odd) {
+        let (plain, odd) = rest.split_at(at);
+        clean.push_str(plain);
+        let mut signs = odd.chars();
+        let sign = signs.next();
+        rest = signs.as_str();
+        if sign == Some('\r') {
+            rest = rest.strip_prefix('\n').unwrap_or(rest);
+        }
+        if matches!(sign, Some('\r' | '\u{2028}' | '\u{2029}')) {
+            clean.push('\n');
+        }
+    }
+    clean.push_str(rest);
+    clean
+}

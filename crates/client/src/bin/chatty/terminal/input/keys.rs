@@ -1,0 +1,446 @@
+//! Key bindings. Navigation keys are handled here. All others go to the composer, or to whatever is
+//! open over it.
+
+use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+
+use super::completion::CycleDirection;
+use super::editor::{Edited, Editor};
+use super::switcher::SwitcherKey;
+
+/// An action requested by a key, a paste or the mouse.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UiAction {
+    /// An action for the view.
+    Act(Action),
+    /// Complete the word before the cursor, or cycle to another candidate.
+    Complete(CycleDirection),
+    /// Show the available commands.
+    Help,
+    /// Hide or show the sidebars.
+    ToggleSidebars,
+    /// A key for the quick switcher.
+    Switcher(SwitcherKey),
+    /// Scroll the timeline.
+    Scroll(Scroll),
+    /// Scroll the conversation list.
+    ScrollList(Scroll),
+    /// Redraw the whole screen.
+    Redraw,
+    /// Go to the background, until the shell's `fg`.
+    Suspend,
+    /// Open a link.
+    Open(String),
+    /// Select the entry that was clicked.
+    SelectEntry(EntryId),
+    /// Only the composer or the hint line has changed.
+    Nothing,
+}
+
+/// Where to scroll.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scroll {
+    /// One page up.
+    PageUp,
+    /// One page down.
+    PageDown,
+    /// Some rows up.
+    Up(usize),
+    /// Some rows down.
+    Down(usize),
+    /// To the oldest entry.
+    Oldest,
+    /// To the newest entry.
+    Newest,
+    /// To the first unread entry.
+    FirstUnread,
+}
+
+/// The state, besides the composer, that key bindings depend on.
+#[derive(Clone, Copy, Debug)]
+pub struct KeyContext<'a> {
+    /// The conversations, in list order.
+    pub list: &'a [ConversationSummary],
+    /// What is open over the composer.
+    pub open: Open,
+}
+
+/// What is open over the composer and receives the keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Open {
+    /// Nothing.
+    Nothing,
+    /// The quick switcher.
+    Switcher,
+    /// The timeline without sidebars. Keys still go to the composer.
+    SelectionMode,
+}
+
+/// Whether the user was asked to press Ctrl-C again to quit.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum QuitPrompt {
+    /// No.
+    #[default]
+    No,
+    /// Yes. The hint line says so, and any other key cancels.
+    Asked,
+}
+
+/// The keys for one action, as listed in the help.
+#[derive(Clone, Copy, Debug)]
+pub struct KeyBinding {
+    /// Their names.
+    pub keys: &'static [&'static str],
+    /// What they do.
+    pub description: &'static str,
+}
+
+const fn key(keys: &'static [&'static str], does: &'static str) -> KeyBinding {
+    KeyBinding { keys, description: does }
+}
+
+/// All key bindings.
+pub const KEYS: &[KeyBinding] = &[
+    key(&["Ctrl-K"], "go to any conversation, or join a room"),
+    key(&["Alt-A"], "go to the next unread conversation, then back to where you were"),
+    key(&["Alt-1…9"], "go to that conversation in the list"),
+    key(&["Alt-Up", "Alt-Down"], "go to the conversation above or below"),
+    key(&["PgUp", "PgDn"], "scroll up or down a page"),
+    key(&["Shift-Up", "Shift-Down"], "scroll up or down a row"),
+    key(&["Home", "End"], "go to the oldest or newest message, if the input is empty"),
+    key(&["Alt-U"], "go to the first unread message"),
+    key(&["Esc"], "close the open panel; then go to the newest message"),
+    key(&["Enter"], "send the message"),
+    key(&["Alt-Enter", "Shift-Enter", "Ctrl-J"], "insert a line break"),
+    key(&["Up", "Down"], "move the cursor; at the top or bottom, recall sent messages"),
+    key(&["Tab", "Shift-Tab"], "complete a name or command; again: next or previous match"),
+    key(&["Tab"], "with empty input, select a message that failed to send"),
+    key(&["Ctrl-A", "Ctrl-E"], "go to the start or the end of the line"),
+    key(&["Alt-B", "Alt-F"], "move one word left or right"),
+    key(&["Ctrl-W", "Alt-D"], "cut the word before or after the cursor"),
+    key(&["Ctrl-U", "Ctrl-K"], "cut the line before or after the cursor"),
+    key(&["Ctrl-Y"], "paste the cut text"),
+    key(&["Alt-Z", "Ctrl-_"], "undo"),
+    key(&["Ctrl-Z"], "suspend chatty; the shell's `fg` resumes it"),
+    key(&["Alt-L"], "show only messages, to select text with the mouse; again: show all"),
+    key(&["F1"], "show the available commands"),
+    key(&["Ctrl-L"], "redraw the screen"),
+    key(&["Ctrl-C"], "clear the input (Up restores it); if it is empty, twice: quit"),
+    key(&["Ctrl-D"], "quit, if the input is empty"),
+];
+
+/// Desktop modifiers. Keys pressed with them are ignored.
+const DESKTOP: KeyModifiers =
+    KeyModifiers::SUPER.union(KeyModifiers::HYPER).union(KeyModifiers::META);
+
+/// Handles a key.
+pub fn on_key(
+    key: KeyEvent,
+    editor: &mut Editor,
+    seen: KeyContext<'_>,
+    leaving: &mut QuitPrompt,
+) -> Vec<UiAction> {
+    if key.kind == KeyEventKind::Release || key.modifiers.intersects(DESKTOP) {
+        return Vec::new();
+    }
+    let key = latin(key);
+    let asked = std::mem::take(leaving);
+    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    // In every state, or the `fg` that the user types next would end up here.
+    if control && key.code == KeyCode::Char('z') {
+        return vec![UiAction::Suspend];
+    }
+    if seen.open == Open::Switcher {
+        return vec![UiAction::Switcher(SwitcherKey::of(key))];
+    }
+    let alt = key.modifiers.contains(KeyModifiers::ALT);
+    let shift = key.modifiers.contains(KeyModifiers::SHIFT);
+    let is_empty = editor.text().is_empty();
+    let what = match key.code {
+        KeyCode::Enter if !alt && !shift => return submit(editor),
+        KeyCode::Char('m') if control => return submit(editor),
+        KeyCode::Char('c') if control && !is_empty => {
+            editor.finish();
+            draft(editor)
+        }
+        KeyCode::Char('c') if control && asked == QuitPrompt::No => {
+            *leaving = QuitPrompt::Asked;
+            UiAction::Nothing
+        }
+        KeyCode::Char('c' | 'd') if control && is_empty => UiAction::Act(Action::Quit),
+        // Elsewhere it cuts the rest of the line, as in a shell.
+        KeyCode::Char('k') if control && editor.is_at_end() => {
+            UiAction::Switcher(SwitcherKey::Open)
+        }
+        KeyCode::Char('l') if control => UiAction::Redraw,
+        KeyCode::Char('l') if alt => UiAction::ToggleSidebars,
+        KeyCode::F(1) => UiAction::Help,
+        KeyCode::Char('a') if alt => UiAction::Act(Action::NextUnread),
+        KeyCode::Char('u') if alt => UiAction::Scroll(Scroll::FirstUnread),
+        KeyCode::Char(digit @ '1'..='9') if alt => {
+            let nth = seen.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
+            go(nth.map(|(entry, _)| entry.id))
+        }
+        KeyCode::Up if alt => go(neighbour(seen.list, -1)),
+        KeyCode::Down if alt => go(neighbour(seen.list, 1)),
+        KeyCode::Up if shift => UiAction::Scroll(Scroll::Up(1)),
+        KeyCode::Down if shift => UiAction::Scroll(Scroll::Down(1)),
+        KeyCode::PageUp => UiAction::Scroll(Scroll::PageUp),
+        KeyCode::PageDown => UiAction::Scroll(Scroll::PageDown),
+        KeyCode::Home if is_empty => UiAction::Scroll(Scroll::Oldest),
+        KeyCode::End if is_empty => UiAction::Scroll(Scroll::Newest),
+        KeyCode::Esc if seen.open == Open::SelectionMode => UiAction::ToggleSidebars,
+        KeyCode::Esc => UiAction::Scroll(Scroll::Newest),
+        KeyCode::BackTab => UiAction::Complete(CycleDirection::Previous),
+        KeyCode::Tab if shift => UiAction::Complete(CycleDirection::Previous),
+        KeyCode::Tab => UiAction::Complete(CycleDirection::Next),
+        _ => match editor.key(key) {
+            Edited::Text => draft(editor),
+            Edited::Cursor => UiAction::Nothing,
+            // The key still cancels the quit prompt.
+            Edited::Nothing if asked == QuitPrompt::Asked => UiAction::Nothing,
+            Edited::Nothing => return Vec::new(),
+        },
+    };
+    vec![what]
+}
+
+/// Sends a paste to the focused input.
+pub fn on_paste(text: String, editor: &mut Editor, seen: KeyContext<'_>) -> Vec<UiAction> {
+    if seen.open == Open::Switcher {
+        return vec![UiAction::Switcher(SwitcherKey::Paste(text))];
+    }
+    editor.insert(&text);
+    vec![draft(editor)]
+}
+
+fn draft(editor: &Editor) -> UiAction {
+    UiAction::Act(Action::SetDraft(editor.text().to_owned()))
+}
+
+/// Submits the composer's text and scrolls to the newest entry.
+fn submit(editor: &mut Editor) -> Vec<UiAction> {
+    let said = draft(editor);
+    editor.finish();
+    vec![said, UiAction::Act(Action::Submit), UiAction::Scroll(Scroll::Newest)]
+}
+
+fn go(conv: Option<ConversationId>) -> UiAction {
+    conv.map_or(UiAction::Nothing, |conv| UiAction::Act(Action::Open(conv)))
+}
+
+/// The conversation at this offset from the active one.
+fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> {
+    let to = match list.iter().position(|entry| entry.is_active) {
+        Some(front) => front.checked_add_signed(by)?,
+        None => 0,
+    };
+    list.get(to).map(|entry| entry.id)
+}
+
+/// The letters of a Latin keyboard by position, and the Russian, Greek and Hebrew letters at the
+/// same positions.
+const LATIN: &str = "qwertyuiopasdfghjklzxcvbnm";
+const OTHERS: [&str; 3] =
+    ["йцукенгшщзфывапролдячсмить", ";ςερτυθιοπασδφγηξκλζχψωβνμ", "/'קראטוןםפשדגכעיחלךזסבהנמצ"];
+
+/// Maps a key pressed with Ctrl or Alt to its Latin equivalent. Terminals with kitty's keyboard
+/// protocol send Ctrl-С (the Russian letter) where others send Ctrl-C, so the user could not quit
+/// otherwise.
+fn latin(key: KeyEvent) -> KeyEvent {
+    let is_typed = !key.modifiers.intersects(KeyModifiers::CONTROL.union(KeyModifiers::ALT));
+    let KeyCode::Char(c) = key.code else { return key };
+    if is_typed {
+        return key;
+    }
+    let c = c.to_lowercase().next().unwrap_or(c);
+    let on = |keys: &&str| keys.chars().zip(LATIN.chars()).find(|(other, _)| *other == c);
+    let found = if c.is_ascii() { None } else { OTHERS.iter().find_map(on) };
+    KeyEvent { code: KeyCode::Char(found.map_or(c, |(_, latin)| latin)), ..key }
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::RoomId;
+
+    use super::*;
+
+    /// A key by its name in the help.
+    fn event(name: &str) -> KeyEvent {
+        let (mut modifiers, mut name) = (KeyModifiers::NONE, name);
+        for (prefix, modifier) in [
+            ("Ctrl-", KeyModifiers::CONTROL),
+            ("Alt-", KeyModifiers::ALT),
+            ("Shift-", KeyModifiers::SHIFT),
+        ] {
+            if let Some(rest) = name.strip_prefix(prefix) {
+                (modifiers, name) = (modifiers | modifier, rest);
+            }
+        }
+        let code = match name {
+            "Enter" => KeyCode::Enter,
+            "Esc" => KeyCode::Esc,
+            "Tab" => KeyCode::Tab,
+            "Up" => KeyCode::Up,
+            "Down" => KeyCode::Down,
+            "PgUp" => KeyCode::PageUp,
+            "PgDn" => KeyCode::PageDown,
+            "Home" => KeyCode::Home,
+            "End" => KeyCode::End,
+            "F1" => KeyCode::F(1),
+            letter => KeyCode::Char(letter.to_lowercase().chars().next().unwrap()),
+        };
+        KeyEvent::new(code, modifiers)
+    }
+
+    /// Three rooms, of which the second is active.
+    fn list() -> Vec<ConversationSummary> {
+        let entry = |nth: u128| {
+            fixture!(ConversationSummary {
+                id: ConversationId::Room(RoomId::new(nth)),
+                name: format!("room-{nth}"),
+                is_private: false,
+                unread: 0,
+                mentions: 0,
+                is_muted: false,
+                is_active: nth == 2,
+                has_draft: false,
+            })
+        };
+        (1..=3).map(entry).collect()
+    }
+
+    /// The actions of a sequence of keys, starting with this text in the composer.
+    fn press(text: &str, names: &[&str]) -> Vec<UiAction> {
+        let (list, mut leaving) = (list(), QuitPrompt::No);
+        let mut editor = Editor::default();
+        editor.set(text);
+        let seen = KeyContext { list: &list, open: Open::Nothing };
+        let press = |name: &&str| on_key(event(name), &mut editor, seen, &mut leaving);
+        names.iter().flat_map(press).collect()
+    }
+
+    fn room(nth: u128) -> UiAction {
+        UiAction::Act(Action::Open(ConversationId::Room(RoomId::new(nth))))
+    }
+
+    #[test]
+    fn every_key_of_the_help_does_something() {
+        for name in KEYS.iter().flat_map(|key| key.keys).copied() {
+            assert!(!press("", &[name]).is_empty(), "{name}");
+        }
+    }
+
+    #[test]
+    fn alt_with_a_digit_or_an_arrow_goes_through_the_list() {
+        assert_eq!(press("", &["Alt-3", "Alt-Up", "Alt-Down"]), [room(3), room(1), room(3)]);
+        assert_eq!(press("", &["Alt-4"]), [UiAction::Nothing]);
+    }
+
+    #[test]
+    fn enter_submits_and_clears_composer() {
+        let said = |text: &str| {
+            let draft = UiAction::Act(Action::SetDraft(text.to_owned()));
+            [draft, UiAction::Act(Action::Submit), UiAction::Scroll(Scroll::Newest)]
+        };
+        assert_eq!(press("hi", &["Enter"]), said("hi"));
+        assert_eq!(press("hi", &["Enter", "Enter"]), [said("hi"), said("")].concat());
+    }
+
+    #[test]
+    fn enter_with_alt_or_shift_and_ctrl_j_begin_a_new_line() {
+        for name in ["Alt-Enter", "Shift-Enter", "Ctrl-J"] {
+            assert_eq!(
+                press("a", &[name]),
+                [UiAction::Act(Action::SetDraft("a\n".to_owned()))],
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn ctrl_c_clears_then_asks_then_leaves_and_up_brings_the_text_back() {
+        let draft = |text: &str| UiAction::Act(Action::SetDraft(text.to_owned()));
+        let left = [draft(""), UiAction::Nothing, UiAction::Act(Action::Quit)];
+        assert_eq!(press("half a", &["Ctrl-C", "Ctrl-C", "Ctrl-C"]), left);
+        assert_eq!(press("half a", &["Ctrl-C", "Up"]), [draft(""), draft("half a")]);
+    }
+
+    #[test]
+    fn any_other_key_cancels_quit_prompt() {
+        let pressed = press("", &["Ctrl-C", "Ctrl-A", "Ctrl-C"]);
+        assert_eq!(pressed, [UiAction::Nothing, UiAction::Nothing, UiAction::Nothing]);
+    }
+
+    #[test]
+    fn ctrl_d_quits_only_from_empty_composer() {
+        assert_eq!(press("", &["Ctrl-D"]), [UiAction::Act(Action::Quit)]);
+        assert_eq!(press("x", &["Ctrl-D"]), [UiAction::Nothing]);
+    }
+
+    #[test]
+    fn ctrl_k_cuts_what_follows_the_cursor_and_jumps_at_the_end() {
+        let cut = UiAction::Act(Action::SetDraft(String::new()));
+        let pressed = press("x", &["Ctrl-A", "Ctrl-K", "Ctrl-K"]);
+        assert_eq!(pressed, [UiAction::Nothing, cut, UiAction::Switcher(SwitcherKey::Open)]);
+    }
+
+    #[test]
+    fn ctrl_z_always_suspends_and_alt_z_undoes() {
+        let draft = |text: &str| UiAction::Act(Action::SetDraft(text.to_owned()));
+        assert_eq!(
+            press("", &["x", "Ctrl-Z", "Alt-Z"]),
+            [draft("x"), UiAction::Suspend, draft("")]
+        );
+        let seen = KeyContext { list: &[], open: Open::Switcher };
+        let in_jump = on_key(event("Ctrl-Z"), &mut Editor::default(), seen, &mut QuitPrompt::No);
+        assert_eq!(in_jump, [UiAction::Suspend]);
+    }
+
+    #[test]
+    fn home_and_end_scroll_only_with_empty_composer() {
+        let ends = [UiAction::Scroll(Scroll::Oldest), UiAction::Scroll(Scroll::Newest)];
+        assert_eq!(press("", &["Home", "End"]), ends);
+        assert_eq!(press("x", &["Home", "End"]), [UiAction::Nothing, UiAction::Nothing]);
+    }
+
+    #[test]
+    fn open_switcher_receives_keys_and_paste() {
+        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let seen = KeyContext { list: &[], open: Open::Switcher };
+        let closed = on_key(event("Esc"), &mut editor, seen, &mut leaving);
+        assert_eq!(closed, [UiAction::Switcher(SwitcherKey::Close)]);
+        let pasted = on_paste("tea".to_owned(), &mut editor, seen);
+        assert_eq!(pasted, [UiAction::Switcher(SwitcherKey::Paste("tea".to_owned()))]);
+        assert_eq!(editor.text(), "");
+    }
+
+    #[test]
+    fn esc_restores_sidebars_then_scrolls_to_newest() {
+        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let mut press =
+            |open| on_key(event("Esc"), &mut editor, KeyContext { list: &[], open }, &mut leaving);
+        assert_eq!(press(Open::SelectionMode), [UiAction::ToggleSidebars]);
+        assert_eq!(press(Open::Nothing), [UiAction::Scroll(Scroll::Newest)]);
+    }
+
+    #[test]
+    fn keys_with_ctrl_work_on_a_keyboard_without_latin_letters() {
+        for name in ["Ctrl-с", "Ctrl-ψ", "Ctrl-ב"] {
+            let cleared = [UiAction::Act(Action::SetDraft(String::new()))];
+            assert_eq!(press("x", &[name]), cleared, "{name}");
+        }
+        assert!(OTHERS.iter().all(|keys| keys.chars().count() == LATIN.len()));
+    }
+
+    #[test]
+    fn keys_of_the_desktop_and_released_keys_type_nothing() {
+        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let seen = KeyContext { list: &[], open: Open::Nothing };
+        let desktop = KeyEvent::new(KeyCode::Char('v'), KeyModifiers::SUPER);
+        let released = KeyEvent { kind: KeyEventKind::Release, ..event("v") };
+        for key in [desktop, released] {
+            assert!(on_key(key, &mut editor, seen, &mut leaving).is_empty());
+        }
+    }
+}

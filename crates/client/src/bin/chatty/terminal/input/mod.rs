@@ -1,0 +1,10 @@
+//! Input handling: keys, the mouse, the composer and navigation.
+
+pub(crate) mod completion;
+pub(crate) mod dispatch;
+pub(crate) mod editor;
+pub(crate) mod keys;
+pub(crate) mod mouse;
+pub(crate) mod scroll;
+pub(crate) mod selection;
+pub(crate) mod switcher;

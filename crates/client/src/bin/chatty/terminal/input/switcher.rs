@@ -1,0 +1,408 @@
+//! The quick switcher (Ctrl-K), which filters all conversations as the user types.
+
+use chatty_view::{Action, ConversationId, ConversationSummary, DirectoryRoom};
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+
+use super::editor::{Edited, Editor};
+
+/// What a key does in the switcher.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SwitcherKey {
+    /// Opens it.
+    Open,
+    /// Closes it, if it is open.
+    Close,
+    /// Selects the previous row.
+    Up,
+    /// Selects the next row.
+    Down,
+    /// Opens the selected row.
+    Confirm,
+    /// Opens the row that was clicked.
+    Click(usize),
+    /// Edits the query.
+    Edit(KeyEvent),
+    /// Pastes text into the query.
+    Paste(String),
+}
+
+impl SwitcherKey {
+    /// Maps a key while the switcher is open.
+    pub fn of(key: KeyEvent) -> Self {
+        let control = key.modifiers.contains(KeyModifiers::CONTROL);
+        match key.code {
+            KeyCode::Esc => Self::Close,
+            KeyCode::Char('c' | 'd' | 'g' | 'k') if control => Self::Close,
+            KeyCode::Up | KeyCode::BackTab => Self::Up,
+            KeyCode::Char('p') if control => Self::Up,
+            KeyCode::Down | KeyCode::Tab => Self::Down,
+            KeyCode::Char('n') if control => Self::Down,
+            KeyCode::Enter => Self::Confirm,
+            KeyCode::Char('j' | 'm') if control => Self::Confirm,
+            _ => Self::Edit(key),
+        }
+    }
+}
+
+/// The open switcher.
+#[derive(Debug, Default)]
+pub struct Switcher {
+    query: Editor,
+    at: usize,
+    /// Whether the user has selected the marked row since the last edit, as opposed to it being the first match.
+    is_selected: bool,
+    /// The conversations as of the last edit of the query, so that a new mention doesn't reorder
+    /// the rows under the user's selection.
+    list: Vec<ConversationSummary>,
+    /// All rooms that the user can see, joined or not.
+    directory: Vec<DirectoryRoom>,
+}
+
+/// A row of the switcher.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SwitcherRow<'a> {
+    /// A conversation.
+    Known(&'a ConversationSummary),
+    /// "Join #name": an existing room that the user has not joined.
+    Unjoined(&'a str),
+    /// "Join or create #name": there is no conversation of that name.
+    Room(String),
+    /// "Write to @name": there is no direct conversation with that name.
+    Person(String),
+}
+
+/// How well a name matches the query, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum MatchQuality {
+    Exact,
+    Prefix,
+    WordPrefix,
+    Contains,
+    Subsequence,
+}
+
+/// Handles a key, whether or not the switcher is open. A choice closes it and returns an action for
+/// the view.
+pub fn on_key(
+    jump: &mut Option<Switcher>,
+    key: SwitcherKey,
+    list: &[ConversationSummary],
+) -> Option<Action> {
+    match key {
+        SwitcherKey::Open => *jump = Some(Switcher { list: list.to_vec(), ..Switcher::default() }),
+        SwitcherKey::Close => *jump = None,
+        SwitcherKey::Confirm => {
+            let open = jump.as_mut()?;
+            // Enter after a half-typed name must not create a room.
+            let may_create = matches!(open.rows().get(open.at), Some(SwitcherRow::Room(_)));
+            if !may_create || std::mem::replace(&mut open.is_selected, true) {
+                return jump.take()?.choice();
+            }
+        }
+        SwitcherKey::Click(at) => return Switcher { at, ..jump.take()? }.choice(),
+        SwitcherKey::Up => {
+            let jump = jump.as_mut()?;
+            jump.at = jump.at.saturating_sub(1);
+        }
+        SwitcherKey::Down => {
+            let jump = jump.as_mut()?;
+            jump.at = (jump.at + 1).min(jump.rows().len().saturating_sub(1));
+            jump.is_selected = true;
+        }
+        SwitcherKey::Edit(key) => {
+            let jump = jump.as_mut()?;
+            if jump.query.key(key) == Edited::Text {
+                (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
+            }
+        }
+        SwitcherKey::Paste(text) => {
+            let jump = jump.as_mut()?;
+            jump.query.insert(text.trim().lines().next().unwrap_or_default());
+            (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
+        }
+    }
+    None
+}
+
+impl Switcher {
+    /// Adds conversations that arrived after the switcher opened, for example before the first list
+    /// loaded. The selection stays on its row.
+    pub fn update_conversations(&mut self, list: &[ConversationSummary]) {
+        if list.len() <= self.list.len() {
+            return;
+        }
+        self.keeping_selection(|jump| jump.list = list.to_vec());
+    }
+
+    /// Adds the room directory, which loads after the switcher opens. A row that the user chose
+    /// stays selected.
+    pub fn update_directory(&mut self, rooms: &[DirectoryRoom]) {
+        if self.directory == rooms {
+            return;
+        }
+        if self.is_selected {
+            self.keeping_selection(|jump| jump.directory = rooms.to_vec());
+        } else {
+            self.directory = rooms.to_vec();
+        }
+    }
+
+    fn keeping_selection(&mut self, change: impl FnOnce(&mut Self)) {
+        let marked = self.choice();
+        change(self);
+        let at = self.rows().into_iter().position(|row| Some(row.choice()) == marked);
+        self.at = at.unwrap_or_default();
+    }
+
+    /// The query.
+    pub fn query(&self) -> &Editor {
+        &self.query
+    }
+
+    /// The index of the selected row.
+    pub fn at(&self) -> usize {
+        self.at
+    }
+
+    /// Whether Enter on a [`SwitcherRow::Room`] acts at once, without asking first.
+    pub fn is_selected(&self) -> bool {
+        self.is_selected
+    }
+
+    /// The matches, best first. Ties are ordered by mentions, then unread messages, then name. A
+    /// leading `@` matches only users, and `#` only rooms.
+    pub fn rows(&self) -> Vec<SwitcherRow<'_>> {
+        let typed = self.query.text().trim();
+        let (mark, name) = match typed.split_at_checked(1) {
+            Some((mark @ ("#" | "@"), name)) => (mark, name),
+            _ => ("", typed),
+        };
+        let letters = name.to_lowercase();
+        let is_wanted = |entry: &&ConversationSummary| match entry.id {
+            ConversationId::Room(_) => mark != "@",
+            ConversationId::Person(_) => mark != "#",
+        };
+        let mut found = Vec::new();
+        for entry in self.list.iter().filter(is_wanted) {
+            let known = entry.name.to_lowercase();
+            if let Some(fit) = match_quality(&known, &letters) {
+                found.push(((fit, entry.mentions == 0, entry.unread == 0, known), entry));
+            }
+        }
+        found.sort_by(|(a, _), (b, _)| a.cmp(b));
+        let is_joined = |room: &DirectoryRoom| {
+            self.list.iter().any(|entry| entry.id == ConversationId::Room(room.id))
+        };
+        let mut unjoined: Vec<(MatchQuality, &str)> = (self.directory.iter())
+            .filter(|_| mark != "@" && !name.is_empty())
+            .filter_map(|room| Some((match_quality(&room.name.to_lowercase(), &letters)?, room)))
+            .filter(|(_, room)| !is_joined(room))
+            .map(|(fit, room)| (fit, room.name.as_str()))
+            .collect();
+        unjoined.sort_unstable();
+        let is_there = found.first().is_some_and(|((fit, ..), _)| *fit == MatchQuality::Exact)
+            || unjoined.first().is_some_and(|(fit, _)| *fit == MatchQuality::Exact);
+        let new = (!is_there && !name.is_empty()).then(|| match mark {
+            "@" => SwitcherRow::Person(name.to_owned()),
+            _ => SwitcherRow::Room(name.to_owned()),
+        });
+        let known = found.into_iter().map(|(_, entry)| SwitcherRow::Known(entry));
+        known
+            .chain(unjoined.into_iter().map(|(_, name)| SwitcherRow::Unjoined(name)))
+            .chain(new)
+            .collect()
+    }
+
+    fn choice(&self) -> Option<Action> {
+        self.rows().into_iter().nth(self.at).map(SwitcherRow::choice)
+    }
+}
+
+impl SwitcherRow<'_> {
+    /// The action for choosing this row.
+    fn choice(self) -> Action {
+        match self {
+            Self::Known(entry) => Action::Open(entry.id),
+            Self::Unjoined(name) => Action::OpenByName(name.to_owned()),
+            Self::Room(name) => Action::OpenByName(name),
+            Self::Person(name) => Action::OpenByName(format!("@{name}")),
+        }
+    }
+}
+
+/// How well a name matches the query. Both must be lowercase.
+fn match_quality(name: &str, letters: &str) -> Option<MatchQuality> {
+    if name == letters {
+        return Some(MatchQuality::Exact);
+    }
+    if name.starts_with(letters) {
+        return Some(MatchQuality::Prefix);
+    }
+    let begins_word = |(at, _): (usize, &str)| {
+        name.get(..at).is_some_and(|before| !before.ends_with(char::is_alphanumeric))
+    };
+    if name.match_indices(letters).any(begins_word) {
+        return Some(MatchQuality::WordPrefix);
+    }
+    if name.contains(letters) {
+        return Some(MatchQuality::Contains);
+    }
+    let mut rest = name.chars();
+    let mut wanted = letters.chars().filter(|c| !c.is_whitespace());
+    wanted.all(|letter| rest.any(|c| c == letter)).then_some(MatchQuality::Subsequence)
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::{AccountId, RoomId};
+
+    use super::*;
+
+    fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
+        let name = name.to_owned();
+        let (is_closed, is_muted, is_front, has_draft) = (false, false, false, false);
+        fixture!(ConversationSummary {
+            id: conv,
+            name,
+            is_private: is_closed,
+            unread,
+            mentions: calls,
+            is_muted,
+            is_active: is_front,
+            has_draft
+        })
+    }
+
+    fn list() -> Vec<ConversationSummary> {
+        let room = |nth| ConversationId::Room(RoomId::new(nth));
+        vec![
+            entry(room(1), "deck", 0, 0),
+            entry(room(2), "engine-room", 12, 0),
+            entry(room(3), "galley", 2, 2),
+            entry(room(4), "mess-deck", 0, 0),
+            entry(ConversationId::Person(AccountId::new(5)), "Radek", 0, 0),
+        ]
+    }
+
+    fn open(letters: &str) -> Option<Switcher> {
+        let mut jump = None;
+        on_key(&mut jump, SwitcherKey::Open, &list());
+        on_key(&mut jump, SwitcherKey::Paste(letters.to_owned()), &list());
+        jump
+    }
+
+    /// The labels of the rows for this query.
+    fn rows(letters: &str) -> Vec<String> {
+        let open = open(letters).unwrap();
+        let short = |row| match row {
+            SwitcherRow::Known(entry) => entry.name.clone(),
+            SwitcherRow::Unjoined(name) => format!("unjoined #{name}"),
+            SwitcherRow::Room(name) => format!("join #{name}"),
+            SwitcherRow::Person(name) => format!("message @{name}"),
+        };
+        open.rows().into_iter().map(short).collect()
+    }
+
+    #[test]
+    fn empty_query_orders_by_mentions_then_unread() {
+        assert_eq!(rows(""), ["galley", "engine-room", "deck", "mess-deck", "Radek"]);
+    }
+
+    #[test]
+    fn prefix_ranks_above_word_prefix_and_substring() {
+        assert_eq!(rows("de"), ["deck", "mess-deck", "Radek", "join #de"]);
+        assert_eq!(rows("deck"), ["deck", "mess-deck"]);
+    }
+
+    #[test]
+    fn subsequence_matches_and_ignores_spaces() {
+        assert_eq!(rows("egrm"), ["engine-room", "join #egrm"]);
+        assert_eq!(rows("engine room"), ["engine-room", "join #engine room"]);
+    }
+
+    #[test]
+    fn sigil_restricts_to_rooms_or_users() {
+        assert_eq!(rows("@"), ["Radek"]);
+        assert_eq!(rows("@bo"), ["message @bo"]);
+        assert_eq!(rows("#radek"), ["join #radek"]);
+    }
+
+    #[test]
+    fn enter_opens_selected_row_and_closes_switcher() {
+        let mut jump = open("de");
+        on_key(&mut jump, SwitcherKey::Down, &list());
+        let act = on_key(&mut jump, SwitcherKey::Confirm, &list());
+        assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(4)))));
+        assert!(jump.is_none());
+    }
+
+    #[test]
+    fn new_mention_does_not_change_selection() {
+        let (mut jump, mut list) = (open(""), list());
+        on_key(&mut jump, SwitcherKey::Down, &list);
+        list[0].mentions = 1;
+        let act = on_key(&mut jump, SwitcherKey::Confirm, &list);
+        assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(2)))));
+    }
+
+    #[test]
+    fn late_conversation_list_keeps_selection() {
+        for (known, marked) in [(0, 3), (1, 1)] {
+            let mut jump = None;
+            on_key(&mut jump, SwitcherKey::Open, &list()[..known]);
+            jump.as_mut().unwrap().update_conversations(&list());
+            let act = on_key(&mut jump, SwitcherKey::Confirm, &list());
+            assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(marked)))));
+        }
+    }
+
+    #[test]
+    fn unknown_name_is_opened_by_name() {
+        let find = |letters| on_key(&mut open(letters), SwitcherKey::Confirm, &list());
+        assert_eq!(find("@bo"), Some(Action::OpenByName("@bo".to_owned())));
+        let clicked = on_key(&mut open("tea"), SwitcherKey::Click(0), &list());
+        assert_eq!(clicked, Some(Action::OpenByName("tea".to_owned())));
+    }
+
+    #[test]
+    fn a_room_that_is_not_listed_needs_a_second_enter_or_an_arrow_key() {
+        let create = Some(Action::OpenByName("Tea".to_owned()));
+        for second in [SwitcherKey::Confirm, SwitcherKey::Down] {
+            let mut jump = open("#Te");
+            assert_eq!(on_key(&mut jump, SwitcherKey::Confirm, &list()), None);
+            on_key(&mut jump, SwitcherKey::of(KeyCode::Char('a').into()), &list());
+            assert_eq!(on_key(&mut jump, second, &list()), None, "an edit asks again");
+            assert_eq!(on_key(&mut jump, SwitcherKey::Confirm, &list()), create);
+        }
+    }
+
+    #[test]
+    fn rooms_from_the_directory_follow_joined_ones_and_are_joined_with_one_enter() {
+        let directory = [(1, "deck"), (9, "den")]
+            .map(|(id, name)| fixture!(DirectoryRoom { id: RoomId::new(id), name: name.into() }));
+        let with_directory = |letters| {
+            let mut jump = open(letters);
+            jump.as_mut().unwrap().update_directory(&directory);
+            jump
+        };
+        let some = with_directory("#de").unwrap();
+        assert_eq!(
+            some.rows()[2..],
+            [SwitcherRow::Unjoined("den"), SwitcherRow::Room("de".into())]
+        );
+        assert_eq!(with_directory("@den").unwrap().rows(), [SwitcherRow::Person("den".into())]);
+        let joined = on_key(&mut with_directory("Den"), SwitcherKey::Confirm, &list());
+        assert_eq!(joined, Some(Action::OpenByName("den".into())));
+    }
+
+    #[test]
+    fn typing_resets_selection_and_selection_stays_in_range() {
+        let mut jump = open("");
+        for _ in 0..9 {
+            on_key(&mut jump, SwitcherKey::Down, &list());
+        }
+        assert_eq!(jump.as_ref().map(Switcher::at), Some(4));
+        on_key(&mut jump, SwitcherKey::of(KeyCode::Char('d').into()), &list());
+        assert_eq!(jump.as_ref().map(Switcher::at), Some(0));
+    }
+}

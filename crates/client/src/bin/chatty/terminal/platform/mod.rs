@@ -1,0 +1,7 @@
+//! Integration with the terminal emulator and the desktop.
+
+pub(crate) mod background;
+pub(crate) mod browser;
+pub(crate) mod focus;
+pub(crate) mod notifications;
+pub(crate) mod tty;

@@ -1,0 +1,232 @@
+//! Notifies a user who is looking elsewhere, with the bell, a desktop notification and the window's
+//! title.
+
+use std::time::{Duration, Instant};
+
+use chatty_client::sanitize;
+use chatty_view::{ConversationId, ConversationSummary};
+
+/// The minimum interval between notifications.
+const MIN_INTERVAL: Duration = Duration::from_secs(2);
+/// The maximum length of a notification's text, in characters.
+const CHARACTERS_MAX: usize = 200;
+
+/// The escape sequence with which a terminal shows a desktop notification.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum NotificationProtocol {
+    /// A single text.
+    Osc9,
+    /// A title and a text.
+    Osc777,
+    /// A title and a text, in kitty's protocol.
+    Osc99,
+}
+
+/// The protocol of each known terminal, by environment variable and value prefix. Variables that
+/// the terminal always sets come first. The others are inherited by terminals started from it, but
+/// are all that remains inside tmux.
+const KNOWN: &[(&str, &str, NotificationProtocol)] = &[
+    ("TERM", "xterm-kitty", NotificationProtocol::Osc99),
+    ("TERM", "xterm-ghostty", NotificationProtocol::Osc777),
+    ("TERM", "foot", NotificationProtocol::Osc777),
+    ("TERM", "rxvt-unicode", NotificationProtocol::Osc777),
+    ("TERM_PROGRAM", "iTerm.app", NotificationProtocol::Osc9),
+    ("TERM_PROGRAM", "WarpTerminal", NotificationProtocol::Osc9),
+    ("TERM_PROGRAM", "WezTerm", NotificationProtocol::Osc777),
+    ("TERM_PROGRAM", "ghostty", NotificationProtocol::Osc777),
+    ("LC_TERMINAL", "iTerm2", NotificationProtocol::Osc9),
+    ("KITTY_WINDOW_ID", "", NotificationProtocol::Osc99),
+    ("VTE_VERSION", "", NotificationProtocol::Osc777),
+];
+
+/// Whether the terminal's window has the focus.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WindowFocus {
+    /// It has the focus, or doesn't report it.
+    Focused,
+    /// Another window has the focus.
+    Unfocused,
+}
+
+/// A message to notify the user of.
+#[derive(Clone, Copy, Debug)]
+pub struct Alert<'a> {
+    /// Its conversation.
+    pub conv: ConversationId,
+    /// The active conversation.
+    pub active: Option<ConversationId>,
+    /// Its author and room.
+    pub title: &'a str,
+    /// Its text.
+    pub text: &'a str,
+}
+
+/// Builds the escape sequences for notifications. Write its results to the terminal unchanged.
+#[derive(Debug)]
+pub struct Notifier {
+    /// `None` means only the bell.
+    protocol: Option<NotificationProtocol>,
+    is_in_tmux: bool,
+    /// The Linux console would print a title as text.
+    has_title: bool,
+    focus: WindowFocus,
+    last: Option<Instant>,
+    /// The mention count that is currently in the title.
+    mentions: Option<usize>,
+}
+
+impl Notifier {
+    /// For the terminal that this program runs in.
+    pub fn of_terminal() -> Self {
+        Self::of(|name| std::env::var(name).ok())
+    }
+
+    fn of(variable: impl Fn(&str) -> Option<String>) -> Self {
+        let is = |name: &str, begins: &str| {
+            variable(name).is_some_and(|value| value.starts_with(begins))
+        };
+        let known = KNOWN.iter().find(|(name, begins, _)| is(name, begins));
+        Self {
+            protocol: known.map(|(_, _, form)| *form),
+            is_in_tmux: variable("TMUX").is_some(),
+            has_title: !is("TERM", "linux") && !is("TERM", "dumb"),
+            focus: WindowFocus::Focused,
+            last: None,
+            mentions: None,
+        }
+    }
+
+    /// Records a change of focus.
+    pub fn on_focus(&mut self, focus: WindowFocus) {
+        self.focus = focus;
+    }
+
+    /// Notifies the user, unless they are looking at the conversation or were notified just now.
+    pub fn notify(&mut self, now: Instant, call: &Alert<'_>) -> Option<String> {
+        let is_seen = self.focus == WindowFocus::Focused && call.active == Some(call.conv);
+        if is_seen || self.last.is_some_and(|last| now.duration_since(last) < MIN_INTERVAL) {
+            return None;
+        }
+        self.last = Some(now);
+        // A semicolon would end the title, and after a number would form a different command.
+        let (title, text) = (clean(call.title).replace(';', ","), clean(call.text));
+        let told = match self.protocol {
+            None => String::new(),
+            Some(NotificationProtocol::Osc9) => format!("\x1b]9;{title}: {text}\x07"),
+            Some(NotificationProtocol::Osc777) => format!("\x1b]777;notify;{title};{text}\x07"),
+            Some(NotificationProtocol::Osc99) => format!(
+                "\x1b]99;i=chatty:d=0;{title}\x1b\\\x1b]99;i=chatty:d=1:p=body;{text}\x1b\\"
+            ),
+        };
+        Some(if self.is_in_tmux && !told.is_empty() {
+            // tmux forwards this to its terminal if `allow-passthrough` is on.
+            format!("\x07\x1bPtmux;{}\x1b\\", told.replace('\x1b', "\x1b\x1b"))
+        } else {
+            format!("\x07{told}")
+        })
+    }
+
+    /// Sets the window's title with the mention count, if that has changed.
+    pub fn title(&mut self, list: &[ConversationSummary]) -> Option<String> {
+        let calls: usize = list.iter().map(|entry| usize::from(entry.mentions)).sum();
+        if !self.has_title || self.mentions == Some(calls) {
+            return None;
+        }
+        self.mentions = Some(calls);
+        let count = if calls == 0 { String::new() } else { format!("({calls}) ") };
+        Some(format!("\x1b]2;{count}chatty\x07"))
+    }
+
+    /// Forces a title update, because the shell had the terminal.
+    pub fn on_resume(&mut self) {
+        self.mentions = None;
+    }
+}
+
+/// Truncates a text and removes its control characters.
+fn clean(text: &str) -> String {
+    let safe = sanitize::one_line(text);
+    safe.chars().filter(|c| *c != '\u{fffd}').take(CHARACTERS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::RoomId;
+
+    use super::*;
+
+    const DECK: ConversationId = ConversationId::Room(RoomId::new(1));
+    const GALLEY: ConversationId = ConversationId::Room(RoomId::new(2));
+
+    /// A notifier in a terminal with these variables.
+    fn notifier(variables: &[(&str, &str)]) -> Notifier {
+        let find = |name: &str| variables.iter().find(|(known, _)| *known == name);
+        Notifier::of(|name| find(name).map(|(_, value)| (*value).to_owned()))
+    }
+
+    fn call(conv: ConversationId) -> Alert<'static> {
+        Alert { conv, active: Some(DECK), title: "cook;galley", text: "soup\x1b[2J\u{9b}!" }
+    }
+
+    fn told(variables: &[(&str, &str)]) -> Option<String> {
+        notifier(variables).notify(Instant::now(), &call(GALLEY))
+    }
+
+    #[test]
+    fn each_terminal_gets_its_protocol_with_sanitized_text() {
+        let rung = |text: &str| Some(format!("\x07{text}"));
+        assert_eq!(told(&[("TERM", "xterm-256color")]), rung(""));
+        let iterm = told(&[("TERM", "xterm-256color"), ("TERM_PROGRAM", "iTerm.app")]);
+        assert_eq!(iterm, rung("\x1b]9;cook,galley: soup[2J!\x07"));
+        let foot = told(&[("KITTY_WINDOW_ID", "1"), ("TERM", "foot")]);
+        assert_eq!(foot, rung("\x1b]777;notify;cook,galley;soup[2J!\x07"));
+        let kitty =
+            "\x1b]99;i=chatty:d=0;cook,galley\x1b\\\x1b]99;i=chatty:d=1:p=body;soup[2J!\x1b\\";
+        assert_eq!(told(&[("TERM", "xterm-kitty")]), rung(kitty));
+    }
+
+    #[test]
+    fn tmux_gets_passthrough_sequence() {
+        let variables = [("TERM", "tmux-256color"), ("TMUX", "/tmp/x"), ("LC_TERMINAL", "iTerm2")];
+        let wrapped = "\x07\x1bPtmux;\x1b\x1b]9;cook,galley: soup[2J!\x07\x1b\\";
+        assert_eq!(told(&variables).as_deref(), Some(wrapped));
+    }
+
+    #[test]
+    fn visible_conversation_does_not_notify() {
+        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        assert_eq!(notifier.notify(now, &call(DECK)), None);
+        notifier.on_focus(WindowFocus::Unfocused);
+        assert_eq!(notifier.notify(now, &call(DECK)).as_deref(), Some("\x07"));
+    }
+
+    #[test]
+    fn notifications_are_two_seconds_apart() {
+        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        let mut is_called =
+            |ms| notifier.notify(now + Duration::from_millis(ms), &call(GALLEY)).is_some();
+        assert_eq!([0, 1999, 2000, 3999].map(&mut is_called), [true, false, true, false]);
+    }
+
+    #[test]
+    fn title_shows_mention_count_and_updates_on_change() {
+        let entry = |calls| {
+            fixture!(ConversationSummary {
+                id: DECK,
+                name: String::new(),
+                is_private: false,
+                unread: 9,
+                mentions: calls,
+                is_muted: false,
+                is_active: false,
+                has_draft: false,
+            })
+        };
+        let mut notifier = notifier(&[]);
+        assert_eq!(notifier.title(&[entry(0)]).as_deref(), Some("\x1b]2;chatty\x07"));
+        assert_eq!(notifier.title(&[entry(2), entry(1)]).as_deref(), Some("\x1b]2;(3) chatty\x07"));
+        assert_eq!(notifier.title(&[entry(3)]), None);
+        notifier.on_resume();
+        assert_eq!(notifier.title(&[entry(3)]).as_deref(), Some("\x1b]2;(3) chatty\x07"));
+    }
+}

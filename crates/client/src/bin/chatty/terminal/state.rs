@@ -1,0 +1,251 @@
+//! The types shared by the event loop and the drawing code: the terminal's own state, and the
+//! layout of a frame. Everything else comes from the view.
+
+use chatty_core::id::AccountId;
+use chatty_view::{ConversationId, EntryId};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use ratatui::layout::{Position, Rect};
+
+use super::input::keys::QuitPrompt;
+use super::input::switcher::{self, SwitcherRow};
+use super::widgets::help::Help;
+
+/// The terminal's own state, as needed for drawing.
+pub struct UiState<'a> {
+    /// The composer's contents.
+    pub composer: ComposerLayout,
+    /// The quick switcher, while it is open.
+    pub switcher: Option<&'a SwitcherView>,
+    /// What receives the keys.
+    pub focus: Focus,
+    /// Whether the user was asked to press Ctrl-C again.
+    pub quit_prompt: QuitPrompt,
+    /// The scroll offset within the bottom entry: see [`ScrollPosition::rows_below`].
+    pub rows_below: u16,
+    /// Whether the first unread entry has been on the screen.
+    pub has_shown_unread: bool,
+    /// The time zone for displayed times.
+    pub zone: &'a LocalZone,
+    /// Whether the sidebars are shown.
+    pub sidebars: Sidebars,
+    /// The first visible row of the conversation list. `None` shows the active conversation's page.
+    pub list_from: Option<usize>,
+    /// The help, while it is open.
+    pub help: Option<&'a Help>,
+}
+
+/// Whether the sidebars are shown beside the timeline.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Sidebars {
+    /// The conversation list and the member list are shown if they fit.
+    #[default]
+    Shown,
+    /// Hidden, so that selecting several rows with the mouse copies only the messages.
+    Hidden,
+}
+
+/// The composer's text, wrapped to at most `draw::composer_width` columns.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ComposerLayout {
+    /// All rows. The drawing code decides which are visible.
+    pub rows: Vec<String>,
+    /// The cursor's column and row. It may be just after a full row.
+    pub cursor: (u16, u16),
+}
+
+/// The quick switcher, ready to draw.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SwitcherView {
+    /// The query.
+    pub typed: String,
+    /// The matches, best first.
+    pub matches: Vec<SwitcherMatch>,
+    /// The index of the selected match.
+    pub at: usize,
+}
+
+/// A row of the quick switcher.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SwitcherMatch {
+    /// Its text.
+    pub label: String,
+    /// The number of unread messages.
+    pub unread: u8,
+    /// The number of mentions.
+    pub mentions: u8,
+}
+
+impl SwitcherView {
+    /// Builds the labels for an open switcher.
+    pub fn of(open: &switcher::Switcher) -> Self {
+        let row = |row: SwitcherRow<'_>| match row {
+            SwitcherRow::Known(entry) => {
+                let mark = if matches!(entry.id, ConversationId::Person(_)) { "@" } else { "" };
+                let label = format!("{mark}{}", entry.name);
+                SwitcherMatch { label, unread: entry.unread, mentions: entry.mentions }
+            }
+            SwitcherRow::Unjoined(name) => {
+                SwitcherMatch { label: format!("join #{name}"), ..SwitcherMatch::default() }
+            }
+            SwitcherRow::Room(name) => {
+                let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
+                let prompt = if is_asking { "Press Enter to " } else { "" };
+                SwitcherMatch {
+                    label: format!("{prompt}join or create #{name}"),
+                    ..SwitcherMatch::default()
+                }
+            }
+            SwitcherRow::Person(name) => {
+                SwitcherMatch { label: format!("message @{name}"), ..SwitcherMatch::default() }
+            }
+        };
+        let found = open.rows().into_iter().map(row).collect();
+        Self { typed: open.query().text().to_owned(), matches: found, at: open.at() }
+    }
+}
+
+/// What receives the keys.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Focus {
+    /// The composer.
+    #[default]
+    Composer,
+    /// An entry, to retry or dismiss it.
+    Line(EntryId),
+}
+
+/// A scroll position. It has row precision, because an entry can be taller than the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ScrollPosition {
+    /// The bottom visible entry.
+    pub line: EntryId,
+    /// How many of its rows are below the bottom edge.
+    pub rows_below: u16,
+}
+
+/// Where the unread entries start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum UnreadPosition {
+    /// Nowhere, or below the visible entries.
+    #[default]
+    Nowhere,
+    /// At this entry, which is on the screen.
+    Here(EntryId),
+    /// Above the visible entries.
+    Above,
+}
+
+/// Something that can be clicked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ClickTarget {
+    /// A conversation.
+    Conversation(ConversationId),
+    /// This row of the quick switcher.
+    SwitcherMatch(usize),
+    /// A timeline entry.
+    Line(EntryId),
+    /// A URL to open.
+    Link(String),
+    /// A user.
+    Person(AccountId),
+    /// The indicator that scrolls to the newest entry.
+    Newest,
+    /// The indicator that scrolls to the first unread entry.
+    FirstUnread,
+}
+
+/// The layout of a drawn frame.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FrameLayout {
+    /// The cursor's position, if it is shown.
+    pub cursor: Option<Position>,
+    /// The lowest entry whose end is visible. Everything up to it has been on the screen.
+    pub lowest: Option<EntryId>,
+    /// The highest entry that is at least partly visible.
+    pub highest: Option<EntryId>,
+    /// Where the unread entries start.
+    pub unread: UnreadPosition,
+    /// The area of the conversation list.
+    pub list: Rect,
+    /// Its first visible row.
+    pub list_from: usize,
+    /// The area of the composer's text.
+    pub composer: Rect,
+    /// The timeline's height. No more entries than this can be visible, so request no more.
+    pub timeline_rows: u16,
+    /// For each timeline row, from top to bottom, the scroll position that makes it the bottom row.
+    /// The first is one page up.
+    pub rows: Vec<ScrollPosition>,
+    /// The first visible row of the help.
+    pub help_at: usize,
+    /// The click targets. Later ones are on top.
+    pub hits: Vec<(Rect, ClickTarget)>,
+}
+
+/// The local time zone, for displaying times.
+pub struct LocalZone(pub TimeZone);
+
+impl LocalZone {
+    /// From `$TZ`, else the system's setting.
+    pub fn system() -> Self {
+        Self(TimeZone::try_system().unwrap_or(TimeZone::UTC))
+    }
+
+    /// The date of a time in Unix milliseconds.
+    pub fn day(&self, unix_ms: u64) -> Date {
+        self.0.to_datetime(timestamp(unix_ms)).date()
+    }
+
+    /// `16:02`.
+    pub fn minute(&self, unix_ms: u64) -> String {
+        self.0.to_datetime(timestamp(unix_ms)).strftime("%H:%M").to_string()
+    }
+}
+
+/// Saturates, because a server's clock can have any value.
+fn timestamp(unix_ms: u64) -> Timestamp {
+    let told = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    told.unwrap_or(Timestamp::MAX)
+}
+
+/// `Friday, 18 December`, with the year if it is not the current one.
+pub fn day_name(day: Date, today: Option<Date>) -> String {
+    let is_this_year = today.is_none_or(|today| today.year() == day.year());
+    let form = if is_this_year { "%A, %-d %B" } else { "%A, %-d %B %Y" };
+    day.strftime(form).to_string()
+}
+
+/// Formats a duration in its largest unit: `12s`, `20m`, `3h`, `5d`.
+pub fn format_duration(ms: u64) -> String {
+    match ms / 1000 {
+        seconds @ 0..60 => format!("{seconds}s"),
+        seconds @ 60..3600 => format!("{}m", seconds / 60),
+        seconds @ 3600..86_400 => format!("{}h", seconds / 3600),
+        seconds => format!("{}d", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_use_local_zone() {
+        let zone = LocalZone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
+        // 23:30 UTC on 17 December 2026.
+        let late = 1_797_550_200_000;
+        assert_eq!(zone.minute(late), "00:30");
+        let day = zone.day(late);
+        assert_eq!(day_name(day, Some(day)), "Friday, 18 December");
+        assert_eq!(day_name(day, Some(zone.day(0))), "Friday, 18 December 2026");
+        assert!(zone.minute(u64::MAX).contains(':'), "a server's clock can say anything");
+    }
+
+    #[test]
+    fn duration_uses_largest_unit() {
+        let told = [59, 60, 7199, 7200, 86_400].map(|seconds| format_duration(seconds * 1000));
+        assert_eq!(told, ["59s", "1m", "1h", "2h", "1d"]);
+    }
+}

@@ -1,0 +1,168 @@
+//! The conversation list (rooms, then direct conversations, with unread counts) and the quick
+//! switcher.
+//!
+//! Only visible rows are built. A list that is longer than the screen is paged, so that it stays
+//! still while the user clicks or moves within a page.
+
+use chatty_view::{ConversationId, ConversationSummary};
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+
+use crate::terminal::draw::canvas::Canvas;
+use crate::terminal::state::{ClickTarget, SwitcherView};
+use crate::terminal::theme::Theme;
+use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width};
+
+/// How many conversations have a shortcut: Alt-1 to Alt-9.
+const SHORTCUTS: usize = 9;
+/// Shown after the name of a private room.
+pub const PRIVATE_MARK: &str = "◇";
+/// The maximum number of matches shown in the switcher.
+const MATCHES_MAX: u16 = 10;
+
+/// Draws the list from a given row, or the page with the active conversation. For a long list, the
+/// first row of the area shows the visible range.
+pub fn draw(sheet: &mut Canvas<'_>, area: Rect, list: &[ConversationSummary], from: Option<usize>) {
+    let rows = Rows::of(list);
+    let page = usize::from(area.height.saturating_sub(1)).max(1);
+    let front = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
+    let start = from.unwrap_or(front / page * page).min(rows.count.saturating_sub(page));
+    (sheet.drawn.list, sheet.drawn.list_from) = (area, start);
+    let end = rows.count.min(start + page);
+    if rows.count > page {
+        let seen =
+            format!("{} to {} of {}", rows.entry_at(start) + 1, rows.entry_at(end), list.len());
+        let is_out = |at: usize| !(start..end).contains(&rows.row_of(at));
+        let out = list.iter().enumerate().filter(|(at, _)| is_out(*at));
+        let calls: u32 = out.map(|(_, entry)| u32::from(entry.mentions)).sum();
+        let calls = if calls > 0 { format!("@{calls}") } else { String::new() };
+        let room = area.width.saturating_sub(2);
+        let taken = text_width(&calls) + u16::from(!calls.is_empty());
+        sheet.text(area.x + 1, area.y, room.saturating_sub(taken), &seen, sheet.theme.dim);
+        sheet.text_right(area.x + 1, area.y, room, &calls, sheet.theme.alert);
+    }
+    for (row, y) in (start..end).zip(area.y + 1..area.bottom()) {
+        if rows.blank == Some(row) {
+            continue;
+        }
+        let at = rows.entry_at(row);
+        if let Some(entry) = list.get(at) {
+            draw_entry(sheet, Rect::new(area.x, y, area.width, 1), at, entry);
+        }
+    }
+}
+
+/// Maps entries to rows, allowing for the blank row between rooms and direct conversations.
+struct Rows {
+    count: usize,
+    blank: Option<usize>,
+}
+
+impl Rows {
+    fn of(list: &[ConversationSummary]) -> Self {
+        let rooms = list.partition_point(|entry| matches!(entry.id, ConversationId::Room(_)));
+        let blank = (rooms > 0 && rooms < list.len()).then_some(rooms);
+        Self { count: list.len() + usize::from(blank.is_some()), blank }
+    }
+
+    fn row_of(&self, entry: usize) -> usize {
+        entry + usize::from(self.blank.is_some_and(|blank| entry >= blank))
+    }
+
+    /// The entry in a row. For the blank row, the entry below it.
+    fn entry_at(&self, row: usize) -> usize {
+        row - usize::from(self.blank.is_some_and(|blank| row > blank))
+    }
+}
+
+fn draw_entry(sheet: &mut Canvas<'_>, row: Rect, at: usize, entry: &ConversationSummary) {
+    let theme = sheet.theme;
+    let has_news = entry.unread > 0 || entry.mentions > 0;
+    let style = if entry.is_active {
+        theme.selected
+    } else if has_news {
+        theme.unread
+    } else {
+        theme.dim
+    };
+    sheet.drawn.hits.push((row, ClickTarget::Conversation(entry.id)));
+    if at < SHORTCUTS {
+        sheet.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.dim);
+    }
+    let mut news: Row<'_> = Vec::new();
+    if entry.has_draft && !entry.is_active {
+        news.push(StyledSpan::new("…", theme.dim));
+    }
+    if has_news {
+        let gap = if news.is_empty() { "" } else { " " };
+        news.push(StyledSpan::new(gap, theme.dim));
+        news.push(unread_badge(entry.unread, entry.mentions, theme));
+    }
+    // One column is free on the right. Three are used on the left: space, shortcut, space.
+    let room = row.width.saturating_sub(4);
+    let taken = row_width(&news);
+    sheet.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
+    let gap = u16::from(taken > 0);
+    let sign = if entry.is_private { text_width(PRIVATE_MARK) + 1 } else { 0 };
+    let room = room.saturating_sub(taken + gap + sign);
+    let named = sheet.text(row.x + 3, row.y, room, &entry.name, style);
+    if entry.is_private {
+        sheet.text(row.x + 4 + named, row.y, text_width(PRIVATE_MARK), PRIVATE_MARK, theme.dim);
+    }
+}
+
+/// The number of mentions, or else of unread messages.
+fn unread_badge(unread: u8, calls: u8, theme: &Theme) -> StyledSpan<'static> {
+    match calls {
+        0 => StyledSpan::new(count(unread), theme.dim),
+        calls => StyledSpan::new(format!("@{}", count(calls)), theme.alert),
+    }
+}
+
+/// 100 stands for 100 or more.
+fn count(lines: u8) -> String {
+    if lines < 100 { lines.to_string() } else { "99+".to_owned() }
+}
+
+/// Draws the quick switcher over the timeline.
+pub fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, jump: &SwitcherView) {
+    let theme = sheet.theme;
+    let most = area.height.saturating_sub(2).min(MATCHES_MAX);
+    let shown = u16::try_from(jump.matches.len()).unwrap_or(u16::MAX).min(most);
+    sheet.clear(Rect { height: area.height.min(shown + 2), ..area });
+
+    let room = area.width.saturating_sub(2);
+    sheet.text(area.x, area.y, 1, "▏", theme.accent);
+    let (text, style) = match jump.typed.as_str() {
+        "" => ("Jump to a room or person", theme.dim),
+        typed => (typed, Style::new()),
+    };
+    sheet.text(area.x + 1, area.y, room, text, style);
+    let cursor = area.x + 1 + text_width(&jump.typed).min(room);
+    sheet.drawn.cursor = Some(Position::new(cursor, area.y));
+
+    let page = usize::from(shown).max(1);
+    let start = jump.at / page * page;
+    let found = jump.matches.iter().enumerate().skip(start).take(page);
+    for ((at, found), y) in found.zip(area.y + 1..area.bottom()) {
+        let (sign, style) =
+            if at == jump.at { ("›", theme.selected) } else { (" ", Style::new()) };
+        sheet
+            .drawn
+            .hits
+            .push((Rect::new(area.x, y, area.width, 1), ClickTarget::SwitcherMatch(at)));
+        sheet.text(area.x, y, 1, sign, theme.accent);
+        let mut left = room;
+        if found.unread > 0 || found.mentions > 0 {
+            let news = [unread_badge(found.unread, found.mentions, theme)];
+            let taken = row_width(&news);
+            left = room.saturating_sub(taken + 1);
+            sheet.put(area.x + 3 + left, y, taken, &news);
+        }
+        sheet.text(area.x + 2, y, left, &found.label, style);
+    }
+    let below = "─".repeat(area.width.into());
+    if area.height > shown + 1 {
+        sheet.text(area.x, area.y + shown + 1, area.width, &below, theme.dim);
+    }
+}

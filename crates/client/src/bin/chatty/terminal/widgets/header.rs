@@ -1,0 +1,148 @@
+//! The top rows: the active conversation, its topic, and the cluster's status. Each server has an
+//! indicator: filled if it is up, ringed if it is the current one, hollow if it is down.
+
+use chatty_view::{ActiveConversation, ConnectionState, ServerStatus, Snapshot};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::conversation_list::PRIVATE_MARK;
+use crate::output::printer::count;
+use crate::terminal::draw::canvas::Canvas;
+use crate::terminal::state::{ClickTarget, format_duration};
+use crate::terminal::theme::Theme;
+use crate::terminal::wrap::{Row, StyledSpan, row_width, rule, text_width, wrap};
+
+/// How long to be disconnected before telling the user. A failover usually takes less.
+const OUTAGE_NOTICE_MS: u64 = 2000;
+
+/// Draws the user's name, the current server and the cluster's status, as far as they fit.
+pub fn draw_cluster(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
+    let theme = sheet.theme;
+    let mut signs = server_indicators(&screen.servers, theme);
+    if let Some(mine) = screen.servers.iter().find(|server| server.is_current) {
+        signs.insert(0, StyledSpan::new(format!("{} ", mine.name), theme.dim));
+    }
+    let taken = row_width(&signs);
+    let gap = 2;
+    let mut x = row.x;
+    if taken + gap + text_width(&screen.me) <= row.width {
+        x += sheet.text(x, row.y, row.width, &screen.me, theme.unread) + gap;
+    }
+    sheet.put(x, row.y, row.right().saturating_sub(x), &signs);
+}
+
+/// An indicator for each server, with the current one first, next to its name. Too many to fit are
+/// shown as a count.
+fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
+    const SIGNS_MAX: usize = 7;
+    if servers.len() > SIGNS_MAX {
+        let up = servers.iter().filter(|server| server.is_up).count();
+        return vec![StyledSpan::new(format!("● {up} of {}", servers.len()), theme.accent)];
+    }
+    let (mine, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_current);
+    let sign = |server: &ServerStatus| match server {
+        ServerStatus { is_current: true, .. } => ("◉", theme.accent),
+        ServerStatus { is_up: true, .. } => ("●", theme.accent),
+        _ => ("○", theme.alert),
+    };
+    let mut row = Vec::new();
+    for server in mine.into_iter().chain(others) {
+        if !row.is_empty() {
+            row.push(StyledSpan::new(" ", Style::new()));
+        }
+        let (sign, style) = sign(server);
+        row.push(StyledSpan::new(sign, style));
+    }
+    row
+}
+
+/// Whether the conversation list is on the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListVisibility {
+    /// It is shown.
+    Visible,
+    /// It doesn't fit, so the header shows the mentions elsewhere and the cluster's status.
+    Hidden,
+}
+
+/// Draws the active conversation's name and topic, with status notes on the right.
+pub fn draw_conversation(
+    sheet: &mut Canvas<'_>,
+    row: Rect,
+    screen: &Snapshot,
+    front: &ActiveConversation,
+    list: ListVisibility,
+) {
+    let theme = sheet.theme;
+    let mut notes: Vec<Row<'_>> = Vec::new();
+    if front.is_private && list == ListVisibility::Visible {
+        notes.push(vec![StyledSpan::new("private", theme.dim)]);
+    }
+    if front.pins > 0 {
+        let pins = count(front.pins.into(), "pin", "pins");
+        notes.push(vec![StyledSpan::new(pins, theme.accent)]);
+    }
+    if list == ListVisibility::Hidden {
+        let others = screen.conversations.iter().filter(|entry| !entry.is_active);
+        let calls: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
+        if calls > 0 {
+            notes.push(vec![StyledSpan::new(format!("@{calls}"), theme.alert)]);
+        }
+        notes.push(server_indicators(&screen.servers, theme));
+    }
+    let mut end = row.right();
+    for note in notes.iter().rev() {
+        let taken = row_width(note);
+        // The name takes priority over the notes.
+        if end.saturating_sub(row.x) < taken + 2 + text_width(&front.name).min(row.width / 2) {
+            break;
+        }
+        end -= taken;
+        sheet.put(end, row.y, taken, note);
+        end -= 2;
+    }
+    let room = end.saturating_sub(row.x);
+    let name = theme.unread.patch(theme.accent);
+    let mut taken = sheet.text(row.x, row.y, room, &front.name, name) + 1;
+    if front.is_private {
+        let left = room.saturating_sub(taken);
+        taken += sheet.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
+    }
+    taken += 1;
+    sheet.text(row.x + taken, row.y, room.saturating_sub(taken), &front.topic, theme.dim);
+}
+
+/// Draws the clickable indicator that there are unread messages above.
+pub fn draw_unread_above(sheet: &mut Canvas<'_>, row: Rect) {
+    let line = rule("unread messages above, Alt-U to jump", row.width);
+    sheet.text(row.x, row.y, row.width, &line, sheet.theme.alert);
+    sheet.drawn.hits.push((row, ClickTarget::FirstUnread));
+}
+
+/// The notice shown while no server answers: for how long, which servers are tried, and why they
+/// fail.
+pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
+    let told = match &screen.connection {
+        ConnectionState::Connecting { elapsed_ms: for_ms, errors: why }
+            if *for_ms >= OUTAGE_NOTICE_MS =>
+        {
+            let since = format!(
+                "No server has answered for {}. Messages are queued.",
+                format_duration(*for_ms)
+            );
+            let mut told = vec![StyledSpan::new(since, theme.unread)];
+            if why.is_empty() && !screen.servers.is_empty() {
+                let names: Vec<_> =
+                    screen.servers.iter().map(|server| server.name.as_str()).collect();
+                told.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
+            }
+            told.extend(why.iter().map(|why| StyledSpan::new(why.clone(), theme.dim)));
+            told
+        }
+        ConnectionState::Closed(why) if !why.is_empty() => {
+            vec![StyledSpan::new(format!("Session ended: {why}"), theme.alert)]
+        }
+        _ => Vec::new(),
+    };
+    told.iter().flat_map(|piece| wrap(std::slice::from_ref(piece), width)).collect()
+}

@@ -1,0 +1,484 @@
+//! The timeline. Names are right-aligned in a column, so that all messages share a left edge. In a
+//! narrow window, names go above the messages. Consecutive messages by one user in the same minute
+//! show the name and time once.
+//!
+//! Entries are laid out from the newest upwards until the rows run out, so a long history costs
+//! nothing. The date is always shown above them, and the top row always names its author.
+
+use std::borrow::Cow;
+
+use chatty_view::text::url_of;
+use chatty_view::{
+    ActiveConversation, Author, DeliveryState, EntryKind, HistoryState, TextSpan, TimelineEntry,
+};
+use jiff::civil::Date;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+
+use crate::terminal::draw::canvas::Canvas;
+use crate::terminal::state::{
+    ClickTarget, Focus, LocalZone, ScrollPosition, Sidebars, UiState, UnreadPosition, day_name,
+};
+use crate::terminal::theme::Theme;
+use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate, wrap, wrap_code};
+
+/// The width of the time, plus two spaces.
+const TIME_WIDTH: u16 = 7;
+/// The gap between names and messages.
+const GAP: u16 = 2;
+/// The indent of a message whose name is above it.
+const INDENT: u16 = 2;
+/// Below this width, names go above the messages.
+const NAME_COLUMN_MIN_WIDTH: u16 = 40;
+/// How long a message can be sending before that is shown. Without the delay, every message would
+/// flicker.
+const SENDING_MS: u64 = 500;
+/// The same delay for a message that a majority of servers doesn't have yet.
+const STORED_MS: u64 = 5000;
+
+/// Draws a conversation's entries from the bottom row upwards.
+pub fn draw(
+    sheet: &mut Canvas<'_>,
+    area: Rect,
+    front: &ActiveConversation,
+    clock_ms: u64,
+    own: &UiState<'_>,
+) {
+    // One row is reserved for the date.
+    let fits = if area.height > 3 { area.height - 1 } else { area.height };
+    sheet.drawn.timeline_rows = fits;
+    let look = TimelineLayout {
+        theme: sheet.theme,
+        zone: own.zone,
+        clock_ms,
+        width: area.width,
+        names: match own.sidebars {
+            Sidebars::Shown => NamePlacement::of(front, area.width),
+            // In selection mode, a message's rows hold only its text.
+            Sidebars::Hidden => NamePlacement::Above,
+        },
+    };
+
+    let mut strips: Vec<(ScrollPosition, ScreenRow<'_>)> = Vec::new();
+    let mut highest = None;
+    let mut lift = usize::from(own.rows_below);
+    'lines: for (at, line) in front.entries.iter().enumerate().rev() {
+        let before = at.checked_sub(1).and_then(|at| front.entries.get(at));
+        let all = look.entry_rows(line, before);
+        let hidden = std::mem::take(&mut lift).min(all.len().saturating_sub(1));
+        for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
+            if strips.len() >= usize::from(fits) {
+                break 'lines;
+            }
+            let lift = u16::try_from(below).unwrap_or(u16::MAX);
+            strips.push((ScrollPosition { line: line.id, rows_below: lift }, strip));
+            highest = Some(line);
+        }
+    }
+    // The date is shown there anyway.
+    strips.pop_if(|(_, strip)| strip.part == RowKind::Day);
+    if let Some((_, strip)) = strips.last_mut()
+        && let Some(line) = highest
+        && strip.part == RowKind::Continuation
+    {
+        strip.parts.extend(look.top_gutter(line));
+    }
+
+    let mut y = area.bottom();
+    for (place, strip) in &strips {
+        y -= 1;
+        let whole = Rect::new(area.x, y, area.width, 1);
+        sheet.drawn.hits.push((whole, ClickTarget::Line(place.line)));
+        for (column, row) in &strip.parts {
+            sheet.put(area.x + column, y, area.width.saturating_sub(*column), row);
+        }
+        if own.focus == Focus::Line(place.line) {
+            sheet.tint(whole, Style::new().add_modifier(Modifier::REVERSED));
+        }
+    }
+    if y > area.y
+        && let Some(above) = look.above(front, highest)
+    {
+        let free = area.width.saturating_sub(text_width(&above)) / 2;
+        sheet.text(area.x + free, y - 1, area.width - free, &above, sheet.theme.dim);
+    }
+
+    let whole = strips.iter().find(|(place, _)| place.rows_below == 0);
+    sheet.drawn.lowest = whole.map(|(place, _)| place.line);
+    sheet.drawn.highest = highest.map(|line| line.id);
+    sheet.drawn.unread = unread_position(front, highest);
+    sheet.drawn.rows = strips.iter().rev().map(|(place, _)| *place).collect();
+}
+
+/// Where the unread entries start, relative to the top entry on the screen.
+fn unread_position(front: &ActiveConversation, highest: Option<&TimelineEntry>) -> UnreadPosition {
+    if front.has_unread_above {
+        return UnreadPosition::Above;
+    }
+    let at = |line: &TimelineEntry| front.entries.iter().position(|other| other.id == line.id);
+    let first = front.entries.iter().find(|line| line.is_first_unread);
+    match (first, highest) {
+        (Some(first), Some(highest)) if at(first) < at(highest) => UnreadPosition::Above,
+        (Some(first), Some(_)) => UnreadPosition::Here(first.id),
+        _ => UnreadPosition::Nowhere,
+    }
+}
+
+/// Where names are placed.
+#[derive(Clone, Copy)]
+enum NamePlacement {
+    /// In a column of this width.
+    Beside(u16),
+    Above,
+}
+
+impl NamePlacement {
+    /// The column fits the longest name, rounded up to a multiple of four, so that the text rarely
+    /// shifts during scrolling.
+    fn of(front: &ActiveConversation, width: u16) -> Self {
+        if width < NAME_COLUMN_MIN_WIDTH {
+            return Self::Above;
+        }
+        let names = front.entries.iter().filter_map(|line| line.author.as_ref());
+        let longest = names.map(|who| text_width(&who.nick)).max().unwrap_or_default().min(width);
+        let most = (width / 20 * 4).min(16);
+        Self::Beside(longest.next_multiple_of(4).clamp(4, most))
+    }
+}
+
+/// A row on the screen: spans with their start columns.
+struct ScreenRow<'a> {
+    part: RowKind,
+    parts: Vec<(u16, Row<'a>)>,
+}
+
+/// Which part of an entry a row shows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RowKind {
+    /// The date separator above it.
+    Day,
+    /// The first row, with its name and time, or a row that needs no name.
+    First,
+    /// A row without the author's name.
+    Continuation,
+}
+
+/// Everything that determines how an entry is laid out.
+struct TimelineLayout<'t> {
+    theme: &'t Theme,
+    zone: &'t LocalZone,
+    clock_ms: u64,
+    width: u16,
+    names: NamePlacement,
+}
+
+impl TimelineLayout<'_> {
+    /// The rows of an entry, including any separators above it.
+    fn entry_rows<'l>(
+        &self,
+        line: &'l TimelineEntry,
+        before: Option<&TimelineEntry>,
+    ) -> Vec<ScreenRow<'l>> {
+        let mut strips = Vec::new();
+        let days = (before.and_then(|before| self.day(before)), self.day(line));
+        let mut before = before;
+        if let (Some(last), Some(day)) = days
+            && last != day
+        {
+            strips.push(self.day_separator(day));
+            before = None;
+        }
+        if line.is_first_unread {
+            strips.push(self.unread_separator());
+            before = None;
+        }
+        match line.kind {
+            EntryKind::Event => strips.extend(self.event_rows(line)),
+            _ => strips.extend(
+                self.message_rows(line, before.filter(|before| has_same_author(before, line))),
+            ),
+        }
+        strips
+    }
+
+    /// The rows of a message, an emote or a local notice. `before` is the directly preceding
+    /// message by the same author.
+    fn message_rows<'l>(
+        &self,
+        line: &'l TimelineEntry,
+        before: Option<&TimelineEntry>,
+    ) -> Vec<ScreenRow<'l>> {
+        let soft = self.theme.dim;
+        let who = line.author.as_ref();
+        let time = self
+            .time(line)
+            .filter(|time| before.and_then(|line| self.time(line)).as_ref() != Some(time));
+        let (sign, lead) = match line.kind {
+            EntryKind::Emote | EntryKind::Notice => {
+                let sign = if line.kind == EntryKind::Emote { "*" } else { "-" };
+                (
+                    Some(StyledSpan::new(sign, soft)),
+                    who.map(|who| self.author_span(who, self.width)),
+                )
+            }
+            EntryKind::Info => (Some(StyledSpan::new("·", soft)), None),
+            EntryKind::Error => (Some(StyledSpan::new("!", self.theme.alert)), None),
+            _ => (None, None),
+        };
+        let between = if line.kind == EntryKind::Notice { ": " } else { " " };
+        let lead: Row<'l> = lead
+            .into_iter()
+            .flat_map(|name| [name, StyledSpan::new(between, Style::new())])
+            .collect();
+        let state = self.delivery_note(line);
+        let is_named = line.kind == EntryKind::Message && before.is_none();
+        let part = if line.kind == EntryKind::Message && !is_named {
+            RowKind::Continuation
+        } else {
+            RowKind::First
+        };
+        match self.names {
+            NamePlacement::Beside(names) => {
+                let name = who.filter(|_| is_named).map(|who| self.author_span(who, names));
+                let column = TIME_WIDTH + names + GAP;
+                let rows = self.text(lead, line, state.into_iter().collect(), self.width - column);
+                stacked(part, self.gutter(names, time, sign.or(name)), column, rows)
+            }
+            NamePlacement::Above => {
+                let mut time: Row<'l> =
+                    time.map(|time| StyledSpan::new(time, soft)).into_iter().collect();
+                let mut strips = Vec::new();
+                if let Some(who) = who.filter(|_| is_named) {
+                    let mut above =
+                        vec![self.author_span(who, self.width / 2), StyledSpan::new("  ", soft)];
+                    above.append(&mut time);
+                    strips.push(ScreenRow { part: RowKind::First, parts: vec![(0, above)] });
+                }
+                time.extend(state);
+                let rows = self.text(lead, line, time, self.width.saturating_sub(INDENT));
+                let sign = sign.map(|sign| (0, vec![sign])).into_iter().collect();
+                strips.extend(stacked(part, sign, INDENT, rows));
+                strips
+            }
+        }
+    }
+
+    /// The rows of an event. The actor's name goes in the name column, and the text continues from
+    /// there.
+    fn event_rows<'l>(&self, line: &'l TimelineEntry) -> Vec<ScreenRow<'l>> {
+        let soft = self.theme.dim;
+        let mut text: Row<'l> =
+            line.text.iter().flat_map(|span| self.styled_spans(span, soft)).collect();
+        let NamePlacement::Beside(names) = self.names else {
+            let rows = wrap(&text, self.width.saturating_sub(INDENT));
+            return stacked(RowKind::First, Vec::new(), INDENT, rows);
+        };
+        let mut beside = Vec::new();
+        if let Some(who) = &line.author
+            && let Some(first) = text.first_mut()
+            && let Some(rest) = first.text.strip_prefix(who.nick.as_str())
+            && rest.starts_with(' ')
+        {
+            let rest = rest.trim_start().to_owned();
+            first.text = Cow::Owned(rest);
+            let name = StyledSpan::new(truncate(&who.nick, names), soft)
+                .clickable(ClickTarget::Person(who.account));
+            beside = self.gutter(names, None, Some(name));
+        }
+        let column = TIME_WIDTH + names + 1;
+        stacked(RowKind::First, beside, column, wrap(&text, self.width - column))
+    }
+
+    /// Wraps `lead`, the message and `tail` into rows. Code blocks are indented and keep their
+    /// formatting.
+    fn text<'l>(
+        &self,
+        lead: Row<'l>,
+        line: &'l TimelineEntry,
+        tail: Row<'l>,
+        room: u16,
+    ) -> Vec<Row<'l>> {
+        let style =
+            if line.delivery == DeliveryState::Sending { self.theme.dim } else { Style::new() };
+        let (mut rows, mut flow): (Vec<Row<'l>>, _) = (Vec::new(), lead);
+        for span in &line.text {
+            match span {
+                TextSpan::CodeBlock(code) => {
+                    if has_text(&flow) {
+                        rows.extend(wrap(&flow, room));
+                    }
+                    flow.clear();
+                    let code = wrap_code(code.trim_end_matches('\n'), room.saturating_sub(INDENT));
+                    let indented = |row: String| {
+                        vec![StyledSpan::new("  ", style), StyledSpan::new(row, style)]
+                    };
+                    rows.extend(code.into_iter().map(indented));
+                }
+                // The line break after a code block belongs to its closing fence.
+                TextSpan::Text(text) if flow.is_empty() && !rows.is_empty() => {
+                    flow.push(StyledSpan::new(text.trim_start_matches('\n'), style));
+                }
+                span => flow.extend(self.styled_spans(span, style)),
+            }
+        }
+        for piece in tail {
+            if has_text(&flow) {
+                flow.push(StyledSpan::new("  ", style));
+            }
+            flow.push(piece);
+        }
+        if has_text(&flow) || rows.is_empty() {
+            rows.extend(wrap(&flow, room));
+        }
+        rows
+    }
+
+    /// Styles one span of a message.
+    fn styled_spans<'l>(&self, span: &'l TextSpan, style: Style) -> Row<'l> {
+        let theme = self.theme;
+        match span {
+            TextSpan::Link(link) => {
+                vec![
+                    StyledSpan::new(link, style.patch(theme.link))
+                        .clickable(ClickTarget::Link(url_of(link))),
+                ]
+            }
+            TextSpan::Mention(name) => {
+                vec![StyledSpan::new(name, style.patch(theme.name(name.trim_start_matches('@'))))]
+            }
+            TextSpan::Highlight(name) => vec![StyledSpan::new(name, style.patch(theme.alert))],
+            // Without colours, only the backticks distinguish code from the surrounding text.
+            TextSpan::Code(code) => {
+                let mark = StyledSpan::new("`", theme.dim);
+                vec![mark.clone(), StyledSpan::new(code, style), mark]
+            }
+            other => vec![StyledSpan::new(other.as_str(), style)],
+        }
+    }
+
+    /// The status note of a message that is not replicated yet.
+    fn delivery_note(&self, line: &TimelineEntry) -> Option<StyledSpan<'static>> {
+        let is_due = |patience: u64| {
+            let is_known = line.time_ms > 0 && self.clock_ms > 0;
+            !is_known || self.clock_ms.saturating_sub(line.time_ms) >= patience
+        };
+        let because = |what: &str, why: &str| {
+            if why.is_empty() { what.to_owned() } else { format!("{what}: {why}") }
+        };
+        let (soft, call) = (self.theme.dim, self.theme.alert);
+        match &line.delivery {
+            DeliveryState::Sending => is_due(SENDING_MS).then(|| StyledSpan::new("sending", soft)),
+            DeliveryState::Stored => {
+                is_due(STORED_MS).then(|| StyledSpan::new("on one server only", soft))
+            }
+            DeliveryState::Rejected(why) => Some(StyledSpan::new(because("not sent", why), call)),
+            DeliveryState::Unconfirmed(why) => {
+                Some(StyledSpan::new(because("possibly not sent", why), call))
+            }
+            _ => None,
+        }
+    }
+
+    fn author_span(&self, who: &Author, room: u16) -> StyledSpan<'static> {
+        let name = StyledSpan::new(truncate(&who.nick, room), self.theme.author(&who.nick));
+        name.clickable(ClickTarget::Person(who.account))
+    }
+
+    /// The time and name to the left of a message.
+    fn gutter(
+        &self,
+        names: u16,
+        time: Option<String>,
+        name: Option<StyledSpan<'static>>,
+    ) -> Vec<(u16, Row<'static>)> {
+        let time = time.map(|time| (0, vec![StyledSpan::new(time, self.theme.dim)]));
+        let name = name.map(|name| {
+            let free = names.saturating_sub(text_width(&name.text));
+            (TIME_WIDTH + free, vec![name])
+        });
+        time.into_iter().chain(name).collect()
+    }
+
+    /// The time and name for the top row, whose entry may start off screen.
+    fn top_gutter(&self, line: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
+        match (self.names, &line.author, line.kind) {
+            (NamePlacement::Beside(names), Some(who), EntryKind::Message) => {
+                self.gutter(names, self.time(line), Some(self.author_span(who, names)))
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The entry's time, if it is known and relevant.
+    fn time(&self, line: &TimelineEntry) -> Option<String> {
+        let matters =
+            matches!(line.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
+                && line.time_ms > 0;
+        matters.then(|| self.zone.minute(line.time_ms))
+    }
+
+    /// The entry's date, or today if its time is not known yet.
+    fn day(&self, line: &TimelineEntry) -> Option<Date> {
+        let known = if line.time_ms > 0 { line.time_ms } else { self.clock_ms };
+        (known > 0).then(|| self.zone.day(known))
+    }
+
+    fn day_name(&self, day: Date) -> String {
+        day_name(day, (self.clock_ms > 0).then(|| self.zone.day(self.clock_ms)))
+    }
+
+    fn day_separator(&self, day: Date) -> ScreenRow<'static> {
+        let name = self.day_name(day);
+        let free = self.width.saturating_sub(text_width(&name)) / 2;
+        ScreenRow {
+            part: RowKind::Day,
+            parts: vec![(free, vec![StyledSpan::new(name, self.theme.dim)])],
+        }
+    }
+
+    fn unread_separator(&self) -> ScreenRow<'static> {
+        let line = StyledSpan::new(rule("new", self.width), self.theme.alert);
+        ScreenRow { part: RowKind::First, parts: vec![(0, vec![line])] }
+    }
+
+    /// The caption above the top entry: its date, and the state of the older history.
+    fn above(&self, front: &ActiveConversation, highest: Option<&TimelineEntry>) -> Option<String> {
+        let is_first = highest.map(|line| line.id) == front.entries.first().map(|line| line.id);
+        let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
+        let before = match front.history {
+            HistoryState::Loading if is_first => Some("loading older messages"),
+            HistoryState::Complete if is_first && highest.is_none() => Some("no messages yet"),
+            HistoryState::Complete if is_first => Some("start of conversation"),
+            _ => None,
+        };
+        match (day, before) {
+            (Some(day), Some(before)) => Some(format!("{day}, {before}")),
+            (day, before) => day.or(before.map(str::to_owned)),
+        }
+    }
+}
+
+/// Places rows of text at a column, with `beside` to the left of the first.
+fn stacked<'l>(
+    part: RowKind,
+    mut beside: Vec<(u16, Row<'l>)>,
+    column: u16,
+    rows: Vec<Row<'l>>,
+) -> Vec<ScreenRow<'l>> {
+    let mut part = part;
+    let strip = |row| {
+        let mut parts = std::mem::take(&mut beside);
+        parts.push((column, row));
+        ScreenRow { part: std::mem::replace(&mut part, RowKind::Continuation), parts }
+    };
+    rows.into_iter().map(strip).collect()
+}
+
+fn has_same_author(before: &TimelineEntry, line: &TimelineEntry) -> bool {
+    let who = |line: &TimelineEntry| line.author.as_ref().map(|who| who.account);
+    before.kind == EntryKind::Message && line.kind == EntryKind::Message && who(before) == who(line)
+}
+
+fn has_text(row: &[StyledSpan<'_>]) -> bool {
+    row.iter().any(|piece| !piece.text.trim().is_empty())
+}

@@ -1,0 +1,160 @@
+//! Cluster administration: ownership, invitations and accounts.
+
+use chatty_core::chat::features::admin::appoint::Appoint;
+use chatty_core::chat::features::admin::census::{
+    CensusPage, GetCensus, LIST_ENTRIES_MAX, Place, Resident,
+};
+use chatty_core::chat::features::admin::free_name::FreeName;
+use chatty_core::chat::features::admin::owner::ClaimOwnership;
+use chatty_core::chat::features::admin::suspend::{Suspend, Term};
+use chatty_core::chat::features::invite::{InvitationIs, UseInvitation};
+use chatty_core::client::{Answer, Ask, Failure};
+use chatty_core::event::Rank;
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::RoomOpened;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::strings::name::fold;
+
+use super::names::check_room_ref;
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// Claims ownership of the cluster with an unused link. Without an account, start with
+    /// [`Self::start_invited`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn own(&self, secret: Secret) -> Result<(), Failure> {
+        self.ask_feature(ClaimOwnership { secret }).await.map(drop)
+    }
+
+    /// Creates links that admit up to `people` users to the cluster, and to a room if one is given.
+    /// They expire at `until_ms`, in Unix milliseconds.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn invite(
+        &self,
+        room: Option<&str>,
+        until_ms: u64,
+        people: u32,
+    ) -> Result<InvitationIs, Failure> {
+        let created = self.create_invitation(room, until_ms, people).await?;
+        Ok(InvitationIs { secret: created.secret, links: created.links })
+    }
+
+    /// Accepts an invitation. Returns its room, if it has one. Without an account, start with
+    /// [`Self::start_invited`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn accept(&self, secret: Secret) -> Result<Option<RoomOpened>, Failure> {
+        match self.ask_feature(UseInvitation { secret }).await? {
+            Answer::Opened(opened) => Ok(Some(opened)),
+            _ => Ok(None),
+        }
+    }
+
+    /// Lists all accounts. Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn people_of_cluster(&self) -> Result<Vec<Resident>, Failure> {
+        let first = GetCensus::People(AccountId::new(0));
+        let behind = |last: &Resident| GetCensus::People(last.account);
+        self.fetch_all_pages(first, |told| told.people, behind).await
+    }
+
+    /// Lists all rooms. Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn rooms_of_cluster(&self) -> Result<Vec<Place>, Failure> {
+        let first = GetCensus::Rooms(RoomId::new(0));
+        let behind = |last: &Place| GetCensus::Rooms(last.room);
+        self.fetch_all_pages(first, |told| told.rooms, behind).await
+    }
+
+    /// Fetches a paginated list. `read` extracts the entries of one page, and `behind` builds the
+    /// request for the next.
+    async fn fetch_all_pages<T>(
+        &self,
+        first: GetCensus,
+        read: fn(CensusPage) -> Vec<T>,
+        behind: fn(&T) -> GetCensus,
+    ) -> Result<Vec<T>, Failure> {
+        let (mut all, mut ask) = (Vec::<T>::new(), first);
+        loop {
+            let told: Vec<CensusPage> = self.query_updates(ask).await?;
+            let before = all.len();
+            all.extend(told.into_iter().flat_map(read));
+            match all.last() {
+                Some(last) if all.len() - before >= LIST_ENTRIES_MAX => ask = behind(last),
+                _ => return Ok(all),
+            }
+        }
+    }
+
+    /// Suspends a user or lifts a suspension. Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn suspend(&self, nick: &str, term: Term, reason: &str) -> Result<(), Failure> {
+        let (account, reason) = (self.account_of(nick).await?, reason.to_owned());
+        self.ask_feature(Suspend { account, term, reason }).await.map(drop)
+    }
+
+    /// Releases the name of an offline guest. Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn free_name(&self, nick: &str) -> Result<(), Failure> {
+        let account = self.account_of(nick).await?;
+        self.ask_feature(FreeName { account }).await.map(drop)
+    }
+
+    /// Assigns a role in a room that has no moderators left, or in the cluster: see [`Appoint`].
+    /// Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn appoint(&self, room: Option<&str>, nick: &str, rank: Rank) -> Result<(), Failure> {
+        let room = match room {
+            Some(room) => self.any_room(room).await?,
+            None => RoomId::cluster(),
+        };
+        let account = self.account_of(nick).await?;
+        self.ask_feature(Appoint { room, account, rank }).await.map(drop)
+    }
+
+    /// Finds a room by name in the owner's list of all rooms. Returns `None` for anyone but the
+    /// owner.
+    pub async fn room_of_cluster(&self, name: &str) -> Option<Place> {
+        self.find_in_all_rooms(name).await.ok().flatten()
+    }
+
+    /// Resolves a room name, even if the room is hidden from the owner. There may be nobody left to
+    /// admit them.
+    async fn any_room(&self, name: &str) -> Result<RoomId, Failure> {
+        check_room_ref(name)?;
+        match self.find_in_all_rooms(name).await? {
+            Some(place) => Ok(place.room),
+            None => self.room_id(name).await,
+        }
+    }
+
+    async fn find_in_all_rooms(&self, name: &str) -> Result<Option<Place>, Failure> {
+        let rooms = self.rooms_of_cluster().await?;
+        Ok(rooms.into_iter().find(|room| fold(&room.name) == fold(name)))
+    }
+
+    /// Resolves a name to an account. The name may include a disambiguating suffix.
+    pub(super) async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
+        match self.ask(Ask::Who { room: format!("@{nick}") }).await? {
+            Answer::Who(who) => {
+                who.people.first().map(|who| who.account).ok_or_else(unexpected_answer)
+            }
+            _ => Err(unexpected_answer()),
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Session setup: the account, the first server, and the outbox that an earlier session left.
+
+use std::time::Duration;
+
+use chatty_core::client::{Config, Failure, Roam, Timing};
+use chatty_core::session::{Direct, check_nick};
+use chatty_net::Trust;
+use ring::rand::{SecureRandom as _, SystemRandom};
+
+use super::stored_account::Account;
+use crate::cluster::Cluster;
+use crate::identity::{IdentityAt, IdentityError};
+use crate::outbox::{OutboxAt, OutboxError, OutboxFile};
+
+/// How to attach.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Options {
+    /// Selects the account in the state folder, and names a new account. An existing one keeps its
+    /// name: see [`Chat::nick`](super::Chat::nick). With [`IdentityAt::File`] the account takes
+    /// this name. Defaults to `$CHATTY_NICK`, then the login name.
+    pub nick: Option<String>,
+    /// Where the account is stored.
+    pub identity: IdentityAt,
+    /// Which server to try first.
+    pub start: Start,
+    /// Where sent messages are stored until they are replicated.
+    pub outbox: OutboxAt,
+    /// Whether this program shows direct messages.
+    pub direct: Direct,
+    /// The timeout of a call, including failovers.
+    pub patience: Duration,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            nick: None,
+            identity: IdentityAt::StateFolder,
+            start: Start::Anywhere,
+            outbox: OutboxAt::Nowhere,
+            direct: Direct::Ignore,
+            patience: Duration::from_secs(10),
+        }
+    }
+}
+
+/// Which server to try first.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub enum Start {
+    /// Any server.
+    #[default]
+    Anywhere,
+    /// The server with this name or address, then any other if it fails.
+    At(String),
+    /// Only the server with this name or address.
+    Only(String),
+}
+
+/// Why a session could not be started.
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectError {
+    /// The requested server is unknown.
+    #[error(transparent)]
+    Cluster(#[from] crate::cluster::ClusterError),
+    /// The account cannot be read or saved.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    /// The outbox cannot be used.
+    #[error(transparent)]
+    Outbox(#[from] OutboxError),
+    /// The nick is invalid.
+    #[error("{0}")]
+    Nick(String),
+    /// The network cannot be used.
+    #[error("{0}")]
+    Network(String),
+    /// A server refused the session permanently.
+    #[error("{0}")]
+    Refused(Failure),
+    /// No server answered.
+    #[error("no server of the cluster answers{0}")]
+    NoServer(String),
+}
+
+/// Everything needed to start a session.
+pub(crate) struct Prepared {
+    pub(crate) trust: Trust,
+    pub(crate) account: Account,
+    pub(crate) config: Config,
+    pub(crate) outbox: Option<OutboxFile>,
+}
+
+/// Finds the account and its outbox, and builds the client's configuration.
+pub(crate) async fn prepare(
+    cluster: &Cluster,
+    options: &Options,
+) -> Result<Prepared, ConnectError> {
+    let trust =
+        Trust::pinned(cluster.authority).map_err(|e| ConnectError::Network(e.to_string()))?;
+    if let Some(nick) = &options.nick {
+        check_nick(nick).map_err(ConnectError::Nick)?;
+    }
+    let roam = match &options.start {
+        Start::Anywhere => Roam::Anywhere,
+        Start::At(server) => Roam::First(cluster.address_of(server)?),
+        Start::Only(server) => Roam::Only(cluster.address_of(server)?),
+    };
+    let mut account = Account::find(cluster, options).await?;
+    let timing = Timing {
+        patience: options.patience,
+        // With only one server to wait for, retry more often.
+        backoff_max: match &roam {
+            Roam::Only(_) => Duration::from_millis(500),
+            Roam::Anywhere | Roam::First(_) => Timing::default().backoff_max,
+        },
+        ..Timing::default()
+    };
+    let outbox = open_outbox(cluster, &options.outbox, &account)?;
+    let journal = outbox.as_ref().map(|outbox| outbox.journal().clone());
+    let config = Config {
+        servers: cluster.servers.clone(),
+        seeds: cluster.seeds.clone(),
+        roam,
+        token: account.token.clone(),
+        nick: account.requested_nick.take(),
+        direct: options.direct,
+        timing,
+        journal,
+        ..Config::default()
+    };
+    Ok(Prepared { trust, account, config, outbox })
+}
+
+fn open_outbox(
+    cluster: &Cluster,
+    at: &OutboxAt,
+    account: &Account,
+) -> Result<Option<OutboxFile>, OutboxError> {
+    let owner = account.owner();
+    match at {
+        OutboxAt::Nowhere => Ok(None),
+        OutboxAt::File(file) => OutboxFile::open_for(file, cluster, &owner).map(Some),
+        OutboxAt::BesideIdentity => {
+            let Some(path) = account.outbox_path() else { return Ok(None) };
+            match OutboxFile::open_for(&path, cluster, &owner) {
+                Err(OutboxError::Busy { .. }) => Ok(None),
+                opened => opened.map(Some),
+            }
+        }
+    }
+}
+
+/// A seed for [`crate::driver::Driver::new`].
+///
+/// # Errors
+/// [`ConnectError::Network`] if the system's random number generator fails.
+pub fn seed() -> Result<u64, ConnectError> {
+    let mut bytes = [0; 8];
+    match SystemRandom::new().fill(&mut bytes) {
+        Ok(()) => Ok(u64::from_be_bytes(bytes)),
+        Err(_) => Err(ConnectError::Network("the system's random number generator failed".into())),
+    }
+}

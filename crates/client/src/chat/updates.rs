@@ -1,0 +1,29 @@
+//! Requests that are answered with updates: see [`Tell`].
+
+use chatty_core::chat::features::{Feature, Tell};
+use chatty_core::client::Failure;
+use tokio::sync::oneshot;
+
+use super::Chat;
+use super::task::Call;
+use crate::driver::Driver;
+
+impl Chat {
+    /// Sends a feature request and returns the updates that arrived before it completed.
+    pub(super) async fn query_updates<F, T>(&self, feature: F) -> Result<Vec<T>, Failure>
+    where
+        F: Feature + Send + 'static,
+        T: Tell + Send + 'static,
+    {
+        let (reply, answer) = oneshot::channel();
+        let ticket = self.ticket();
+        let ask = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
+        let done = Box::new(move |driver: &mut Driver, failure: Option<Failure>| {
+            let told = driver.take_told::<T>();
+            // The caller may have given up.
+            let _ = reply.send(failure.map_or(Ok(told), Err));
+        });
+        self.calls.send(Call::Query { ticket, ask, done }).await.map_err(|_| Failure::Ended)?;
+        answer.await.unwrap_or(Err(Failure::Ended))
+    }
+}

@@ -1,0 +1,165 @@
+//! One-off queries to a single server that need no account: its view of the cluster, or the health
+//! of its disk. A server answers these even while it accepts no clients. A query is retried if the
+//! server is busy.
+
+use std::time::Duration;
+
+use bytes::{BufMut as _, BytesMut};
+use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_core::chat::features::invite::UseInvitation;
+use chatty_core::id::RequestId;
+use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
+use chatty_core::types::secret::Secret;
+use chatty_core::wire::{DecodeError, Wire as _};
+use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
+use tokio::task::JoinSet;
+
+use crate::cluster::Cluster;
+
+/// How long a name check waits to connect, and then for its answer. A user who is offline waits this long to start.
+const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
+
+/// Returns the cluster status as seen by the server at host:port.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<Status, String> {
+    let mut whole: Option<Status> = None;
+    let request = Request::Status(Plain { request: RequestId(1) });
+    ask(cluster, addr, limit, &[request], |item| {
+        let Item::Status(mut part) = item else { return None };
+        let more = part.more;
+        if let Some(before) = whole.take() {
+            part.rooms.splice(..0, before.rooms);
+        }
+        if more {
+            whole = Some(part);
+            return None;
+        }
+        Some(part)
+    })
+    .await
+}
+
+/// Makes the server at host:port reread and verify everything on its disk. Until it finishes,
+/// `progress` is called periodically with the number of events read, and then with the same number
+/// while the events are looked up in their rooms. `limit` is the timeout for each progress report.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn verify(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+    mut progress: impl FnMut(u64),
+) -> Result<Verified, String> {
+    let request = Request::Verify(Plain { request: RequestId(1) });
+    ask(cluster, addr, limit, &[request], |item| {
+        let Item::Verified(verified) = item else { return None };
+        if verified.done {
+            return Some(verified);
+        }
+        progress(verified.events);
+        None
+    })
+    .await
+}
+
+/// Whether an account has this name, according to the first server that knows. `false` if none answers in time.
+pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&Secret>) -> bool {
+    let show =
+        |secret: &Secret| UseInvitation { secret: secret.clone() }.before_attach(RequestId(1));
+    let check = CheckName { name: name.to_owned() }.before_attach(RequestId(2));
+    let requests: Vec<Request> = link.map(show).into_iter().chain([check]).collect();
+    let mut answers = JoinSet::new();
+    for addr in cluster.servers.iter().map(|server| &server.addr).chain(&cluster.seeds) {
+        let (cluster, addr, requests) = (cluster.clone(), addr.clone(), requests.clone());
+        answers.spawn(async move {
+            let done = |item| matches!(item, Item::Done(_)).then_some(());
+            ask(&cluster, &addr, NAME_CHECK_LIMIT, &requests, done).await
+        });
+    }
+    while let Some(answer) = answers.join_next().await {
+        match answer {
+            Ok(Ok(())) => return false,
+            Ok(Err(reason)) if reason == NAME_IN_USE => return true,
+            _ => {}
+        }
+    }
+    false
+}
+
+async fn ask<T>(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+    requests: &[Request],
+    take: impl FnMut(Item) -> Option<T>,
+) -> Result<T, String> {
+    let endpoint = Endpoint::client().map_err(|error| error.to_string())?;
+    let trust = Trust::pinned(cluster.authority).map_err(|error| error.to_string())?;
+    let answer = query_at(&endpoint, &trust, addr, limit, requests, take).await;
+    endpoint.close("");
+    // A server that misses the close frame times out instead.
+    let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
+    answer
+}
+
+async fn query_at<T>(
+    endpoint: &Endpoint,
+    trust: &Trust,
+    addr: &str,
+    limit: Duration,
+    requests: &[Request],
+    mut take: impl FnMut(Item) -> Option<T>,
+) -> Result<T, String> {
+    let late = |_| format!("no answer in {} s", limit.as_secs_f64());
+    let began = tokio::time::Instant::now();
+    let push = |writer: &mut FrameWriter<_>| {
+        requests.iter().try_for_each(|request| {
+            let mut body = Vec::new();
+            request.encode_body(&mut body);
+            let put = |to: &mut BytesMut| to.put_slice(&body);
+            writer.push(request.kind(), put).map_err(|error| error.to_string())
+        })
+    };
+    let greet = async {
+        let dialled = endpoint.dial_name(addr, trust, limit).await;
+        let (_, connection) = dialled.map_err(|error| error.to_string())?;
+        let (send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
+        let mut writer = FrameWriter::new(send);
+        push(&mut writer)?;
+        writer.flush().await.map_err(|error| error.to_string())?;
+        // Dropping the writer would end the session.
+        Ok::<_, String>((connection, writer, FrameReader::new(receive)))
+    };
+    let greeted = tokio::time::timeout(limit, greet).await.map_err(late)?;
+    let (_connection, mut writer, mut reader) = greeted?;
+    loop {
+        let frame = tokio::time::timeout(limit, reader.next()).await.map_err(late)?;
+        let frame =
+            frame.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
+        match Item::decode(frame.kind, &frame.body) {
+            Ok(Item::Refused(refused)) => {
+                let wait = retry_delay(&refused).filter(|wait| began.elapsed() + *wait < limit);
+                let Some(wait) = wait else { return Err(refused.reason) };
+                tokio::time::sleep(wait).await;
+                push(&mut writer)?;
+                let flushed = tokio::time::timeout(limit, writer.flush()).await.map_err(late)?;
+                flushed.map_err(|error| error.to_string())?;
+            }
+            Ok(item) => {
+                if let Some(answer) = take(item) {
+                    return Ok(answer);
+                }
+            }
+            Err(DecodeError::Unknown(_)) => {}
+            Err(error @ DecodeError::Malformed(_)) => return Err(error.to_string()),
+        }
+    }
+}
+
+/// How long to wait before retrying a refused query, if it can be retried.
+fn retry_delay(refused: &Refused) -> Option<Duration> {
+    (refused.code == Code::Busy).then(|| Duration::from_millis(refused.retry_ms.into()))
+}

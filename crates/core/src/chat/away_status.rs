@@ -1,0 +1,199 @@
+//! Away status, broadcast to all servers and never persisted.
+//!
+//! The status belongs to the account. The latest one wins, whichever server received it, and lasts
+//! until the account has no sessions. Each server sends new links the statuses that it received
+//! from clients, including returns, which a disconnected server would have missed. A new link can
+//! also deliver stale events, so each has a timestamp.
+
+use super::Chat;
+use super::account_cache::AccountCache;
+use crate::chat::features::members::away::AWAY_BYTES_MAX;
+use crate::node::Node;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Now;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of this [`RawEphemeral`]. Its payload is `(u64, Option<String>)`: the start in Unix
+/// milliseconds and the reason, or `None` if the user is back.
+pub(crate) const AWAY_EVENT: u16 = 2;
+
+/// The away status of each account.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct AwayStatuses(AccountCache<AwayStatus>);
+
+/// An account's latest status.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct AwayStatus {
+    /// `None` if the user is back.
+    reason: Option<String>,
+    source: StatusSource,
+}
+
+/// Which server received a status from the client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum StatusSource {
+    Local,
+    Remote,
+}
+
+impl AwayStatuses {
+    /// Since when a user is away, and why.
+    pub(crate) fn of(&self, account: AccountId) -> Option<(u64, &str)> {
+        let (since_ms, said) = self.0.get(account)?;
+        Some((since_ms, said.reason.as_deref()?))
+    }
+
+    /// The events to send to a new link.
+    pub(crate) fn events_for_new_link(&self) -> Vec<RawEphemeral> {
+        let ours = self.0.iter().filter(|(_, _, said)| said.source == StatusSource::Local);
+        ours.map(|(account, since_ms, said)| away_event(account, since_ms, said.reason.as_deref()))
+            .collect()
+    }
+
+    /// Records a local client's status. Returns the event for the other servers if anything
+    /// changed.
+    pub(crate) fn set_local(
+        &mut self,
+        now_ms: u64,
+        account: AccountId,
+        why: Option<String>,
+    ) -> Option<RawEphemeral> {
+        if self.of(account).is_none() && why.is_none() {
+            return None;
+        }
+        let since_ms = match self.0.get(account) {
+            // A status repeated after a failover keeps its original start time.
+            Some((since_ms, said)) if said.reason == why => since_ms,
+            // This must supersede the previous status even if that server's clock is ahead.
+            Some((since_ms, _)) => now_ms.max(since_ms.saturating_add(1)),
+            None => now_ms,
+        };
+        let word = away_event(account, since_ms, why.as_deref());
+        self.0.set(account, since_ms, AwayStatus { reason: why, source: StatusSource::Local });
+        Some(word)
+    }
+
+    /// Records a status that another server received.
+    pub(crate) fn set_remote(
+        &mut self,
+        account: AccountId,
+        (since_ms, why): (u64, Option<String>),
+    ) {
+        let held = self.0.get(account).map(|(held_ms, said)| (held_ms, &said.reason));
+        let is_news = held.is_none_or(|held| held < (since_ms, &why));
+        if is_news && why.as_ref().is_none_or(|why| why.len() <= AWAY_BYTES_MAX) {
+            self.0.set(account, since_ms, AwayStatus { reason: why, source: StatusSource::Remote });
+        }
+    }
+
+    /// Forgets an account that has no sessions left.
+    pub(crate) fn forget(&mut self, account: AccountId) {
+        self.0.forget(account);
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        self.0.assert_invariants();
+    }
+}
+
+fn away_event(account: AccountId, since_ms: u64, why: Option<&str>) -> RawEphemeral {
+    let what = crate::types::to_bytes(&(since_ms, why));
+    RawEphemeral { account, room: RoomId::new(0), number: AWAY_EVENT, what }
+}
+
+impl Chat {
+    /// Handles a status change from a local client.
+    pub(crate) fn set_away(&mut self, now: Now, account: AccountId, why: Option<String>) {
+        if let Some(word) = self.away_statuses.set_local(now.wall_ms, account, why) {
+            self.ephemeral_outbox.push(word);
+            self.sessions.subscriptions.account_changed(account);
+        }
+    }
+
+    /// Handles a status change from another server's client.
+    pub(crate) fn on_remote_away(
+        &mut self,
+        _node: &Node,
+        account: AccountId,
+        word: (u64, Option<String>),
+    ) {
+        // Presence is sent first, so a status for an absent user is late, and no disconnect would
+        // ever clear it.
+        if self.presence.is_attached(account) {
+            self.away_statuses.set_remote(account, word);
+            self.sessions.subscriptions.account_changed(account);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAT: AccountId = AccountId::new(7);
+
+    /// Delivers one server's events to another.
+    fn pass_on(words: &[RawEphemeral], to: &mut AwayStatuses) {
+        for word in words {
+            to.set_remote(word.account, postcard::from_bytes(&word.what).unwrap());
+        }
+    }
+
+    #[test]
+    fn away_status_replicates_with_original_start_time() {
+        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
+        assert_eq!((one.of(PAT), two.of(PAT)), (Some((5, "tea")), Some((5, "tea"))));
+        two.set_local(8, PAT, Some("tea".into()));
+        assert_eq!(two.of(PAT), Some((5, "tea")), "his server died, and he says it again");
+        pass_on(two.set_local(9, PAT, None).as_slice(), &mut one);
+        assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
+        assert_eq!(two.set_local(10, PAT, None), None, "no news");
+    }
+
+    #[test]
+    fn new_link_delivers_only_latest_status() {
+        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        one.set_local(5, PAT, Some("tea".into()));
+        pass_on(&one.events_for_new_link(), &mut two);
+        // The link is down, and the user returns on the other server.
+        two.set_local(9, PAT, None);
+        let (ones, twos) = (one.events_for_new_link(), two.events_for_new_link());
+        pass_on(&ones, &mut two);
+        pass_on(&twos, &mut one);
+        assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
+        assert_eq!(
+            one.events_for_new_link(),
+            [],
+            "what was said to another server is told by that one"
+        );
+    }
+
+    #[test]
+    fn stale_return_does_not_clear_newer_away_status() {
+        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        one.set_local(5, PAT, Some("tea".into()));
+        one.set_local(9, PAT, None);
+        pass_on(&one.events_for_new_link(), &mut two);
+        // The link is down, the user goes away again on the other server, and the link recovers.
+        two.set_local(8, PAT, Some("soup".into()));
+        let (ones, twos) = (one.events_for_new_link(), two.events_for_new_link());
+        pass_on(&ones, &mut two);
+        pass_on(&twos, &mut one);
+        assert_eq!([one.of(PAT), two.of(PAT)], [Some((10, "soup")); 2]);
+    }
+
+    #[test]
+    #[should_panic(expected = "each has its time once")]
+    fn status_without_timestamp_violates_invariant() {
+        AwayStatuses(AccountCache::broken()).assert_invariants();
+    }
+
+    #[test]
+    fn status_set_on_two_servers_is_sent_by_both() {
+        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
+        pass_on(two.set_local(8, PAT, Some("tea".into())).as_slice(), &mut one);
+        assert_eq!([one.events_for_new_link().len(), two.events_for_new_link().len()], [1, 1]);
+    }
+}

@@ -1,0 +1,117 @@
+//! Ephemeral events, which servers exchange and never persist: [`EphemeralBatch`].
+//!
+//! Each kind has a number that is never reused. A server skips the kinds that it does not know.
+
+use crate::chat::{Chat, address_bans, away_status, listeners, login_cache, read_markers};
+use crate::node::Node;
+use crate::types::id::{LinkId, Slot};
+use crate::types::time::Now;
+use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame, RawEphemeral};
+
+/// The maximum size of the events in one frame, unless a single event is larger.
+const FRAME_BYTES_MAX: usize = 128 * 1024;
+/// The size of an event in bytes, excluding its payload.
+const EVENT_OVERHEAD: usize = 40;
+
+impl Chat {
+    /// Handles an ephemeral event from another server.
+    pub(crate) fn on_ephemeral(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        slot: &Slot,
+        word: RawEphemeral,
+    ) {
+        match word.number {
+            read_markers::READ_EVENT => self.on_remote_read(node, now, &word),
+            away_status::AWAY_EVENT => {
+                if let Ok(said) = postcard::from_bytes(&word.what) {
+                    self.on_remote_away(node, word.account, said);
+                }
+            }
+            login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &word),
+            address_bans::ADDRESS_EVENT => {
+                if let Ok(seen) = postcard::from_bytes(&word.what) {
+                    self.addresses.record_remote(word.account, seen);
+                }
+            }
+            listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
+            _ => {
+                // A kind from a newer server.
+            }
+        }
+    }
+
+    /// Broadcasts the events collected in `Chat::ephemeral_outbox`.
+    pub(crate) fn broadcast_ephemeral(&mut self, node: &mut Node, links: &[LinkId]) {
+        let words = std::mem::take(&mut self.ephemeral_outbox);
+        if !links.is_empty() {
+            send(node, links, words);
+        }
+    }
+
+    /// Sends the current ephemeral state to a newly linked server.
+    pub(crate) fn send_ephemeral_state(&self, node: &mut Node, link: LinkId) {
+        let people = self
+            .marks
+            .unwritten()
+            .chain(self.away_statuses.events_for_new_link())
+            .chain(self.login_cache.events_for_new_link());
+        let own = self.listeners.event_for_new_link(&node.config.me.slot);
+        send(
+            node,
+            &[link],
+            people.chain(self.addresses.events_for_new_link()).chain(own).collect(),
+        );
+    }
+}
+
+fn send(node: &mut Node, links: &[LinkId], words: Vec<RawEphemeral>) {
+    for words in frames(words) {
+        node.broadcast.send_presence(links.to_vec(), Frame::Words(EphemeralBatch { words }));
+    }
+}
+
+/// Splits events into frames.
+fn frames(words: Vec<RawEphemeral>) -> Vec<Vec<RawEphemeral>> {
+    let mut frames: Vec<Vec<RawEphemeral>> = Vec::new();
+    let mut bytes = 0;
+    for word in words {
+        bytes += EVENT_OVERHEAD + word.what.len();
+        match frames.last_mut() {
+            Some(frame) if frame.len() < EPHEMERAL_BATCH_MAX && bytes <= FRAME_BYTES_MAX => {
+                frame.push(word)
+            }
+            _ => {
+                bytes = EVENT_OVERHEAD + word.what.len();
+                frames.push(vec![word]);
+            }
+        }
+    }
+    frames
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::id::{AccountId, RoomId};
+
+    #[test]
+    fn events_are_split_into_bounded_frames() {
+        let word = |bytes: usize| {
+            let (account, room, what) = (AccountId::new(1), RoomId::new(2), vec![0; bytes]);
+            RawEphemeral { account, room, number: 1, what }
+        };
+        let lengths = |words: Vec<RawEphemeral>| -> Vec<usize> {
+            frames(words).iter().map(Vec::len).collect()
+        };
+        assert_eq!(lengths(Vec::new()), []);
+        assert_eq!(
+            lengths(vec![word(0); 2 * EPHEMERAL_BATCH_MAX + 1]),
+            [EPHEMERAL_BATCH_MAX, EPHEMERAL_BATCH_MAX, 1]
+        );
+        let half = FRAME_BYTES_MAX / 2 - EVENT_OVERHEAD;
+        assert_eq!(lengths(vec![word(half); 3]), [2, 1]);
+        assert_eq!(lengths(vec![word(1), word(3 * half), word(1)]), [1, 1, 1]);
+    }
+}

@@ -1,0 +1,10 @@
+//! Features for a user's own account: names, passwords, devices and settings.
+
+pub mod check_name;
+pub mod devices;
+pub mod login;
+pub(crate) mod nick;
+pub mod password;
+pub mod register;
+pub mod reset;
+pub mod settings;

@@ -1,0 +1,51 @@
+//! Changing a nickname. The first claim wins unless the name is registered; see
+//! [`crate::chat::rooms::Rooms::nick`].
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::sessions::auth::nick_claims::ClaimStatus;
+use crate::types::event;
+use crate::types::id::RequestId;
+use crate::wire::session::{Why, check_nick};
+
+/// Asks for another name. Answered by [`Named`](crate::wire::session::Named).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Nick {
+    /// Echoed in the response.
+    pub request: RequestId,
+    /// The name asked for.
+    pub nick: String,
+}
+
+impl FeatureHandler for Nick {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.nick)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_nick(&self.nick).map_err(|why| (Why::Invalid, why))?;
+        if turn.claim_nick(&self.nick)? == ClaimStatus::Settled {
+            turn.answer_with_name();
+        }
+        Ok(())
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if turn.claim_nick_retry(&self.nick)? == ClaimStatus::Settled {
+            turn.answer_with_name();
+        }
+        Ok(())
+    }
+}
+
+/// Shows the change to users who share a room with the account.
+pub(crate) fn changed(after: &mut CommitContext<'_, event::Nick>) {
+    after.show_to_neighbours();
+}

@@ -1,0 +1,54 @@
+//! Changing a password. This invalidates the account's other tokens, and ends its other sessions as
+//! each server receives the change.
+
+use serde::{Deserialize, Serialize};
+
+use super::register::password_text;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::io::PasswordWork;
+use crate::types::secret::Secret;
+use crate::wire::session::Why;
+
+/// Changes the password.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangePassword {
+    /// The current password, so that an unattended session is not enough to take over the account.
+    pub old: Secret,
+    /// The new one.
+    pub new: Secret,
+}
+
+impl Feature for ChangePassword {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for ChangePassword {
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![password_text(&self.old), password_text(&self.new)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.new.check_new().map_err(|why| (Why::Invalid, why))?;
+        let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
+        let Some(hash) = hash else {
+            let why = "you are a guest and have no password; register to set one";
+            return Err((Why::Forbidden, why.into()));
+        };
+        let (given, new) = (self.old.clone(), self.new.clone());
+        if let PasswordCheck::NewHash(hash) =
+            turn.check_password(PasswordWork::Change { given, hash, new })?
+        {
+            let device = turn.device_name();
+            turn.set_password(hash, &device)?;
+            turn.done();
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+//! Registration: a guest gets a permanent name and a password. The account, with its rooms and
+//! direct messages, stays the same.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::chat::sessions::auth::nick_claims::ClaimStatus;
+use crate::io::PasswordWork;
+use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
+use crate::wire::session::{Why, check_nick};
+
+/// The maximum length of a device name, in bytes.
+pub const DEVICE_BYTES_MAX: usize = 100;
+
+/// Gives the requester's account a permanent name and a password. All other sessions end and older
+/// tokens become invalid. An already registered user gives their current password to register a
+/// different name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisterAccount {
+    /// The name, which must be the requester's or free.
+    pub name: String,
+    /// The password.
+    pub password: Secret,
+    /// The name of the requesting device; see `devices.rs`.
+    pub device: String,
+}
+
+impl Feature for RegisterAccount {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for RegisterAccount {
+    fn cost(&self) -> u64 {
+        4 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_nick(&self.name).map_err(|why| (Why::Invalid, why))?;
+        check_device(&self.device)?;
+        turn.require_free_nick(&self.name)?;
+        let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
+        let work = match hash {
+            Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
+            None => {
+                self.password.check_new().map_err(|why| (Why::Invalid, why))?;
+                PasswordWork::Hash(self.password.clone())
+            }
+        };
+        let proved = turn.check_password(work)?;
+        if proved == PasswordCheck::Pending
+            || turn.register_name(&self.name, &proved)? == ClaimStatus::Pending
+        {
+            return Ok(());
+        }
+        if let PasswordCheck::NewHash(hash) = proved {
+            turn.set_password(hash, &self.device)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+/// A password as a text field, for the length check.
+pub(crate) fn password_text(password: &Secret) -> TextField<'_> {
+    TextField { what: "password", text: password.reveal(), max: PASSWORD_BYTES_MAX }
+}
+
+/// A device name as a text field, for the length check.
+pub(crate) fn device_text(device: &str) -> TextField<'_> {
+    TextField { what: "device name", text: device, max: DEVICE_BYTES_MAX }
+}
+
+/// Validates a device name.
+pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
+    if device.is_empty() || device.contains(char::is_control) {
+        let why = "the device name can't be empty or contain control characters";
+        return Err((Why::Invalid, why.into()));
+    }
+    Ok(())
+}
+
+/// Updates where the user can post, and ends sessions that used an old password.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    after.changed_everywhere(after.event.actor);
+    after.end_old_logins();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn device_name_is_one_nonempty_line() {
+        let is_good = ["bob's phone", "", "bob's\nphone"].map(|name| check_device(name).is_ok());
+        assert_eq!(is_good, [true, false, false]);
+    }
+}

@@ -1,0 +1,466 @@
+//! Password resets: the owner, or an operator on a server, makes a link with which one account sets a new password.
+//!
+//! Each account has at most one link, so a newer link replaces an older one. A link ends after a day, when the
+//! account's password changes (which includes using the link), and when the cluster changes owner, unless an operator
+//! made it. Disks hold only a keyed hash of its secret.
+//!
+//! Using a link takes a majority of servers, so that a partitioned server cannot accept a link that has ended
+//! elsewhere. The server first writes a claim, of which the earliest counts, and waits for the other servers' claims.
+//! Only the winner sets the password. That writes the same registers as a password change, and so ends all other tokens
+//! in the same way.
+//!
+//! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
+//! account's device list and to each device that it logs out.
+
+use serde::{Deserialize, Serialize};
+
+use super::devices::FEATURE_ID as DEVICE;
+use super::login::LoggedIn;
+use super::register::{check_device, device_text, password_text};
+use crate::bugs::bug;
+use crate::chat::accounts::{
+    ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, NAME, PASSWORD, StoredDevice,
+};
+use crate::chat::features::admin::suspend::suspension;
+use crate::chat::features::kept::{RESET_CLAIM, RESET_LINK, RESET_RECORD};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, admin::owner, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::io::PasswordWork;
+use crate::store::register::RegisterKey;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::secret::Secret;
+use crate::types::strings::calendar::utc_minute;
+use crate::types::time::Hlc;
+use crate::types::token::{LoginClaims, TokenKey};
+use crate::wire::session::{Item, Why};
+
+/// The number under which links are stored: in the cluster's room, by account.
+pub(crate) const LINKS: u16 = RESET_LINK;
+
+/// How long a link works.
+const VALID_MS: u64 = 86_400_000;
+/// The most links that one account can use. Claims and records are stored permanently.
+const RESETS_MAX: usize = 1000;
+/// The most resets that an account's device list reports.
+const REPORTED_MAX: usize = 20;
+/// The longest secret: 33 bytes and a name, at eight characters for five bytes.
+const SECRET_CHARS_MAX: usize = 464;
+/// The key derivation contexts of a secret's stored hash, and of the id of one attempt to use it.
+const DIGESTS: &str = "chatty 1 password reset links";
+const ATTEMPTS: &str = "chatty 1 password reset attempts";
+
+/// Makes a reset link for an account. Only the owner may. Answered by [`ResetLink`], then done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MakeResetLink {
+    /// Whose password the link resets.
+    pub account: AccountId,
+}
+
+/// Sets a new password with a reset link. Like a login, it is sent before the attach and answered by [`LoggedIn`]. A
+/// retry must use the same change id.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResetPassword {
+    /// The link's secret.
+    pub secret: Secret,
+    /// The new password.
+    pub password: Secret,
+    /// The name of this device in the account's device list.
+    pub device: String,
+}
+
+/// A new reset link.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ResetLink {
+    /// The name with which the account logs in.
+    pub name: String,
+    /// The secret.
+    pub secret: Secret,
+    /// Complete links: one for programs, and one for each address of the web app.
+    pub links: Vec<Secret>,
+    /// When it expires, in unix milliseconds.
+    pub expires_ms: u64,
+}
+
+/// The latest resets of the account's password, newest first. Sent with its device list, if there are any.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PasswordResets {
+    /// The resets.
+    pub resets: Vec<PasswordReset>,
+}
+
+/// One completed reset.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PasswordReset {
+    /// The current name of the owner who made the link, or `None` if it was made on a server.
+    pub by: Option<String>,
+    /// When the link was used, in unix milliseconds.
+    pub at_ms: u64,
+}
+
+impl PasswordReset {
+    /// Who made the link, for use in a sentence.
+    pub fn maker(&self) -> &str {
+        self.by.as_deref().unwrap_or("a server operator")
+    }
+
+    /// A sentence that says who reset the password and when.
+    pub fn describe(&self) -> String {
+        let (at, maker) = (utc_minute(self.at_ms), self.maker());
+        format!("Your password was reset on {at} with a link from {maker}.")
+    }
+}
+
+impl Feature for MakeResetLink {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for ResetPassword {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Tell for ResetLink {}
+
+impl Tell for PasswordResets {}
+
+/// The contents of a link's secret: the length of the name, the name, the account, and 16 random bytes. The name lets a
+/// client show whose password it is about to set without asking a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResetTarget {
+    /// The name with which the account logs in.
+    pub name: String,
+    account: AccountId,
+}
+
+impl ResetTarget {
+    /// Reads a secret. Returns `None` if it is incomplete or of another kind.
+    pub fn of(secret: &Secret) -> Option<Self> {
+        let bytes = secret.bytes()?;
+        let (length, rest) = bytes.split_first()?;
+        let (name, rest) = rest.split_at_checked(usize::from(*length))?;
+        let (account, random) = rest.split_first_chunk::<16>()?;
+        let name = String::from_utf8(name.to_vec()).ok()?;
+        (random.len() == 16).then(|| Self { name, account: AccountId::from_bytes(*account) })
+    }
+
+    fn secret(&self, random: &[u8]) -> Secret {
+        // A name has at most 32 characters and a suffix, so its length fits.
+        let length = u8::try_from(self.name.len()).unwrap_or(u8::MAX);
+        Secret::of(&[&[length], self.name.as_bytes(), &self.account.to_bytes(), random].concat())
+    }
+}
+
+/// Builds a reset link to a cluster's `chatty://` URL or to an address of the web app.
+pub fn link_to(place: &str, secret: &Secret) -> Secret {
+    let place = place.trim_end_matches('/');
+    let mark = if place.contains('#') { "/" } else { "/#" };
+    Secret::new(format!("{place}{mark}reset/{}", secret.reveal()))
+}
+
+/// Splits a reset link into its place and its secret, which may be incomplete. Returns `None` for any other text.
+pub fn split_link(link: &str) -> Option<(&str, Secret)> {
+    let (rest, secret) = link.trim().rsplit_once('/')?;
+    let place = rest.strip_suffix("reset")?.strip_suffix(['/', '#'])?;
+    link.contains('#').then(|| (place, Secret::new(secret)))
+}
+
+/// A link as it is stored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredLink {
+    /// The keyed hash of the secret.
+    digest: u128,
+    name: String,
+    expires_ms: u64,
+    /// The password that it replaces, or `None` for a guest.
+    replaces: Option<Mid>,
+    /// The owner who made it, or `None` for an operator.
+    by: Option<AccountId>,
+    /// How many owners the cluster has had. Comparing this keeps the link dead if its maker becomes owner again.
+    owners: usize,
+}
+
+impl StoredLink {
+    /// Prepares a link for an account, from 16 random bytes.
+    pub(crate) fn new(
+        rooms: &Rooms,
+        key: &TokenKey,
+        now_ms: u64,
+        account: AccountId,
+        by: Option<AccountId>,
+        random: &[u8],
+    ) -> Result<Self, Refusal> {
+        let Some(nick) = rooms.nick(account) else {
+            return Err((Why::NoSuchPerson, "There is no such account.".into()));
+        };
+        if suspension(rooms, now_ms, account).is_some() {
+            return Err((
+                Why::Forbidden,
+                format!("{nick} is suspended. End the suspension first."),
+            ));
+        }
+        if rooms.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
+            let why = format!("{nick} has reached the limit of {RESETS_MAX} password resets.");
+            return Err((Why::Full, why));
+        }
+        let name = rooms.registered_name(account).map_or(nick, str::to_owned);
+        let target = ResetTarget { name, account };
+        Ok(Self {
+            digest: digest(key, &target.secret(random)),
+            name: target.name,
+            expires_ms: now_ms.saturating_add(VALID_MS),
+            replaces: rooms.password(account).map(|password| password.event),
+            by,
+            owners: owners(rooms),
+        })
+    }
+
+    fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let (value, _) = rooms.feature(LINKS, RoomId::cluster(), account.bits())?;
+        postcard::from_bytes(value).ok()
+    }
+
+    /// The response to the link's creator, with a link to each of `places`.
+    pub(crate) fn reveal(self, account: AccountId, random: &[u8], places: &[String]) -> ResetLink {
+        let target = ResetTarget { name: self.name, account };
+        let secret = target.secret(random);
+        let links = places.iter().map(|place| link_to(place, &secret)).collect();
+        ResetLink { name: target.name, links, secret, expires_ms: self.expires_ms }
+    }
+
+    fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
+        let current = rooms.password(account).map(|password| password.event);
+        if current != self.replaces && !bug!(ResetLinkReused) {
+            return Err(ended("was already used, or the password has changed since it was made"));
+        }
+        if self.expires_ms <= now_ms {
+            return Err(ended("has expired"));
+        }
+        if self.by.is_some() && self.owners != owners(rooms) {
+            return Err(ended("was made before the chat changed owner"));
+        }
+        suspension(rooms, now_ms, account).map_or(Ok(()), |why| Err((Why::Forbidden, why)))
+    }
+}
+
+fn owners(rooms: &Rooms) -> usize {
+    rooms.features(owner::FEATURE_ID, RoomId::cluster()).count()
+}
+
+fn digest(key: &TokenKey, secret: &Secret) -> u128 {
+    key.sign(DIGESTS, &secret.bytes().unwrap_or_default())
+}
+
+fn ended(how: &str) -> Refusal {
+    (Why::BadLink, format!("This password reset link {how}. Ask the owner for a new one."))
+}
+
+/// The random part of the requester's link. A retry gets the same bytes at any server.
+fn random_part(turn: &RequestContext<'_>) -> Vec<u8> {
+    turn.new_secret().bytes().unwrap_or_default()
+}
+
+impl MakeResetLink {
+    fn answer(self, turn: &mut RequestContext<'_>, link: StoredLink) -> Result<(), Refusal> {
+        let stored = link.digest;
+        let link = link.reveal(self.account, &random_part(turn), &turn.link_bases());
+        if digest(turn.token_key(), &link.secret) != stored {
+            return Err((Why::Conflict, "A newer reset link has replaced this one.".into()));
+        }
+        turn.answer(Item::Fact(link.to_fact()));
+        turn.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for MakeResetLink {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.require_owner()?;
+        // Otherwise an unattended session would be enough to take the owner's account.
+        if self.account == turn.account() {
+            let why =
+                "To reset your own password, run `chatty-server reset-password NICK` on a server.";
+            return Err((Why::Forbidden, why.into()));
+        }
+        let (key, by, random) = (turn.token_key(), Some(turn.account()), random_part(turn));
+        let link = StoredLink::new(turn.rooms(), key, turn.clock_ms(), self.account, by, &random)?;
+        turn.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &link)?;
+        self.answer(turn, link)
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        match StoredLink::of(turn.rooms(), self.account) {
+            Some(link) => self.answer(turn, link),
+            None => self.execute(turn),
+        }
+    }
+}
+
+impl ResetPassword {
+    /// Identifies this attempt across retries. It also names the new password in tokens.
+    fn attempt(&self, turn: &RequestContext<'_>) -> Mid {
+        let bytes = crate::types::to_bytes(&(turn.change_id(), &self.secret, &self.device));
+        Mid::new(turn.token_key().sign(ATTEMPTS, &bytes))
+    }
+
+    /// Returns the link if it can still be used.
+    fn link(&self, turn: &RequestContext<'_>, account: AccountId) -> Result<StoredLink, Refusal> {
+        if !turn.has_quorum() {
+            let why = "a password reset needs a majority of the servers; try again later";
+            return Err((Why::NotReady, why.into()));
+        }
+        let digest = digest(turn.token_key(), &self.secret);
+        let link = StoredLink::of(turn.rooms(), account).filter(|link| link.digest == digest);
+        let link = link.ok_or_else(|| ended("is unknown, or a newer link has replaced it"))?;
+        link.check(turn.rooms(), turn.clock_ms(), account)?;
+        Ok(link)
+    }
+
+    /// Writes the record first, so that no server has the new password without it.
+    fn write(
+        &self,
+        turn: &mut RequestContext<'_>,
+        account: AccountId,
+        link: &StoredLink,
+        hash: &str,
+    ) -> Result<(), Refusal> {
+        let (rooms, password) = (turn.rooms(), self.attempt(turn));
+        let id = rooms.device_named(account, &self.device);
+        let id = id.ok_or_else(|| (Why::Forbidden, DEVICE_NAME_EXHAUSTED.to_owned()))?;
+        // A guest's name is registered too, or it would be freed after a month away.
+        let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
+        let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
+        turn.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
+        turn.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
+        if let Some(name) = name {
+            turn.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
+        }
+        let device =
+            StoredDevice { name: self.device.clone(), password, access: DeviceAccess::Open };
+        turn.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
+        turn.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))
+    }
+
+    /// The credentials of this device, once this attempt's password is the account's.
+    fn credentials(&self, turn: &RequestContext<'_>, account: AccountId) -> Option<LoginClaims> {
+        let rooms = turn.rooms();
+        let password = rooms.password(account).filter(|set| set.event == self.attempt(turn))?;
+        let mut devices = rooms.devices(account).into_iter();
+        let (device, ..) = devices.find(|(.., device)| device.name == self.device)?;
+        Some(LoginClaims { password: password.event, set_at: password.set_at, device })
+    }
+}
+
+impl FeatureHandler for ResetPassword {
+    fn cost(&self) -> u64 {
+        4 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let link = TextField { what: "link", text: self.secret.reveal(), max: SECRET_CHARS_MAX };
+        vec![link, password_text(&self.password), device_text(&self.device)]
+    }
+
+    /// Runs again after each wait: for the claim, the other servers, the hash, and the disk.
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.require_before_attach()?;
+        let Some(ResetTarget { account, .. }) = ResetTarget::of(&self.secret) else {
+            let why = "This password reset link is incomplete. Copy all of it.";
+            return Err((Why::BadLink, why.into()));
+        };
+        self.password.check_new().map_err(|why| (Why::Invalid, why))?;
+        check_device(&self.device)?;
+        if let Some(given) = self.credentials(turn, account) {
+            let token = turn.token_for(account, given);
+            turn.answer(Item::Fact(LoggedIn { account, token }.to_fact()));
+            return Ok(());
+        }
+        // The link may have been made a moment ago, and still be on its way to this disk.
+        if !turn.has_caught_up() {
+            return Ok(());
+        }
+        let (link, attempt) = (self.link(turn, account)?, self.attempt(turn));
+        let Some((claim, winner)) = claim(turn.rooms(), account, &link) else {
+            turn.write_own_of(account, RESET_CLAIM, link.digest, Merge::First, &attempt)?;
+            turn.rerun_when_settled();
+            return Ok(());
+        };
+        if winner != attempt && !bug!(ResetLinkReused) {
+            return Err(ended("was already used"));
+        }
+        if !turn.has_heard_peers(claim) {
+            return Ok(());
+        }
+        let PasswordCheck::NewHash(hash) =
+            turn.check_password(PasswordWork::Hash(self.password.clone()))?
+        else {
+            return Ok(());
+        };
+        // A server that was cut off a moment ago still counts its links.
+        if !turn.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
+            return Err((Why::Busy, "the reset has not reached a majority of servers yet".into()));
+        }
+        self.write(turn, account, &link, &hash)?;
+        turn.rerun_when_durable();
+        Ok(())
+    }
+}
+
+/// The earliest claim of a link: its event, and the attempt that wrote it.
+fn claim(rooms: &Rooms, account: AccountId, link: &StoredLink) -> Option<(EventId, Mid)> {
+    let room = RoomId::own(account);
+    let key = rooms.written_by(&RegisterKey::Feature(RESET_CLAIM, room, link.digest))?;
+    let (value, _) = rooms.feature(RESET_CLAIM, room, link.digest)?;
+    Some((key.event(), postcard::from_bytes(value).ok()?))
+}
+
+/// All resets of an account, newest first.
+fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
+    let room = RoomId::own(account);
+    let records = rooms.features(RESET_RECORD, room).filter_map(|(about, value, _)| {
+        let at = rooms.written_by(&RegisterKey::Feature(RESET_RECORD, room, about))?.hlc;
+        let by: Option<AccountId> = postcard::from_bytes(value).ok()?;
+        let by = by.map(|owner| rooms.nick(owner).unwrap_or_else(|| owner.to_string()));
+        Some((at, PasswordReset { by, at_ms: at.ms() }))
+    });
+    let mut records: Vec<_> = records.collect();
+    records.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
+    records
+}
+
+impl PasswordResets {
+    /// Returns `None` if the account's password was never reset.
+    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let latest = history(rooms, account).into_iter().take(REPORTED_MAX);
+        let resets: Vec<PasswordReset> = latest.map(|(_, reset)| reset).collect();
+        (!resets.is_empty()).then_some(Self { resets })
+    }
+}
+
+/// The reason to give a device whose token was rejected: the first reset since it logged in, or else `otherwise`.
+/// Changing the password again after a reset does not hide it.
+pub(crate) fn logout_reason(
+    rooms: &Rooms,
+    account: AccountId,
+    given: Option<&LoginClaims>,
+    otherwise: &str,
+) -> String {
+    let mut resets = history(rooms, account).into_iter();
+    match resets.rfind(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
+        Some((_, reset)) => format!(
+            "{} Log in with the new password. If you did not ask for this, someone else may have \
+             your account.",
+            reset.describe()
+        ),
+        None => otherwise.to_owned(),
+    }
+}

@@ -1,0 +1,113 @@
+//! The chat's name. The owner sets it, and front ends and invitations show it.
+
+use serde::{Deserialize, Serialize};
+
+use super::owner::cluster_role;
+use crate::chat::features::kept::CHAT_NAME;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::strings::invisible::{is_invisible, is_layout_control};
+use crate::wire::session::{Item, Why};
+
+/// The most characters in the chat's name.
+pub const CHAT_NAME_CHARS_MAX: usize = 64;
+
+/// Sets the chat's name. Only the owner can.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetChatName {
+    /// The new name. An empty one removes it.
+    pub name: String,
+}
+
+/// Asks for [`ChatInfo`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetChatInfo {}
+
+/// The chat as one user sees it. Once the cluster has an owner, sessions that follow their account also receive this
+/// without asking: at the start and after each change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChatInfo {
+    /// The chat's name, if it has one.
+    pub name: Option<String>,
+    /// Whether the user is the owner.
+    pub is_owner: bool,
+    /// Whether the user can invite people who have no account.
+    pub can_invite: bool,
+}
+
+impl Feature for SetChatName {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for GetChatInfo {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Tell for ChatInfo {}
+
+impl ChatInfo {
+    pub(crate) fn of(rooms: &Rooms, user: AccountId) -> Self {
+        let role = cluster_role(rooms, user);
+        Self { name: name(rooms), is_owner: role == Rank::Founder, can_invite: role >= Rank::Op }
+    }
+}
+
+/// The chat's name, if it has one.
+pub(crate) fn name(rooms: &Rooms) -> Option<String> {
+    let (value, _) = rooms.feature(CHAT_NAME, RoomId::cluster(), 0)?;
+    postcard::from_bytes::<String>(value).ok().filter(|name| !name.is_empty())
+}
+
+/// The name as it is stored: on one line, with single spaces between its words.
+fn normalize(name: &str) -> Result<String, String> {
+    let name = name.split_whitespace().collect::<Vec<_>>().join(" ");
+    if name.chars().count() > CHAT_NAME_CHARS_MAX {
+        return Err(format!("The chat's name can have at most {CHAT_NAME_CHARS_MAX} characters."));
+    }
+    // Joiners and variation selectors are allowed: emoji and some scripts need them.
+    let has_control = name.chars().any(|c| c.is_control() || is_layout_control(c));
+    if has_control || !name.is_empty() && name.chars().all(is_invisible) {
+        return Err("The chat's name can't contain control or invisible characters.".into());
+    }
+    Ok(name)
+}
+
+impl FeatureHandler for SetChatName {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.require_owner()?;
+        let name = normalize(&self.name).map_err(|why| (Why::Invalid, why))?;
+        turn.change(CHAT_NAME, RoomId::cluster(), 0, Merge::Last, &name)?;
+        turn.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for GetChatInfo {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.answer(Item::Fact(ChatInfo::of(turn.rooms(), turn.account()).to_fact()));
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Sends the new name to everyone who is connected.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    after.changed_for_all_devices();
+}

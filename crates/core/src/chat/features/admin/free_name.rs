@@ -1,0 +1,66 @@
+//! Releasing the name of a guest who does not return.
+//!
+//! This happens automatically thirty days after a guest's last visit
+//! (`sessions/auth/guest_expiry.rs`). Earlier releases did not record visits, so older guests keep
+//! their names until the cluster's owner releases them.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::store::register::RegisterKey;
+use crate::types::id::AccountId;
+use crate::wire::session::Why;
+
+/// Releases the name of an offline guest. They keep their account, and regain the name on return if
+/// it is still free.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FreeName {
+    /// The guest.
+    pub account: AccountId,
+}
+
+impl Feature for FreeName {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for FreeName {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn written_for(&self) -> Option<AccountId> {
+        Some(self.account)
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.require_owner()?;
+        let rooms = turn.rooms();
+        let Some(nick) = rooms.nick(self.account) else {
+            return Err((Why::NoSuchPerson, "there is no such account".into()));
+        };
+        if rooms.has_registered(self.account) {
+            let why = format!("{nick} is a registered name and can't be released");
+            return Err((Why::Forbidden, why));
+        }
+        if turn.presence().is_attached(self.account) {
+            return Err((
+                Why::Forbidden,
+                format!("{nick} is online, so the name can't be released"),
+            ));
+        }
+        if !turn.has_quorum() {
+            // The guest may be attached to an unreachable server.
+            let why = "this server can't reach enough other servers to tell who is online";
+            return Err((Why::NotReady, why.into()));
+        }
+        if !rooms.is_freed(self.account) || !turn.is_caught_up() {
+            // Stored in the guest's own room, as if they had given up the name. It overrides their
+            // claim to it.
+            let claim = RegisterKey::Nick(self.account);
+            turn.store_for(self.account, (ACCOUNT, LAST_USED), &GuestUsage::Freed, claim)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,10 @@
+//! Features for the cluster's owner, and information about the cluster.
+
+pub mod appoint;
+pub mod census;
+pub mod chat_name;
+pub mod free_name;
+pub mod owner;
+pub mod servers;
+pub mod suspend;
+pub mod tcp_addresses;

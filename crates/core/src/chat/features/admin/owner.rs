@@ -1,0 +1,189 @@
+//! Cluster ownership. The owner is whoever first redeemed the newest owner link, or received it
+//! from the previous owner.
+//!
+//! Links are created on a server's host ([`OwnerPass`]), including for clusters that predate this
+//! feature. The log records who redeemed one. If two users redeem it concurrently on different
+//! servers, the register merges so that the first wins everywhere. Ownership is not confirmed while
+//! an earlier redemption could still arrive.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::kept::OWNER;
+use crate::chat::features::room::policy::{Door, RoomRules};
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::rooms::Rooms;
+pub(crate) use crate::chat::rooms::ownership::owned_since;
+pub use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::ownership::{Grant, newest, owners};
+use crate::store::register::RegisterKey;
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::secret::Secret;
+use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
+use crate::wire::session::Why;
+
+/// The feature number of its registers.
+pub(crate) const FEATURE_ID: u16 = OWNER;
+
+/// The maximum number of owners that a cluster can ever have. All of them stay stored.
+const OWNERS_STORED_MAX: usize = 2000;
+/// How many of those can result from transfers. The rest is reserved for links, so that operators
+/// can always recover the cluster.
+const TRANSFERS_MAX: usize = 1000;
+/// The context string for the keyed hash that identifies a redeemed link.
+const REDEEMED_HASH_CONTEXT: &str = "chatty 1 opened links that make an owner";
+
+/// Redeems a link that makes the requester the owner. It completes once a majority of servers have
+/// stored the grant.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClaimOwnership {
+    /// The link's secret: a [`OwnerPass`].
+    pub secret: Secret,
+}
+
+impl Feature for ClaimOwnership {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+/// A user's cluster role: [`Rank::Founder`] owns it, and [`Rank::Op`] can invite users.
+pub fn cluster_role(rooms: &Rooms, account: AccountId) -> Rank {
+    match owner(rooms) {
+        Some(owner) if owner == account => Rank::Founder,
+        _ => rooms.rank(RoomId::cluster(), account).min(Rank::Op),
+    }
+}
+
+impl RequestContext<'_> {
+    /// Checks that the requester owns the cluster.
+    pub(crate) fn require_owner(&self) -> Result<(), Refusal> {
+        let why = match owner(self.rooms()) {
+            Some(owner) if owner == self.account() => return Ok(()),
+            Some(_) => "only the owner of this cluster can do that",
+            None => {
+                "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
+            }
+        };
+        Err((Why::Forbidden, why.into()))
+    }
+
+    /// Transfers the cluster to another user.
+    pub(crate) fn transfer_cluster(&mut self, account: AccountId) -> Result<(), Refusal> {
+        self.check_owner_limit(TRANSFERS_MAX)?;
+        let before = newest(self.rooms()).map_or(0, |(_, grant)| grant.since_ms);
+        let since_ms = self.clock_ms().max(before.saturating_add(1));
+        let about = account.bits() ^ u128::from(since_ms);
+        self.change(
+            FEATURE_ID,
+            RoomId::cluster(),
+            about,
+            Merge::First,
+            &Grant { since_ms, account },
+        )
+    }
+
+    fn check_owner_limit(&self, most: usize) -> Result<(), Refusal> {
+        if self.rooms().features(FEATURE_ID, RoomId::cluster()).count() < most {
+            return Ok(());
+        }
+        let why = format!("this cluster has reached the limit of {most} owners");
+        Err((Why::Full, why))
+    }
+}
+
+impl FeatureHandler for ClaimOwnership {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (Some(pass), Some(bytes)) = (turn.pass(&self.secret), self.secret.bytes()) else {
+            let why = "this link is incomplete or belongs to another cluster; copy all of it";
+            return Err((Why::Invalid, why.into()));
+        };
+        if is_redeemed(turn.rooms(), pass) {
+            return answer_claim(turn);
+        }
+        check_unexpired(pass, turn.clock_ms())?;
+        if !turn.has_quorum() {
+            let why =
+                "this server can't reach enough other servers to tell who opened the link first";
+            return Err((Why::NotReady, why.into()));
+        }
+        turn.check_owner_limit(OWNERS_STORED_MAX)?;
+        let about = turn.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
+        let grant = Grant { since_ms: pass.made_ms, account: turn.account() };
+        turn.change(FEATURE_ID, RoomId::cluster(), about, Merge::First, &grant)?;
+        Err(not_replicated_yet())
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        answer_claim(turn)
+    }
+}
+
+/// Whether this link or a newer one was redeemed, so that it no longer grants ownership.
+pub(crate) fn is_redeemed(rooms: &Rooms, pass: OwnerPass) -> bool {
+    newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
+}
+
+fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
+    if pass.is_valid(now_ms) {
+        return Ok(());
+    }
+    let why =
+        "this link expired after a day; run `chatty-server owner` on a server to get a new one";
+    Err((Why::BadLink, why.into()))
+}
+
+/// Checks that a user without an account can be admitted to redeem this link.
+pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
+    if is_redeemed(rooms, pass) {
+        let why =
+            "someone else opened this link first and owns this cluster; ask for an invitation";
+        return Err((Why::BadLink, why.into()));
+    }
+    check_unexpired(pass, now_ms)
+}
+
+/// Confirms that the requester owns the cluster, or says who does.
+fn answer_claim(turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let Some((about, grant)) = newest(turn.rooms()) else { return Err(not_replicated_yet()) };
+    if grant.account != turn.account() {
+        let owner = turn.nick_of(grant.account);
+        let why = format!(
+            "{owner} opened a link first and owns this cluster; ask {owner} or the server operator"
+        );
+        return Err((Why::Forbidden, why));
+    }
+    if !turn.is_settled(&RegisterKey::Feature(FEATURE_ID, RoomId::cluster(), about)) {
+        return Err(not_replicated_yet());
+    }
+    turn.done();
+    Ok(())
+}
+
+/// The client retries with the same change ID until the grant is settled.
+fn not_replicated_yet() -> Refusal {
+    (Why::Busy, "the change has not reached a majority of servers yet".into())
+}
+
+/// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a
+/// former owner could see only as the owner.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    for account in owners(after.rooms()) {
+        after.changed_everywhere(account);
+    }
+    after.changed_for_all_devices();
+    for room in after.open_rooms() {
+        if RoomRules::of(after.rooms(), room).door == Door::Invited {
+            let why = "the room is private, and you no longer own the cluster";
+            after.evict_unauthorized(room, after.change.nick.clone(), why);
+        }
+    }
+}

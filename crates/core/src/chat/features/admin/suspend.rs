@@ -1,0 +1,148 @@
+//! Suspending an account. Its sessions end as each server receives the change, and it cannot
+//! attach. Its messages remain.
+
+use serde::{Deserialize, Serialize};
+
+use super::owner::owner;
+use crate::bugs::bug;
+use crate::chat::features::kept::SUSPENDED;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{TOPIC_BYTES_MAX, Why};
+
+/// The feature number of its registers.
+pub(crate) const FEATURE_ID: u16 = SUSPENDED;
+
+/// The maximum number of stored suspensions, including ended ones.
+const SUSPENDED_STORED_MAX: usize = 100_000;
+const HOUR_MS: u64 = 3_600_000;
+
+/// Suspends an account, or ends its suspension.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Suspend {
+    /// The account.
+    pub account: AccountId,
+    /// For how long.
+    pub term: Term,
+    /// The reason, which is shown to the user and may be empty.
+    pub reason: String,
+}
+
+/// The duration of a suspension.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Term {
+    /// The suspension is lifted.
+    Over,
+    /// Until this time, in unix milliseconds.
+    Until(u64),
+    /// Until the owner ends it.
+    ForGood,
+}
+
+impl Feature for Suspend {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+/// The message for a currently suspended user, or `None` if not suspended. The owner never is.
+pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<String> {
+    let (value, _) = rooms.feature(FEATURE_ID, RoomId::cluster(), account.bits())?;
+    let (term, reason): (Term, String) = postcard::from_bytes(value).ok()?;
+    let until = match term {
+        Term::Over => return None,
+        Term::Until(until_ms) => {
+            format!(" for {}", format_duration(until_ms.checked_sub(now_ms)?)?)
+        }
+        Term::ForGood => String::new(),
+    };
+    if owner(rooms) == Some(account) || bug!(SuspendedStays) {
+        return None;
+    }
+    let reason = if reason.is_empty() { reason } else { format!(": {reason}") };
+    Some(format!("your account is suspended{until}{reason}"))
+}
+
+/// Formats a remaining time, or returns `None` if it is zero.
+fn format_duration(ms: u64) -> Option<String> {
+    let hours = ms.div_ceil(HOUR_MS);
+    match hours {
+        0 => None,
+        1 => Some("an hour".into()),
+        2..48 => Some(format!("{hours} hours")),
+        _ => Some(format!("{} days", hours.div_ceil(24))),
+    }
+}
+
+impl FeatureHandler for Suspend {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX }]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.require_owner()?;
+        if self.account == turn.account() {
+            let why = "the owner can't be suspended; transfer ownership first";
+            return Err((Why::Forbidden, why.into()));
+        }
+        if turn.rooms().nick(self.account).is_none() {
+            return Err((Why::NoSuchPerson, "there is no such account".into()));
+        }
+        let is_suspended = suspension(turn.rooms(), turn.clock_ms(), self.account).is_some();
+        if self.term == Term::Over && !is_suspended && turn.is_caught_up() {
+            // A write would look like a suspension that has ended, and end the user's invitations.
+            turn.done();
+            return Ok(());
+        }
+        let (room, about) = (RoomId::cluster(), self.account.bits());
+        let full =
+            format!("the limit of {SUSPENDED_STORED_MAX} suspended accounts has been reached");
+        turn.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
+        turn.change(FEATURE_ID, room, about, Merge::Last, &(self.term, &self.reason))?;
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Ends the user's sessions.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    let account = after.subject();
+    if let Some(why) = suspension(after.rooms(), after.clock_ms(), account) {
+        after.end_sessions(account, (Why::Forbidden, why));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::features::admin::owner::FEATURE_ID as OWNER;
+    use crate::store::register::{Register, RegisterKey};
+    use crate::types::time::Key;
+
+    #[test]
+    fn remaining_time_is_shown_in_hours_then_days() {
+        let told = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
+        let told = told.map(|ms| format_duration(ms).unwrap_or_default());
+        assert_eq!(told, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
+    }
+
+    #[test]
+    fn owner_is_never_suspended() {
+        let (mut rooms, ann) = (Rooms::default(), AccountId::new(1));
+        let mut is_out_after = |feature, about, value: Vec<u8>| {
+            let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };
+            rooms.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);
+            suspension(&rooms, 9, ann).is_some()
+        };
+        let suspended = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
+        assert!(is_out_after(FEATURE_ID, ann.bits(), suspended));
+        let owns = postcard::to_allocvec(&(5_u64, ann)).unwrap();
+        assert!(!is_out_after(OWNER, 1, owns));
+    }
+}

@@ -1,0 +1,254 @@
+//! A room's member list, updated as users arrive, leave or go away.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::away_status::AwayStatuses;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::presence::Presence;
+use crate::chat::rooms::Rooms;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+
+/// The maximum number of users in an update. `who` lists all.
+pub const MEMBERS_SENT_MAX: usize = 100;
+
+/// Subscribes to the member list of an open room until the session closes it. `Done` follows the
+/// initial list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WatchMembers {
+    /// The room.
+    pub room: RoomId,
+}
+
+impl Feature for WatchMembers {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+/// The current member list of a room.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct MembersUpdate {
+    /// The room.
+    pub room: RoomId,
+    /// The total number of users.
+    pub count: u32,
+    /// How many are online and not away.
+    pub here: u32,
+    /// Up to [`MEMBERS_SENT_MAX`] users: online, then away, then offline. Each section is sorted by
+    /// rank, founder first, and then by name.
+    pub people: Vec<Person>,
+}
+
+impl Tell for MembersUpdate {}
+
+/// A user in a member list.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Person {
+    /// The account.
+    pub account: AccountId,
+    /// The nickname.
+    pub nick: String,
+    /// Member, op or founder.
+    pub rank: Rank,
+    /// The user's presence.
+    pub state: State,
+}
+
+/// Whether a user is available.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum State {
+    /// Attached.
+    Here,
+    /// Attached, and marked as away.
+    Away {
+        /// Since when, unix milliseconds.
+        since_ms: u64,
+        /// The reason, which may be empty.
+        why: String,
+    },
+    /// Not attached.
+    Gone {
+        /// Since when, unix milliseconds; 0 if no server knows.
+        since_ms: u64,
+    },
+}
+
+impl FeatureHandler for WatchMembers {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.watch(self.room)
+    }
+}
+
+/// A section of the member list.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ListSection {
+    Here,
+    Away,
+    Gone,
+}
+
+/// The sort key that takes precedence over names.
+type SortKey = (ListSection, Reverse<Rank>);
+
+impl State {
+    fn of(account: AccountId, presence: &Presence, aways: &AwayStatuses) -> Self {
+        if !presence.is_attached(account) {
+            return Self::Gone { since_ms: presence.gone_since(account).unwrap_or(0) };
+        }
+        match aways.of(account) {
+            Some((since_ms, why)) => Self::Away { since_ms, why: why.to_string() },
+            None => Self::Here,
+        }
+    }
+
+    const fn section(&self) -> ListSection {
+        match self {
+            Self::Here => ListSection::Here,
+            Self::Away { .. } => ListSection::Away,
+            Self::Gone { .. } => ListSection::Gone,
+        }
+    }
+}
+
+impl MembersUpdate {
+    /// Lists the room's members and all users who have it open.
+    pub(crate) fn of(
+        room: RoomId,
+        rooms: &Rooms,
+        presence: &Presence,
+        aways: &AwayStatuses,
+    ) -> Self {
+        let accounts: BTreeSet<AccountId> =
+            rooms.members(room).chain(presence.in_room(room)).collect();
+        let state = |account| State::of(account, presence, aways);
+        let stands =
+            |account| -> SortKey { (state(account).section(), Reverse(rooms.rank(room, account))) };
+        let mut all: Vec<(SortKey, AccountId)> =
+            accounts.into_iter().map(|account| (stands(account), account)).collect();
+        let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
+        let (count, here) = (bounded(all.len()), bounded(here));
+        if all.len() > MEMBERS_SENT_MAX {
+            // Name lookups are the slowest step, so do them only for users who may make the cut.
+            let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
+            let last = *last;
+            all.retain(|(standing, _)| *standing <= last);
+        }
+        let named = all.into_iter().map(|(standing, account)| {
+            let nick = rooms.nick(account).unwrap_or_else(|| "guest".into());
+            (standing, nick.to_lowercase(), account, nick)
+        });
+        let people = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
+        let people = people.map(|((_, Reverse(rank)), _, account, nick)| Person {
+            account,
+            nick,
+            rank,
+            state: state(account),
+        });
+        Self { room, count, here, people: people.collect() }
+    }
+}
+
+fn bounded(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
+}
+
+/// The smallest `most` items in order, without sorting the rest.
+fn smallest<T: Ord>(mut list: Vec<T>, most: usize) -> Vec<T> {
+    if list.len() > most {
+        list.select_nth_unstable(most);
+        list.truncate(most);
+    }
+    list.sort_unstable();
+    list
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::register::{Membership, Register, RegisterKey};
+    use crate::types::time::Key;
+
+    const ROOM: RoomId = RoomId::new(1);
+
+    /// Adds a member with this name and rank.
+    fn join(rooms: &mut Rooms, account: AccountId, nick: &str, rank: Rank) {
+        // The lower account wins a contested name.
+        let seq = u64::try_from(account.bits()).unwrap();
+        let key = Key { seq, ..Key::MIN };
+        let registers = [
+            (
+                RegisterKey::Member(ROOM, account),
+                Register::Member { key, state: Membership::Joined },
+            ),
+            (RegisterKey::Nick(account), Register::Nick { key, nick: nick.into() }),
+            (RegisterKey::Role(ROOM, account), Register::Role { key, rank }),
+        ];
+        for (name, value) in registers {
+            rooms.write_for_tests(name, value);
+        }
+    }
+
+    #[test]
+    fn list_is_sorted_by_presence_rank_and_name() {
+        let (mut rooms, mut presence, mut aways) =
+            (Rooms::default(), Presence::default(), AwayStatuses::default());
+        let names = ["ann", "bob", "Cid", "dan", "eve", "abe"];
+        for (nth, nick) in names.into_iter().enumerate() {
+            let account = AccountId::new(nth as u128 + 1);
+            let rank = if nick == "eve" || nick == "ann" { Rank::Op } else { Rank::Member };
+            join(&mut rooms, account, nick, rank);
+            if nick != "ann" {
+                presence.enter(account, None);
+            }
+        }
+        aways.set_local(5, AccountId::new(6), Some("tea".into()));
+        let told = MembersUpdate::of(ROOM, &rooms, &presence, &aways);
+        let nicks: Vec<&str> = told.people.iter().map(|person| person.nick.as_str()).collect();
+        assert_eq!(nicks, ["eve", "bob", "Cid", "dan", "abe", "ann"]);
+        assert_eq!((told.count, told.here), (6, 4));
+        assert_eq!(told.people[4].state, State::Away { since_ms: 5, why: "tea".into() });
+        assert_eq!(told.people[5].state, State::Gone { since_ms: 0 });
+    }
+
+    #[test]
+    fn large_room_is_truncated_but_fully_counted() {
+        let (mut rooms, mut presence) = (Rooms::default(), Presence::default());
+        for n in 1..=300 {
+            // Alphabetical order is the reverse of account order.
+            let account = AccountId::new(n);
+            join(&mut rooms, account, &format!("p{}", 999 - n), Rank::Member);
+            if n > 100 {
+                presence.enter(account, Some(ROOM));
+                presence.enter(account, None);
+            }
+        }
+        let told = MembersUpdate::of(ROOM, &rooms, &presence, &AwayStatuses::default());
+        let nicks: Vec<&str> = told.people.iter().map(|person| person.nick.as_str()).collect();
+        let first: Vec<String> = (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
+        assert_eq!(nicks, first);
+        assert_eq!((told.count, told.here), (300, 200));
+    }
+
+    #[test]
+    fn list_holds_at_most_a_hundred_users() {
+        for count in [100, 101] {
+            let mut rooms = Rooms::default();
+            for n in 1..=count {
+                join(&mut rooms, AccountId::new(n.into()), &format!("p{n}"), Rank::Member);
+            }
+            let told =
+                MembersUpdate::of(ROOM, &rooms, &Presence::default(), &AwayStatuses::default());
+            assert_eq!((told.people.len(), told.count), (100, count));
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! Room bans: the user is removed and cannot rejoin until the ban expires or is lifted.
+//!
+//! A ban is a register, a stored value that all servers merge identically. It is separate from the
+//! membership register, so it also overrides a concurrent join on another server: see
+//! `chat/rooms/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
+//! as a ban.
+
+use serde::{Deserialize, Serialize};
+
+use super::admit::is_admitted;
+use super::kick::{check_kickable, kick_event};
+use crate::chat::access::{Permission, removal_of};
+use crate::chat::features::kept::BANS;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+pub(crate) use crate::chat::rooms::bans::StoredBan;
+use crate::store::register::{Membership, RegisterKey};
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
+
+/// The feature number of its registers, which are keyed by account.
+pub(crate) const FEATURE_ID: u16 = BANS;
+/// The maximum number of accounts ever banned from a room. Ended bans stay stored.
+pub const BANS_STORED_MAX: usize = 10_000;
+
+/// Bans a user from a room, or lifts the ban.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ban {
+    /// The room.
+    pub room: RoomId,
+    /// The user.
+    pub whom: UserRef,
+    /// Whether to ban or unban.
+    pub sentence: BanAction,
+}
+
+/// Whether to ban or unban a user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum BanAction {
+    /// Remove the user and keep them out.
+    Banned {
+        /// The duration in milliseconds; 0 means permanent.
+        for_ms: u64,
+        /// The reason, which may be empty.
+        reason: String,
+    },
+    /// Allow the user to rejoin.
+    Lifted,
+}
+
+impl Feature for Ban {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for Ban {
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let reason = match &self.sentence {
+            BanAction::Banned { reason, .. } => {
+                Some(TextField { what: "reason", text: reason, max: TOPIC_BYTES_MAX })
+            }
+            BanAction::Lifted => None,
+        };
+        self.whom.text().into_iter().chain(reason).collect()
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Ban)?;
+        let account = self.whom.resolve(turn)?;
+        match &self.sentence {
+            BanAction::Banned { for_ms, reason } => self.ban(turn, account, *for_ms, reason)?,
+            BanAction::Lifted => self.lift(turn, account)?,
+        }
+        turn.done();
+        Ok(())
+    }
+
+    /// Kicks the user if the requester banned them and they are still a member: a server may have
+    /// crashed between the two writes. This reads the stored ban, not the request, because a
+    /// different request can be mistaken for a retry.
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if let Ok(account) = self.whom.resolve(turn) {
+            let membership = turn.rooms().membership(self.room, account);
+            let is_joined = matches!(membership, Some((_, Membership::Joined)));
+            let own = self.active_ban(turn, account).filter(|ban| ban.by == turn.account());
+            if let Some(ban) = own.filter(|_| is_joined) {
+                let kick = kick_event(turn, account, &ban.reason).as_ban();
+                turn.write(RegisterKey::Member(self.room, account), self.room, kick)?;
+            }
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+impl Ban {
+    /// The user's ban, if it is in force.
+    fn active_ban(&self, turn: &RequestContext<'_>, account: AccountId) -> Option<StoredBan> {
+        let ban = StoredBan::of(turn.rooms(), (self.room, account));
+        ban.filter(|ban| !ban.is_expired(turn.clock_ms()))
+    }
+
+    fn ban(
+        &self,
+        turn: &mut RequestContext<'_>,
+        account: AccountId,
+        for_ms: u64,
+        reason: &str,
+    ) -> Result<(), Refusal> {
+        check_kickable(turn, self.room, account)?;
+        let until_ms = match for_ms {
+            0 => 0,
+            for_ms => turn.clock_ms().saturating_add(for_ms),
+        };
+        let is_said = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
+        if self.active_ban(turn, account).as_ref().is_some_and(is_said) && turn.is_caught_up() {
+            return Ok(());
+        }
+        let name = turn.name_of(self.room)?;
+        let full = format!("{name} has reached the limit of {BANS_STORED_MAX} banned users");
+        turn.require_capacity(FEATURE_ID, self.room, account.bits(), BANS_STORED_MAX, full)?;
+        let kick = kick_event(turn, account, reason);
+        let member = RegisterKey::Member(self.room, account);
+        // Both are written, or neither.
+        turn.require_writable(member)?;
+        // New accounts from the same address are also excluded for a while: see
+        // `chat/address_bans.rs`.
+        let ban = (Some((until_ms, reason)), turn.new_address_ban(self.room, account));
+        turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &ban)?;
+        // Also kick a user who was admitted but has not joined, or they could join once the ban
+        // expires.
+        if turn.is_in(self.room, account) || is_admitted(turn.rooms(), self.room, account) {
+            turn.write(member, self.room, kick.as_ban())?;
+        }
+        turn.record_pending_ban(self.room, kick, for_ms);
+        Ok(())
+    }
+
+    fn lift(&self, turn: &mut RequestContext<'_>, account: AccountId) -> Result<(), Refusal> {
+        if self.active_ban(turn, account).is_some() {
+            let lifted: Option<(u64, &str)> = None;
+            return turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &lifted);
+        }
+        if !turn.is_caught_up() {
+            // The requester may have seen the ban on another server.
+            let why = "this server is still syncing recent changes; try again";
+            return Err((Why::Busy, why.into()));
+        }
+        let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
+        Err((Why::Unknown, format!("{nick} is not banned from {name}")))
+    }
+}
+
+/// Removes the user, unless the ban has been lifted or has expired.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    let (room, account) = (after.event.room, after.subject());
+    let out = removal_of(after.rooms(), after.clock_ms(), (account, room));
+    let (by, reason) = (after.change.nick.clone(), out.map_or_else(String::new, |out| out.reason));
+    after.evict(account, &ClosedWhy::Kicked { by, reason });
+    after.changed_for(account);
+    after.changed_for_subscribers();
+}

@@ -1,0 +1,105 @@
+//! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
+//! user who posts in a room without being a member can also be kicked.
+
+use serde::{Deserialize, Serialize};
+
+use super::admit::is_admitted;
+use crate::chat::access::{Permission, check_permission, is_founder};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::store::register::{Membership, RegisterKey};
+use crate::types::event::{self, Body};
+use crate::types::id::{AccountId, RequestId, RoomId};
+use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
+
+/// Kicks a user from a room.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Kick {
+    /// Echoed in the response.
+    pub request: RequestId,
+    /// The room's name.
+    pub room: String,
+    /// The user's nickname.
+    pub nick: String,
+    /// The reason, which may be empty.
+    pub reason: String,
+}
+
+impl FeatureHandler for Kick {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let reason = TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX };
+        vec![TextField::name(&self.room), TextField::name(&self.nick), reason]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = turn.authorize_named(&self.room, Permission::Kick)?;
+        let account = turn.account_named(&self.nick)?;
+        check_kickable(turn, room, account)?;
+        // This may be a retry after a failover. A user who was admitted since must still be kicked,
+        // or they could join.
+        let membership = turn.rooms().membership(room, account);
+        let is_out = matches!(membership, Some((_, Membership::Kicked { .. })))
+            && !is_admitted(turn.rooms(), room, account);
+        if is_out && turn.is_caught_up() {
+            turn.done();
+            return Ok(());
+        }
+        // A kicked user is told by whom and why, but a user who was never in a private room must
+        // not learn of it.
+        let finds = check_permission(
+            turn.rooms(),
+            turn.clock_ms(),
+            (account, room),
+            None,
+            Permission::Find,
+        );
+        if membership.is_none() && finds.is_err() && turn.is_caught_up() {
+            let (nick, name) = (turn.nick_of(account), turn.name_of(room)?);
+            return Err((Why::PersonNotIn, format!("{nick} is not in {name}")));
+        }
+        let kick = kick_event(turn, account, &self.reason);
+        turn.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
+        turn.record_pending_kick(room, kick);
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Builds the event that the room sees.
+pub(crate) fn kick_event(
+    turn: &RequestContext<'_>,
+    account: AccountId,
+    reason: &str,
+) -> event::Kick {
+    let (nick, account_nick) = (turn.nick(), turn.nick_of(account));
+    event::Kick { nick, account, account_nick, reason: reason.to_string() }
+}
+
+/// Removes the user, unless they have rejoined since.
+pub(crate) fn changed(after: &mut CommitContext<'_, event::Kick>) {
+    let event::Kick { nick, account, reason, .. } = after.change.clone();
+    after.evict(account, &ClosedWhy::Kicked { by: nick, reason });
+    after.changed_for(account);
+    after.changed_for_subscribers();
+}
+
+/// Nobody can kick a room's founder, and users cannot kick themselves.
+pub(crate) fn check_kickable(
+    turn: &RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    if account == turn.account() {
+        return Err((Why::Invalid, "you can't kick yourself; leave the room instead".into()));
+    }
+    if is_founder(turn.rooms(), room, account) {
+        let why = "the founder of a room can't be removed from it";
+        return Err((Why::Forbidden, why.into()));
+    }
+    Ok(())
+}

@@ -1,0 +1,110 @@
+//! Read-only (quieted) users, who can read a room but not post in it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::{Permission, is_founder};
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::kept::QUIET;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+pub(crate) use crate::chat::rooms::members::is_quiet;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{Item, Why};
+
+/// The feature number of its registers, which are keyed by account.
+pub(crate) const FEATURE_ID: u16 = QUIET;
+
+/// The maximum number of accounts ever made read-only in a room. Lifted restrictions stay stored.
+pub const QUIET_STORED_MAX: usize = 10_000;
+
+/// Makes a user read-only, or lifts the restriction.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetReadOnly {
+    /// The room.
+    pub room: RoomId,
+    /// The user.
+    pub whom: UserRef,
+    /// `On` makes the user read-only.
+    pub to: Switch,
+}
+
+/// Asks whether someone is read-only in a room. For those who can change that. Answered by [`ReadOnlyStatus`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetReadOnly {
+    /// The room.
+    pub room: RoomId,
+    /// The user in question.
+    pub account: AccountId,
+}
+
+/// The answer to [`GetReadOnly`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ReadOnlyStatus {
+    /// The room.
+    pub room: RoomId,
+    /// The user in question.
+    pub account: AccountId,
+    /// Whether a moderator has made them read-only.
+    pub is_read_only: bool,
+}
+
+impl Tell for ReadOnlyStatus {}
+
+impl Feature for GetReadOnly {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for GetReadOnly {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Self { room, account } = *self;
+        turn.authorize(room, Permission::Quiet)?;
+        let is_read_only = is_quiet(turn.rooms(), room, account);
+        turn.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.to_fact()));
+        turn.done();
+        Ok(())
+    }
+}
+
+impl Feature for SetReadOnly {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetReadOnly {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        self.whom.text().into_iter().collect()
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Quiet)?;
+        let account = self.whom.resolve(turn)?;
+        if is_founder(turn.rooms(), self.room, account) {
+            let why = "the founder of a room can't be made read-only";
+            return Err((Why::Forbidden, why.into()));
+        }
+        let is_so = is_quiet(turn.rooms(), self.room, account) == (self.to == Switch::On);
+        if !is_so || !turn.is_caught_up() {
+            let full =
+                format!("this room has reached the limit of {QUIET_STORED_MAX} read-only users");
+            turn.require_capacity(FEATURE_ID, self.room, account.bits(), QUIET_STORED_MAX, full)?;
+            turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &self.to)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Tells the user whether they can post.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    after.changed_for(after.subject());
+}

@@ -1,0 +1,74 @@
+//! Room roles: the founder, and moderators (ops), who can appoint other moderators.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::Permission;
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::store::register::RegisterKey;
+use crate::types::event::{self, Body, Rank};
+use crate::types::id::{AccountId, RequestId, RoomId};
+use crate::wire::session::{ClosedWhy, Why};
+
+/// Grants or revokes the moderator role.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Role {
+    /// Echoed in the response.
+    pub request: RequestId,
+    /// The room's name.
+    pub room: String,
+    /// The user's nickname.
+    pub nick: String,
+    /// [`Rank::Op`] or [`Rank::Member`].
+    pub rank: Rank,
+}
+
+impl FeatureHandler for Role {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.room), TextField::name(&self.nick)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = turn.authorize_named(&self.room, Permission::Appoint)?;
+        let account = turn.account_named(&self.nick)?;
+        let rank = turn.rooms().rank(room, account);
+        if self.rank == Rank::Founder || rank == Rank::Founder {
+            return Err((Why::Invalid, "the founder's role can't be changed".into()));
+        }
+        if rank != self.rank || !turn.is_caught_up() {
+            set_rank(turn, room, account, self.rank)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Sets a user's rank, with an event that the room sees.
+pub(crate) fn set_rank(
+    turn: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+    role: Rank,
+) -> Result<(), Refusal> {
+    let (nick, account_nick) = (turn.nick(), turn.nick_of(account));
+    let body = Body::Role(event::Role { nick, account, account_nick, role });
+    turn.write(RegisterKey::Role(room, account), room, &body)
+}
+
+/// Updates the user's permissions and the member list. The cluster's owner can watch a private room
+/// that they left only while they are a moderator of it.
+pub(crate) fn changed(after: &mut CommitContext<'_, event::Role>) {
+    let (account, by) = (after.change.account, after.change.nick.clone());
+    let reason = "you left the room and are no longer its moderator".into();
+    after.evict(account, &ClosedWhy::Kicked { by, reason });
+    after.changed_for(account);
+    after.changed_for_subscribers();
+    if after.event.room == RoomId::cluster() {
+        after.changed_for_devices_of(account);
+    }
+}

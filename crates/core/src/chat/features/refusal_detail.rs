@@ -1,0 +1,18 @@
+//! A more specific reason for a refusal than the code that all clients know.
+
+use serde::{Deserialize, Serialize};
+
+use super::Tell;
+use crate::types::id::RequestId;
+use crate::wire::session::Why;
+
+/// Sent right before a [`Refused`](crate::wire::session::Refused) whose code is less specific.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RefusalDetail {
+    /// The request, or 0 for the whole session.
+    pub request: RequestId,
+    /// The reason.
+    pub why: Why,
+}
+
+impl Tell for RefusalDetail {}

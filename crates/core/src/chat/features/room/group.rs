@@ -1,0 +1,218 @@
+//! Creates a private group in one step: a private room with the given members.
+//!
+//! Unlike other rooms, its ID is not derived from its name. Otherwise two groups of the same name,
+//! created concurrently or on two sides of a partition, would merge and expose each other's
+//! messages. So would a join by that name on a server that does not know the group yet.
+//!
+//! For the same reason the response waits until the linked servers have received the group. If the
+//! requester moved to another server earlier and posted to its name, they would create a public
+//! room there.
+//!
+//! Nobody is added to a group by a user they ignore. The refusal does not give this reason, but
+//! must name the user so that the requester knows whom to leave out.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::policy::{self, Door, RoomRules};
+use crate::bugs::bug;
+use crate::chat::access;
+use crate::chat::features::account::settings::ignores;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::rooms::Naming;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::strings::name::check_direction;
+use crate::wire::session::{ROOM_CHARS_MAX, Why};
+
+/// The maximum number of initial members besides the creator. More can be admitted later.
+pub const GROUP_MAX: usize = 30;
+/// The maximum number of generated names tried for an unnamed group.
+const NAMES_MAX: usize = 100;
+/// Characters reserved after a generated name for the suffix that disambiguates rooms.
+const SUFFIX_CHARS: usize = 7;
+
+/// Creates a group and responds by opening it for the requester. All users become members
+/// immediately. If the requester already created one with the same name and members, that one is
+/// opened.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateGroup {
+    /// Its name, or `None` to derive one from its members' names.
+    pub name: Option<String>,
+    /// The members besides the requester. A named group may start with none.
+    pub people: Vec<UserRef>,
+}
+
+impl Feature for CreateGroup {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for CreateGroup {
+    fn cost(&self) -> u64 {
+        // One write each for the room, its join policy, the requester and the other members.
+        let people = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
+        cost::WRITE.saturating_mul(people.saturating_add(3))
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let people = self.people.iter().filter_map(UserRef::text);
+        self.name.as_deref().map(TextField::name).into_iter().chain(people).collect()
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (own, me) = (turn.new_group_id(), turn.account());
+        let begun = turn.rooms().name(own).map(str::to_owned);
+        if let Some(name) = &begun
+            && turn.rooms().membership(own, me).is_some()
+        {
+            // All of it is on the disk. Another room may have had the name first.
+            turn.open(name.clone());
+            return Ok(());
+        }
+        if turn.rooms().is_deleted(own) {
+            return Err(access::no_such_room_id());
+        }
+        let mut people = Vec::new();
+        for whom in &self.people {
+            let account = whom.resolve(turn)?;
+            if account != me && !people.contains(&account) {
+                people.push(account);
+            }
+        }
+        let is_private_room = self.name.is_some() && self.people.is_empty();
+        if (people.is_empty() && !is_private_room) || people.len() > GROUP_MAX {
+            let why = format!("a group needs you and 1 to {GROUP_MAX} other users");
+            return Err((Why::Invalid, why));
+        }
+        people.insert(0, me);
+        if let Some(name) = begun {
+            // The creating server crashed before all writes were replicated.
+            create(turn, (own, &name), &people)?;
+            turn.rerun_when_settled();
+            return Ok(());
+        }
+        let (room, name) = match &self.name {
+            Some(name) => (turn.room_of(name)?, name.clone()),
+            None => self.free_name(turn, &people)?,
+        };
+        if group_exists(turn, room, &people) {
+            turn.open(name);
+            return Ok(());
+        }
+        if !turn.is_free(room) {
+            // The requester may not be allowed to know of that room, so reveal nothing more.
+            return Err((Why::NameTaken, format!("{name} can't be created; choose another name")));
+        }
+        if let Some(account) = people.iter().find(|account| ignores(turn.rooms(), **account, me)) {
+            let nick = turn.nick_of(*account);
+            let why =
+                format!("{nick} can't be added to a new group; ask them first, then invite them");
+            return Err((Why::Forbidden, why));
+        }
+        let room = if bug!(GroupsMeet) { room } else { own };
+        create(turn, (room, &name), &people)?;
+        turn.rerun_when_settled();
+        Ok(())
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(turn)
+    }
+}
+
+impl CreateGroup {
+    /// The first name derived from the members that is unused or already belongs to this group.
+    fn free_name(
+        &self,
+        turn: &mut RequestContext<'_>,
+        people: &[AccountId],
+    ) -> Result<(RoomId, String), Refusal> {
+        let nicks: Vec<String> = people.iter().map(|account| turn.nick_of(*account)).collect();
+        for nth in 1..=NAMES_MAX {
+            let name = name_of(&nicks, nth);
+            let room = turn.room_of(&name)?;
+            let unreserved = turn.rooms().check_unreserved(turn.account(), &name, Naming::Explicit);
+            if (turn.is_free(room) && unreserved.is_ok()) || group_exists(turn, room, people) {
+                return Ok((room, name));
+            }
+        }
+        Err((
+            Why::Conflict,
+            "you already have many groups with these users; give this one a name".into(),
+        ))
+    }
+}
+
+/// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
+/// the opposite direction to earlier ones are omitted.
+fn name_of(nicks: &[String], nth: usize) -> String {
+    let end = if nth == 1 { String::new() } else { format!("-{nth}") };
+    let most = ROOM_CHARS_MAX - SUFFIX_CHARS - end.len();
+    let mut name = String::new();
+    for nick in nicks {
+        let before = if name.is_empty() { String::new() } else { format!("{name}-") };
+        let longer: String = before.chars().chain(nick.chars()).take(most).collect();
+        if check_direction(&format!("{longer}{end}")).is_ok() {
+            name = longer;
+        }
+    }
+    let name = if name.is_empty() { "group" } else { &name };
+    format!("{name}{end}")
+}
+
+/// Whether the requester created a group of that name with exactly these members.
+fn group_exists(turn: &RequestContext<'_>, room: RoomId, people: &[AccountId]) -> bool {
+    let rooms = turn.rooms();
+    let wanted: BTreeSet<AccountId> = people.iter().copied().collect();
+    rooms.rank(room, turn.account()) == Rank::Founder
+        && RoomRules::of(rooms, room).door == Door::Invited
+        && rooms.members(room).eq(wanted)
+}
+
+fn create(
+    turn: &mut RequestContext<'_>,
+    (room, name): (RoomId, &str),
+    people: &[AccountId],
+) -> Result<(), Refusal> {
+    turn.require_changes_enabled()?;
+    turn.create_room(room, name)?;
+    // Its ID already makes it private, but older servers do not know that.
+    policy::make_private(turn, room)?;
+    // The requester is first in the list and is added last. Writes replicate in order, so wherever
+    // the requester is a member the group is complete.
+    for account in people.iter().rev() {
+        if turn.rooms().membership(room, *account).is_none() {
+            turn.add_member(room, *account)?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn group_name_joins_nicknames_up_to_length_limit() {
+        let nicks = ["ann", "bob", "cid"].map(String::from);
+        assert_eq!(name_of(&nicks, 1), "ann-bob-cid");
+        assert_eq!(name_of(&nicks, 12), "ann-bob-cid-12");
+        let long = name_of(&["ä".repeat(40), "b".repeat(40)], 7);
+        assert_eq!((long.chars().count(), long.ends_with("b-7")), (57, true));
+    }
+
+    #[test]
+    fn group_name_has_one_text_direction() {
+        let of = |nicks: &[&str]| {
+            let nicks: Vec<String> = nicks.iter().copied().map(String::from).collect();
+            [1, 2].map(|nth| name_of(&nicks, nth))
+        };
+        assert_eq!(of(&["ann", "שלום", "bob"]), ["ann-bob", "ann-bob-2"]);
+        assert_eq!(of(&["שלום", "ann", "דנה"]), ["שלום-דנה", "שלום-דנה-2"]);
+        assert_eq!(of(&["שלוםann"]), ["group", "group-2"]);
+    }
+}

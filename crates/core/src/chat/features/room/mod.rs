@@ -1,0 +1,9 @@
+//! Features for creating, finding, joining and configuring rooms.
+
+pub(crate) mod directory;
+pub mod group;
+pub mod naming;
+pub(crate) mod open;
+pub mod policy;
+pub(crate) mod set_retention;
+pub(crate) mod topic;

@@ -1,0 +1,266 @@
+//! Creating, renaming, deleting and finding rooms by name.
+//!
+//! A renamed room keeps its ID and is still found by its old names; `chat/rooms/naming.rs` resolves
+//! them. Each name is a separate register, so both of two concurrent renames find the room. Names
+//! and deletion markers are never erased, because a server that missed them would resurrect the
+//! room.
+//!
+//! Deleting a room requires all servers to be linked, so that nobody keeps posting in it unaware.
+//! Messages sent elsewhere at that moment are deleted too, because the retention cutoff is set
+//! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
+//! in-flight message would recreate the room.
+
+use serde::{Deserialize, Serialize};
+
+use super::policy;
+use crate::bugs::bug;
+use crate::chat::access::Permission;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+pub(crate) use crate::chat::rooms::rules::{DELETED, is_name, name_subkey};
+use crate::store::register::RegisterKey;
+use crate::types::event::{Merge, Rank, RoomCreate};
+use crate::types::id::RoomId;
+use crate::types::strings::name::{composed, fold};
+use crate::wire::session::{Why, check_room};
+
+/// The feature number of its registers, shared with the room settings.
+pub(crate) const FEATURE_ID: u16 = policy::FEATURE_ID;
+/// The maximum number of names that a room can ever have besides its original one.
+pub const NAMES_MAX: usize = 64;
+/// The reason given to a room's members when it is deleted.
+pub const DELETED_REASON: &str = "the room was deleted";
+
+/// Renames a room. Each old name finds it until another room takes that name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenameRoom {
+    /// The room.
+    pub room: RoomId,
+    /// The new name.
+    pub name: String,
+}
+
+/// Deletes a room and all its messages. Using its name later creates a different room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteRoom {
+    /// The room.
+    pub room: RoomId,
+}
+
+/// Creates a room, even if the name is an old name of another room.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MakeRoom {
+    /// Its name.
+    pub name: String,
+}
+
+/// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
+/// entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindRoom {
+    /// The name, in any spelling.
+    pub name: String,
+}
+
+impl Feature for RenameRoom {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for DeleteRoom {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for MakeRoom {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for FindRoom {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+/// The room that currently has this name.
+fn room_named(turn: &RequestContext<'_>, name: &str) -> Option<RoomId> {
+    let rooms = turn.rooms();
+    let is_called_so = |room: &RoomId| rooms.name(*room).is_some_and(|now| fold(now) == fold(name));
+    rooms.find(name).filter(is_called_so)
+}
+
+/// Checks that a room can take this name.
+fn check_new(turn: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
+    // Someone else may be creating it right now.
+    if room_named(turn, name).is_some() || !turn.is_free(turn.rooms().next_id_for(name)) {
+        return Err(name_taken(name));
+    }
+    turn.check_name(name)
+}
+
+fn name_taken(name: &str) -> Refusal {
+    (Why::NameTaken, format!("a room named {name} already exists; choose another name"))
+}
+
+impl FeatureHandler for RenameRoom {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Rename)?;
+        let before = turn.name_of(self.room)?;
+        check_room(&self.name).map_err(|why| (Why::Invalid, why))?;
+        let name = composed(&self.name);
+        if room_named(turn, &name) != Some(self.room) {
+            check_new(turn, &name)?;
+        }
+        if before != name || !turn.is_caught_up() {
+            let about = name_subkey(&name);
+            let names = turn.rooms().features(FEATURE_ID, self.room);
+            let count = names.filter(|(about, ..)| is_name(*about)).count();
+            if count >= NAMES_MAX && turn.rooms().feature(FEATURE_ID, self.room, about).is_none() {
+                let why = format!(
+                    "{before} has reached the limit of {NAMES_MAX} names; reuse \
+                                   one of its earlier names"
+                );
+                return Err((Why::Full, why));
+            }
+            turn.change(FEATURE_ID, self.room, about, Merge::Last, &name)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for DeleteRoom {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Delete)
+            .map_err(|no| self.refusal_for_owner(turn).unwrap_or(no))?;
+        check_all_linked(turn)?;
+        // Message IDs use the clock of any server, which may be this far ahead of ours.
+        let ahead_ms = turn.max_skew_ms().saturating_mul(2);
+        let ms = turn.clock_ms().saturating_add(ahead_ms);
+        turn.change(FEATURE_ID, self.room, DELETED, Merge::First, &ms)?;
+        turn.set_cutoff(self.room, ms)?;
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Checks that all servers are linked, so that none keeps using the deleted room.
+fn check_all_linked(turn: &RequestContext<'_>) -> Result<(), Refusal> {
+    if turn.is_linked_to_all() || bug!(DeletedAlone) {
+        return Ok(());
+    }
+    let away: Vec<String> = turn.unreachable().iter().map(ToString::to_string).collect();
+    let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
+    let why = format!(
+        "deleting a room needs all servers, and {away} cannot be reached; try again when it is back"
+    );
+    Err((Why::Forbidden, why))
+}
+
+impl DeleteRoom {
+    /// The refusal for the cluster's owner about a room that they see in their list but otherwise
+    /// cannot access.
+    fn refusal_for_owner(&self, turn: &RequestContext<'_>) -> Option<Refusal> {
+        turn.require_owner().ok()?;
+        turn.authorize(self.room, Permission::Find).err()?;
+        let name = turn.name_of(self.room).ok()?;
+        let why = format!("{name} still has members; you can delete it once they have left");
+        Some((Why::Forbidden, why))
+    }
+}
+
+impl FeatureHandler for MakeRoom {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_room(&self.name).map_err(|why| (Why::Invalid, why))?;
+        // This may be a retry after a failover.
+        let there = room_named(turn, &self.name);
+        let is_mine =
+            there.is_some_and(|room| turn.rooms().rank(room, turn.account()) == Rank::Founder);
+        if !is_mine {
+            check_new(turn, &self.name)?;
+            turn.require_changes_enabled()?;
+            let room = turn.rooms().next_id_for(&self.name);
+            turn.create_room(room, &self.name)?;
+        }
+        turn.done();
+        Ok(())
+    }
+
+    /// Someone else may have created it first, on a server that was unreachable at the time.
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !turn.has_created(&self.name) {
+            return Err(name_taken(&self.name));
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for FindRoom {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = turn.room(&self.name)?;
+        turn.answer_with_room(room);
+        Ok(())
+    }
+}
+
+/// Closes a deleted room for its subscribers.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    let by = after.change.nick.clone();
+    close_if_deleted(after, by);
+}
+
+/// After a partition, a different user may turn out to be the founder. The previous one loses
+/// access to a private room that they had open without being a member.
+pub(crate) fn created(after: &mut CommitContext<'_, RoomCreate>) {
+    let why = "the room is private, and someone else created it first";
+    after.evict_unauthorized(after.event.room, String::new(), why);
+    close_if_deleted(after, String::new());
+}
+
+/// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
+fn close_if_deleted<What>(after: &mut CommitContext<'_, What>, by: String) {
+    let (rooms, room) = (after.rooms(), after.event.room);
+    if rooms.written_by(&RegisterKey::Room(room)).is_some() && rooms.is_deleted(room) {
+        after.close(by, DELETED_REASON);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn name_subkeys_are_distinct_from_each_other_and_from_settings() {
+        assert_eq!(name_subkey("Caf\u{e9}"), name_subkey("cafe\u{301}"));
+        assert_ne!(name_subkey("tea"), name_subkey("tee"));
+        assert!(is_name(name_subkey("tea")) && !(1..=3).chain([DELETED, 6]).any(is_name));
+        // This is part of the disk format.
+        assert_eq!(name_subkey("tea") & 0xffff_ffff, 4);
+    }
+}

@@ -1,0 +1,110 @@
+//! Opening and closing rooms. A user who joins is a member until they leave or are removed. A user
+//! who only watches is present while the room is open.
+//!
+//! A client may retry a join from before its user was kicked, or a leave from before they rejoined
+//! on another device. Neither is therefore applied again.
+
+use serde::{Deserialize, Serialize};
+
+use super::policy::{Door, RoomRules};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::types::event::{Join, Leave};
+use crate::types::id::RequestId;
+use crate::wire::session::{CloseMode, ClosedWhy, Mode};
+
+/// The cost of watching or closing a room.
+const WATCH_COST: u64 = cost::READ / 2;
+
+/// Opens a room.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Open {
+    /// Answered by [`RoomOpened`](crate::wire::session::RoomOpened).
+    pub request: RequestId,
+    /// The room's name. The room is created if it does not exist.
+    pub room: String,
+    /// How many recent entries to send first, up to
+    /// [`PAGE_LINES_MAX`](crate::wire::session::PAGE_LINES_MAX).
+    pub last: u32,
+    /// Whether to join, or to watch for this session only.
+    pub mode: Mode,
+}
+
+/// Closes a room for this session.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Close {
+    /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
+    pub request: RequestId,
+    /// The room's name.
+    pub room: String,
+    /// Whether the account leaves the room.
+    pub mode: CloseMode,
+}
+
+impl FeatureHandler for Open {
+    fn cost(&self) -> u64 {
+        match self.mode {
+            Mode::Join => cost::READ,
+            Mode::Watch => WATCH_COST,
+        }
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.room)]
+    }
+
+    fn has_long_response(&self) -> bool {
+        self.last > 0
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.mode == Mode::Join && turn.was_kicked_since_request(&self.room) {
+            return self.execute_retry(turn);
+        }
+        turn.open_room(self.clone())
+    }
+
+    /// Opens the room in watch mode. A user who was removed in the meantime is told so.
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.open_room(Self { mode: Mode::Watch, ..self.clone() })
+    }
+}
+
+impl FeatureHandler for Close {
+    fn cost(&self) -> u64 {
+        WATCH_COST
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.room)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.close_room(self)
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.close_in_session(&self.room)?;
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Updates the user's conversation list and the room's member list.
+pub(crate) fn joined(after: &mut CommitContext<'_, Join>) {
+    after.changed_for(after.event.actor);
+    after.changed_for_subscribers();
+}
+
+/// Closes the room on all of the user's devices.
+pub(crate) fn left(after: &mut CommitContext<'_, Leave>) {
+    let (room, account) = (after.event.room, after.event.actor);
+    after.close_older(&ClosedWhy::Left);
+    // In a public room, the user may have reopened it just to watch.
+    if RoomRules::of(after.rooms(), room).door == Door::Invited {
+        after.evict(account, &ClosedWhy::Left);
+    }
+    after.changed_for(account);
+    after.changed_for_subscribers();
+}

@@ -1,0 +1,157 @@
+//! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
+//! defines their effect.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::Permission;
+use crate::chat::features::kept::ROOM;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+    room::naming,
+};
+use crate::chat::rooms::Rooms;
+pub use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
+pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};
+use crate::chat::rooms::rules::{LISTING, WRITERS, read};
+use crate::store::register::RegisterKey;
+use crate::types::event::Merge;
+use crate::types::id::RoomId;
+
+/// The feature number of the registers about a room itself, which are keyed by setting.
+pub(crate) const FEATURE_ID: u16 = ROOM;
+/// Changes a room's settings. Those that are `None` stay unchanged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetRoom {
+    /// The room.
+    pub room: RoomId,
+    /// Who can join.
+    pub door: Option<Door>,
+    /// Who can discover the room.
+    pub listing: Option<Listing>,
+    /// Who can post.
+    pub writers: Option<Writers>,
+}
+
+/// A room's settings. Sent to its subscribers initially and on each change, and to a user who is
+/// admitted.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RoomDetails {
+    /// The room.
+    pub room: RoomId,
+    /// Its name.
+    pub name: String,
+    /// Its settings.
+    pub rules: RoomRules,
+    /// The recipient's relationship to it.
+    pub to_you: RoomRelation,
+}
+
+/// The relationship of an update's recipient to the room.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum RoomRelation {
+    /// They have it open.
+    Open,
+    /// They were just admitted and can join.
+    Joinable {
+        /// The name of the user who admitted them.
+        by: String,
+    },
+}
+
+impl Tell for RoomDetails {}
+
+impl RoomDetails {
+    pub(crate) fn of(rooms: &Rooms, room: RoomId, to_you: RoomRelation) -> Self {
+        let name = rooms.name(room).unwrap_or_default().to_string();
+        Self { room, name, rules: RoomRules::of(rooms, room), to_you }
+    }
+}
+
+impl Feature for SetRoom {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetRoom {
+    fn cost(&self) -> u64 {
+        let said = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
+        cost::WRITE * said.into_iter().map(u64::from).sum::<u64>().max(1)
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::SetRoom)?;
+        // Write all settings or none.
+        for about in [JOIN_POLICY, LISTING, WRITERS] {
+            turn.require_writable(RegisterKey::Feature(FEATURE_ID, self.room, about))?;
+        }
+        set(turn, self.room, JOIN_POLICY, self.door)?;
+        set(turn, self.room, LISTING, self.listing)?;
+        set(turn, self.room, WRITERS, self.writers)?;
+        turn.done();
+        Ok(())
+    }
+
+    /// Completes the writes of a server that crashed half-way. Values set by others in the meantime
+    /// are preserved.
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let is_missing =
+            |about| !turn.has_written(&RegisterKey::Feature(FEATURE_ID, self.room, about));
+        let rest = Self {
+            room: self.room,
+            door: self.door.filter(|_| is_missing(JOIN_POLICY)),
+            listing: self.listing.filter(|_| is_missing(LISTING)),
+            writers: self.writers.filter(|_| is_missing(WRITERS)),
+        };
+        if (rest.door, rest.listing, rest.writers) == (None, None, None) {
+            turn.done();
+            return Ok(());
+        }
+        rest.execute(turn)
+    }
+}
+
+/// Writes one setting, unless it already has that value.
+fn set<T: Serialize + DeserializeOwned + PartialEq>(
+    turn: &mut RequestContext<'_>,
+    room: RoomId,
+    about: u128,
+    to: Option<T>,
+) -> Result<(), Refusal> {
+    let Some(to) = to else { return Ok(()) };
+    let stands =
+        turn.rooms().feature(FEATURE_ID, room, about).and_then(|(value, _)| read::<T>(value));
+    if stands.as_ref() == Some(&to) && turn.is_caught_up() {
+        return Ok(());
+    }
+    turn.change(FEATURE_ID, room, about, Merge::Last, &to)
+}
+
+/// Closes the room for subscribers who have lost access.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    naming::changed(after);
+    let room = after.event.room;
+    if !after.rooms().is_deleted(room) {
+        after.changed_for_all();
+        after.evict_unauthorized(room, after.change.nick.clone(), "the room is now private");
+    }
+    after.changed_for_subscribers();
+}
+
+/// Makes a newly created room private.
+pub(crate) fn make_private(turn: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
+    set(turn, room, JOIN_POLICY, Some(Door::Invited))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_changed_setting_is_charged() {
+        let (room, door) = (RoomId::new(1), Some(Door::Open));
+        let nothing = SetRoom { room, door: None, listing: None, writers: None };
+        let (listing, writers) = (Some(Listing::Listed), Some(Writers::All));
+        let sets = [nothing, SetRoom { door, ..nothing }, SetRoom { room, door, listing, writers }];
+        assert_eq!(sets.map(|set| set.cost()), [20, 20, 60]);
+    }
+}

@@ -1,0 +1,127 @@
+//! A room's topic.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::Permission;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::store::register::RegisterKey;
+use crate::types::event::{self, Body};
+use crate::types::id::{RequestId, RoomId};
+use crate::wire::session::{Item, Line, TOPIC_BYTES_MAX, TopicIs};
+
+/// Asks for (`None`) or sets the topic. Answered by [`TopicIs`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Topic {
+    /// Echoed in the response.
+    pub request: RequestId,
+    /// The room's name.
+    pub room: String,
+    /// The new topic.
+    pub text: Option<String>,
+}
+
+/// Requests the event that set a room's topic, which alone records who set it and when. Answered by
+/// a page: see [`Self::read`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TopicLine {
+    /// The room.
+    pub room: RoomId,
+}
+
+impl Feature for TopicLine {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl TopicLine {
+    /// Extracts who set this topic and when, in Unix milliseconds, from the response. Returns
+    /// `None` if it is about another topic.
+    pub fn read(page: &[Line], topic: &str) -> Option<(String, u64)> {
+        let event = &page.last()?.event;
+        match event.body()? {
+            Body::Topic(set) if set.text == topic => Some((set.nick, event.wall_ms)),
+            _ => None,
+        }
+    }
+}
+
+impl FeatureHandler for TopicLine {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Read)?;
+        match turn.rooms().winner(&RegisterKey::Topic(self.room)) {
+            // It is not a message, so it is in no timeline.
+            Some(set) => turn.read_event(self.room, set),
+            None => turn.read_lines(self.room, Vec::new()),
+        }
+        Ok(())
+    }
+}
+
+impl FeatureHandler for Topic {
+    fn cost(&self) -> u64 {
+        if self.text.is_some() { cost::WRITE } else { cost::LOOKUP }
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let topic = |text| TextField { what: "topic", text, max: TOPIC_BYTES_MAX };
+        self.text.as_deref().map(topic).into_iter().chain([TextField::name(&self.room)]).collect()
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = turn.authorize_named(&self.room, Permission::Read)?;
+        if let Some(text) = &self.text {
+            turn.authorize_named(&self.room, Permission::SetTopic)?;
+            if turn.rooms().topic(room) != text || !turn.is_caught_up() {
+                let body = Body::Topic(event::Topic { nick: turn.nick(), text: text.clone() });
+                turn.write(RegisterKey::Topic(room), room, &body)?;
+            }
+        }
+        let now = turn.rooms().topic(room);
+        let topic = self.text.as_deref().unwrap_or(now).to_string();
+        let name = turn.rooms().name(room).unwrap_or(&self.room).to_string();
+        turn.answer(Item::TopicIs(TopicIs { request: self.request, room: name, topic }));
+        Ok(())
+    }
+
+    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // Answer with the current topic, which someone may have changed since.
+        Self { text: None, ..self.clone() }.execute(turn)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::types::event::Event;
+    use crate::types::id::{AccountId, Mid, Origin};
+    use crate::types::time::Hlc;
+
+    #[test]
+    fn topic_event_gives_author_and_time_of_current_topic() {
+        let body = Body::Topic(event::Topic { nick: "ann".into(), text: "milk".into() });
+        let set = Event {
+            seq: 1,
+            hlc: Hlc::default(),
+            wall_ms: 77,
+            room: RoomId::new(1),
+            actor: AccountId::new(1),
+            mid: Mid::new(1),
+            kind: body.kind(),
+            body: body.encode(),
+        };
+        let page = [Line { origin: Origin::new(1), event: Arc::new(set) }];
+        let told = ["milk", "tea"].map(|topic| TopicLine::read(&page, topic));
+        assert_eq!(told, [Some(("ann".to_string(), 77)), None]);
+    }
+}

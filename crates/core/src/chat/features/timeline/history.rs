@@ -1,0 +1,49 @@
+//! Message history: a page of a room or of a direct conversation.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::types::id::{RequestId, RoomId};
+use crate::types::time::Key;
+use crate::wire::session::{PAGE_LINES_MAX, Target};
+
+/// Asks for a page. Answered by [`Page`](crate::wire::session::Page).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct History {
+    /// Echoed in the response.
+    pub request: RequestId,
+    /// The room or direct conversation.
+    pub of: Target,
+    /// Return entries before this key, or the newest if `None`.
+    pub before: Option<Key>,
+    /// The number of entries, up to [`PAGE_LINES_MAX`].
+    pub limit: u32,
+}
+
+impl FeatureHandler for History {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        match &self.of {
+            Target::Room(name) | Target::Nick(name) => vec![TextField::name(name)],
+            Target::Account(_) => Vec::new(),
+        }
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = match &self.of {
+            Target::Room(name) => turn.room_to_read(name)?,
+            Target::Nick(nick) => RoomId::direct(turn.account(), turn.account_named(nick)?),
+            Target::Account(other) => RoomId::direct(turn.account(), *other),
+        };
+        let limit = self.limit.clamp(1, PAGE_LINES_MAX) as usize;
+        turn.read_page(room, self.before.unwrap_or(Key::MAX), limit);
+        Ok(())
+    }
+}

@@ -1,0 +1,37 @@
+//! Marks messages as displayed: direct messages stop being pending, and a room's read marker
+//! advances.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::types::id::{RequestId, RoomId};
+use crate::types::time::Key;
+use crate::wire::session::{MARKS_MAX, Why};
+
+/// Reports that entries were displayed to a user, unless the session is
+/// [`Request::Unattended`](crate::wire::session::Request::Unattended).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Mark {
+    /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
+    pub request: RequestId,
+    /// Their rooms and keys, up to [`MARKS_MAX`].
+    pub shown: Vec<(RoomId, Key)>,
+}
+
+impl FeatureHandler for Mark {
+    fn cost(&self) -> u64 {
+        cost::READ / 2
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.shown.len() > MARKS_MAX {
+            return Err((
+                Why::Invalid,
+                format!("a request can contain at most {MARKS_MAX} read markers"),
+            ));
+        }
+        turn.mark(&self.shown)?;
+        turn.done();
+        Ok(())
+    }
+}

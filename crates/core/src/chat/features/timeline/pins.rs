@@ -1,0 +1,171 @@
+//! Pinned messages, which a room's moderators keep visible to everyone.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::Permission;
+use crate::chat::features::kept::PINS;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::PAGE_BYTES_MAX;
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::store::is_before_cutoff;
+use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
+use crate::types::id::{AccountId, Mid, RoomId};
+use crate::wire::session::Why;
+
+/// The maximum number of messages pinned in a room at once. All of them fit in the one page that
+/// users see on arrival.
+pub const PINS_MAX: usize = 25;
+const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
+/// The maximum number of messages ever pinned in a room. Unpinned ones stay stored.
+pub const PINS_STORED_MAX: usize = 1000;
+
+/// The feature number of its registers.
+pub(crate) const FEATURE_ID: u16 = PINS;
+
+/// Pins or unpins a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pin {
+    /// The room.
+    pub room: RoomId,
+    /// The message's sender.
+    pub author: AccountId,
+    /// The message's ID.
+    pub line: Mid,
+    /// Whether to pin or unpin it.
+    pub place: Place,
+}
+
+/// Whether a message is pinned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Place {
+    /// Pinned.
+    Up,
+    /// Not pinned.
+    Down,
+}
+
+/// Requests a room's pinned messages. Answered by a page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListPins {
+    /// The room.
+    pub room: RoomId,
+}
+
+/// A room's pin count. Sent to its subscribers initially and on each change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PinCount {
+    /// The room.
+    pub room: RoomId,
+    /// The number of pinned messages.
+    pub lines: u16,
+}
+
+impl Tell for PinCount {}
+
+impl PinCount {
+    /// Counts a room's pins.
+    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
+        Self { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
+    }
+}
+
+impl Feature for Pin {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Feature for ListPins {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for Pin {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Pin)?;
+        let name = turn.name_of(self.room)?;
+        let pinned: Vec<Identity> = pinned(turn.rooms(), self.room).collect();
+        let line = Identity { room: self.room, account: self.author, mid: self.line };
+        let is_up = match self.place {
+            Place::Up => pinned.contains(&line),
+            // Ignore the author, so that a message that no longer exists can also be unpinned.
+            Place::Down => pinned.iter().any(|held| held.mid == self.line),
+        };
+        if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
+            let why =
+                format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
+            return Err((Why::Full, why));
+        }
+        if is_up != (self.place == Place::Up) || !turn.is_caught_up() {
+            let about = self.line.bits();
+            let full = format!(
+                "{name} has reached the limit of {PINS_STORED_MAX} messages ever pinned; you can \
+                 still pin one of those again"
+            );
+            turn.require_capacity(FEATURE_ID, self.room, about, PINS_STORED_MAX, full)?;
+            if self.place == Place::Up {
+                match turn.find_message(line) {
+                    MessageLookup::Found => {}
+                    MessageLookup::Missing => return Err(missing(&name, turn)),
+                    MessageLookup::Unknown => return Ok(()),
+                }
+            }
+            let value = (self.author, self.place);
+            turn.change(FEATURE_ID, self.room, about, Merge::Last, &value)?;
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Sends the new pin count to the room's subscribers.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    after.changed_for_subscribers();
+}
+
+impl FeatureHandler for ListPins {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.authorize(self.room, Permission::Read)?;
+        // The scan includes unpinned entries.
+        let entries = turn.rooms().features(FEATURE_ID, self.room).count();
+        if !turn.pay_list(entries) {
+            return Ok(());
+        }
+        let lines = pinned(turn.rooms(), self.room).collect();
+        turn.read_lines(self.room, lines);
+        Ok(())
+    }
+}
+
+/// The refusal to pin a message that does not exist.
+fn missing(name: &str, turn: &RequestContext<'_>) -> Refusal {
+    if turn.is_caught_up() {
+        let why =
+            format!("that message is not in {name}, or has expired; pin one from its history");
+        return (Why::Unknown, why);
+    }
+    // The requester may have seen it on another server.
+    (Why::Busy, "this server is still syncing recent changes; try again".into())
+}
+
+/// The pinned messages that are still retained.
+fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
+    let floor_ms = rooms.cutoff_ms(room);
+    rooms.features(FEATURE_ID, room).filter_map(move |(line, value, _)| {
+        let (account, place): (AccountId, Place) = postcard::from_bytes(value).ok()?;
+        let line = Identity { room, account, mid: Mid::new(line) };
+        (place == Place::Up && !is_before_cutoff(line.mid, floor_ms)).then_some(line)
+    })
+}

@@ -1,0 +1,184 @@
+//! Room members and founders, taking into account bans and transfers, which are separate registers.
+
+use std::collections::BTreeMap;
+
+use super::{Rooms, bans, rules};
+use crate::chat::register_kinds as kinds;
+use crate::store::register::{Membership, Register, RegisterKey};
+use crate::types::id::{AccountId, Log, RoomId};
+use crate::types::time::Key;
+
+impl Rooms {
+    /// Updates the membership indexes. A member has joined an existing room and has not left or
+    /// been kicked or banned since.
+    pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
+        let member = self.registers.get(&RegisterKey::Member(room, account));
+        let Some(Register::Member { key, state }) = member else { return };
+        let is_in = *state == Membership::Joined
+            && !bans::overrides_join(self, (room, account), *key)
+            && !self.is_deleted(room);
+        let members = self.members.entry(room).or_default();
+        let memberships = self.memberships.entry(account).or_default();
+        if is_in {
+            members.insert(account);
+            memberships.insert(room);
+        } else {
+            members.remove(&account);
+            memberships.remove(&room);
+        }
+    }
+
+    /// A room's founder: its first creator, or the user to whom it was last transferred.
+    pub fn founder(&self, room: RoomId) -> Option<AccountId> {
+        rules::transferred_to(self, room).or_else(|| self.creator(room))
+    }
+
+    /// The user who created a room.
+    pub(super) fn creator(&self, room: RoomId) -> Option<AccountId> {
+        match self.registers.get(&RegisterKey::Room(room)) {
+            Some(Register::Room { founder, .. }) => Some(*founder),
+            _ => None,
+        }
+    }
+
+    /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
+    /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension or
+    /// a new owner. Any feature that revokes read access must be listed here, or a server that is
+    /// catching up would show the user later messages.
+    pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
+        let least = RegisterKey::Member(room, AccountId::new(0));
+        let members =
+            self.registers.range(least..=RegisterKey::Member(room, AccountId::new(u128::MAX)));
+        let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
+        let kept = features.into_iter().flat_map(|feature| {
+            let all = RegisterKey::Feature(feature, room, 0)
+                ..=RegisterKey::Feature(feature, room, u128::MAX);
+            self.registers.range(all)
+        });
+        let mut changes: BTreeMap<Log, Key> = BTreeMap::new();
+        for (_, value) in members.chain(kept) {
+            let key = match value {
+                Register::Member { state: Membership::Joined, .. } => continue,
+                Register::Member { key, .. } | Register::Feature { key, .. } => *key,
+                _ => continue,
+            };
+            let last = changes.entry(key.event().log).or_insert(key);
+            *last = key.max(*last);
+        }
+        changes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::event::{Merge, Rank};
+    use crate::types::id::Origin;
+    use crate::types::time::Hlc;
+
+    const ROOM: RoomId = RoomId::new(7);
+    const ANN: AccountId = AccountId::new(1);
+    const BOB: AccountId = AccountId::new(2);
+
+    fn key(at: u64) -> Key {
+        Key { hlc: Hlc::at_ms(at), origin: Origin::new(1), seq: at }
+    }
+
+    /// A ban of bob, or its removal.
+    fn ban(at: u64, until_ms: Option<u64>) -> (RegisterKey, Register) {
+        let value = until_ms.map(|until_ms| (until_ms, "spam"));
+        let value = postcard::to_allocvec(&value).unwrap();
+        let value = Register::Feature { key: key(at), merge: Merge::Last, value, by: ANN };
+        (RegisterKey::Feature(kinds::BANS, ROOM, BOB.bits()), value)
+    }
+
+    fn join(at: u64) -> (RegisterKey, Register) {
+        let joined = Register::Member { key: key(at), state: Membership::Joined };
+        (RegisterKey::Member(ROOM, BOB), joined)
+    }
+
+    /// Whether bob is a member after these writes, checked in both orders.
+    #[track_caller]
+    fn is_in(writes: [(RegisterKey, Register); 2]) -> bool {
+        let in_order = |order: [usize; 2]| {
+            let mut rooms = Rooms::default();
+            for (name, value) in order.map(|nth| writes[nth].clone()) {
+                rooms.write(name, value);
+            }
+            rooms
+        };
+        assert_eq!(in_order([0, 1]), in_order([1, 0]));
+        in_order([0, 1]).is_member(ROOM, BOB)
+    }
+
+    #[test]
+    fn ban_overrides_earlier_join_in_any_order() {
+        assert!(!is_in([ban(10, Some(0)), join(20)]), "for good");
+        assert!(!is_in([join(5), ban(10, Some(30))]));
+        assert!(!is_in([ban(10, Some(30)), join(30)]));
+        assert!(is_in([ban(10, Some(30)), join(31)]));
+        assert!(!is_in([join(20), ban(25, None)]), "he joined while it held");
+        assert!(is_in([ban(25, None), join(26)]));
+    }
+
+    #[test]
+    fn transfer_changes_founder_and_keeps_previous_as_moderator() {
+        let mut rooms = Rooms::default();
+        let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
+        rooms.write(RegisterKey::Room(ROOM), made);
+        assert_eq!([ANN, BOB].map(|who| rooms.rank(ROOM, who)), [Rank::Founder, Rank::Member]);
+        let value = postcard::to_allocvec(&BOB).unwrap();
+        let handed = Register::Feature { key: key(2), merge: Merge::Last, value, by: ANN };
+        rooms.write(RegisterKey::Feature(kinds::ROOM, ROOM, rules::FOUNDER), handed);
+        assert_eq!([ANN, BOB].map(|who| rooms.rank(ROOM, who)), [Rank::Op, Rank::Founder]);
+        let member = Register::Role { key: key(3), rank: Rank::Member };
+        rooms.write(RegisterKey::Role(ROOM, ANN), member);
+        assert_eq!(rooms.rank(ROOM, ANN), Rank::Member);
+    }
+
+    #[test]
+    fn mutual_demotion_removes_both_moderators_but_not_founder() {
+        let (mut rooms, cid) = (Rooms::default(), AccountId::new(3));
+        let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
+        rooms.write(RegisterKey::Room(ROOM), made);
+        // The founder promotes both, and then they demote each other concurrently on two servers.
+        for (at, rank) in [(2, Rank::Op), (5, Rank::Member)] {
+            for (who, server) in [(BOB, 1), (cid, 2)] {
+                let key = Key { origin: Origin::new(server), ..key(at) };
+                rooms.write(RegisterKey::Role(ROOM, who), Register::Role { key, rank });
+            }
+        }
+        let ranks = [ANN, BOB, cid].map(|who| rooms.rank(ROOM, who));
+        assert_eq!(ranks, [Rank::Founder, Rank::Member, Rank::Member]);
+    }
+
+    #[test]
+    fn access_changes_lists_last_revocation_per_log() {
+        let mut rooms = Rooms::default();
+        let other = Key { origin: Origin::new(2), ..key(9) };
+        let left = |key| Register::Member { key, state: Membership::Left };
+        for (name, value) in [
+            (RegisterKey::Member(ROOM, ANN), left(key(3))),
+            ban(5, Some(0)),
+            join(8),
+            (RegisterKey::Member(RoomId::new(8), ANN), left(key(9))),
+            (RegisterKey::Member(ROOM, AccountId::new(3)), left(other)),
+        ] {
+            rooms.write(name, value);
+        }
+        let changes = rooms.access_changes(ROOM);
+        assert_eq!(changes.into_values().collect::<Vec<_>>(), [key(5), other]);
+    }
+
+    #[test]
+    fn suspension_and_new_owner_change_access_but_invitation_does_not() {
+        let mut rooms = Rooms::default();
+        for (feature, at) in [(kinds::SUSPENDED, 3_u64), (kinds::OWNER, 4), (kinds::USED, 5)] {
+            let key = Key { origin: Origin::new(at.into()), ..key(at) };
+            let value = Register::Feature { key, merge: Merge::Last, value: Vec::new(), by: ANN };
+            rooms.write(RegisterKey::Feature(feature, RoomId::cluster(), BOB.bits()), value);
+        }
+        let changes = rooms.access_changes(RoomId::cluster());
+        assert_eq!(changes.into_values().map(|key| key.seq).collect::<Vec<_>>(), [3, 4]);
+    }
+}

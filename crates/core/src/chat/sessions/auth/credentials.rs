@@ -1,0 +1,253 @@
+//! Verifying and setting passwords, and ending sessions whose password was changed or whose device
+//! was revoked.
+//!
+//! The core does no hashing. It requests the work, and executes the request again with the result,
+//! as it does for a disk lookup.
+
+use serde::Serialize;
+
+use super::throttle::LoginThrottle;
+use crate::chat::Chat;
+use crate::chat::accounts::{ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, PASSWORD, StoredDevice};
+use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
+use crate::chat::features::account::reset::{self, logout_reason};
+use crate::chat::features::{Refusal, feature};
+use crate::chat::sessions::delivery::pending::PendingResponse;
+use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::refuse::{SESSION, refusal};
+use crate::io::{PasswordDone, PasswordWork};
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Event, Merge};
+use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, RoomId, SessionId};
+use crate::types::password::normalize;
+use crate::types::time::{Now, Time};
+use crate::types::token::{AddressHash, LoginClaims};
+use crate::wire::session::Why;
+
+/// How a session authenticated, if its account has a password.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Credentials {
+    pub(crate) given: Option<LoginClaims>,
+    /// The credentials that take effect once the password that it set is on disk.
+    pending: Option<LoginClaims>,
+    /// The result of a request's password check, and the password that the account had at the time.
+    pub(crate) proved: Option<(Option<Mid>, PasswordDone)>,
+}
+
+impl Credentials {
+    /// Handles a persisted event. If it sets the session's new password, the pending credentials
+    /// take effect.
+    fn written(&mut self, event: Mid) {
+        if let Some(renewed) = self.pending.take_if(|given| given.password == event) {
+            self.given = Some(renewed);
+        }
+    }
+}
+
+/// The state of a request's password check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PasswordCheck {
+    /// No result yet. Return for now; the request will be executed again.
+    Pending,
+    /// The password is correct.
+    Correct,
+    /// The hash of the new password. The current one, if any, was correct.
+    NewHash(String),
+}
+
+impl RequestContext<'_> {
+    /// Has a password verified, or a new one hashed.
+    ///
+    /// # Errors
+    /// The password is wrong, or there were too many failed attempts.
+    pub(crate) fn check_password(
+        &mut self,
+        mut work: PasswordWork,
+    ) -> Result<PasswordCheck, Refusal> {
+        let account = self.account();
+        let event = self.rooms().password(account).map(|password| password.event);
+        let Some(session) = self.chat.sessions.all.get_mut(&self.id) else {
+            return Ok(PasswordCheck::Pending);
+        };
+        let (from, proved) = (session.client.admission.from, session.credentials.proved.take());
+        // If another session changed the password in the meantime, check again.
+        if let Some((_, done)) = proved.filter(|(under, _)| *under == event) {
+            let brake = &mut self.chat.sessions.rates.login_throttle;
+            return brake.record_result(self.now.time, (account, from), done);
+        }
+        self.require_changes_enabled()?;
+        if !matches!(work, PasswordWork::Hash(_)) {
+            let tried = self.chat.try_password(self.now, (account, from), None);
+            let wait =
+                |ms: u32| format!("too many wrong passwords; try again in {} s", ms / 1000 + 1);
+            tried.map_err(|ms| (Why::Forbidden, wait(ms)))?;
+        }
+        // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
+        if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
+            && self.node.check_feature(reset::LINKS).is_ok()
+        {
+            *new = normalize(new);
+        }
+        let why = ReadPurpose::Password(Box::new(self.raw_request.clone()), event);
+        self.chat.sessions.start_password_work(self.node, self.id, why, work);
+        Ok(PasswordCheck::Pending)
+    }
+
+    /// Sets the requester's password. The session continues with a new token for a device of this
+    /// name.
+    pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
+        let account = self.account();
+        let gone = || (Why::Forbidden, DEVICE_NAME_EXHAUSTED.to_string());
+        let id = self.rooms().device_named(account, device).ok_or_else(gone)?;
+        let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
+        let event = self.mid.unwrap_or_else(new);
+        let kept =
+            StoredDevice { name: device.to_string(), password: event, access: DeviceAccess::Open };
+        self.store_own((DEVICE, id.bits()), &kept)?;
+        let by = (account, Some(event), self.chat.sessions.seen(self.id));
+        let what = (ACCOUNT, RoomId::own(account), PASSWORD);
+        let key = self.change_as(by, what, Merge::Last, &(event, hash))?;
+        if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+            session.credentials.pending =
+                Some(LoginClaims { password: event, set_at: key.hlc, device: id });
+        }
+        self.chat.answer_later(self.node, self.id, PendingResponse::Token);
+        Ok(())
+    }
+
+    /// The requesting device, if the account has a password.
+    pub(crate) fn device(&self) -> Option<DeviceId> {
+        Some(self.chat.sessions.all.get(&self.id)?.credentials.given?.device)
+    }
+
+    /// The name of the requesting device.
+    pub(crate) fn device_name(&self) -> String {
+        let kept = self.device().and_then(|id| self.rooms().device(self.account(), id));
+        kept.map_or_else(|| "a device".to_string(), |(_, device)| device.name)
+    }
+
+    /// Writes a register in the requester's own room, without the client's change ID.
+    pub(crate) fn store_own(
+        &mut self,
+        (feature, about): (u16, u128),
+        value: &impl Serialize,
+    ) -> Result<(), Refusal> {
+        let (account, seen) = (self.account(), self.chat.sessions.seen(self.id));
+        let what = (feature, RoomId::own(account), about);
+        self.change_as((account, None, seen), what, Merge::Last, value).map(drop)
+    }
+
+    /// Writes a register on behalf of another account, with the requester's change ID. The write is
+    /// ordered after the value in `against`.
+    pub(crate) fn store_for(
+        &mut self,
+        account: AccountId,
+        (feature, about): (u16, u128),
+        value: &impl Serialize,
+        against: RegisterKey,
+    ) -> Result<(), Refusal> {
+        let seen = self.chat.sessions.seen(self.id);
+        let seen = self.chat.min_timestamp(self.node, self.now, seen, against)?;
+        let what = (feature, RoomId::own(account), about);
+        self.change_as((account, self.mid, seen), what, Merge::Last, value).map(drop)
+    }
+}
+
+impl LoginThrottle {
+    /// Records the result of checking a session's own password, and converts it for the request.
+    fn record_result(
+        &mut self,
+        now: Time,
+        (account, from): (AccountId, AddressHash),
+        done: PasswordDone,
+    ) -> Result<PasswordCheck, Refusal> {
+        match done {
+            PasswordDone::Hashed(hash) => {
+                self.record_success(account, from);
+                Ok(PasswordCheck::NewHash(hash))
+            }
+            PasswordDone::Matched(_) => {
+                self.record_success(account, from);
+                Ok(PasswordCheck::Correct)
+            }
+            PasswordDone::Wrong => {
+                self.record_failure(now, account, from);
+                Err((Why::WrongPassword, "wrong password".into()))
+            }
+            PasswordDone::Busy => {
+                self.refund_attempt(account, from);
+                Err((Why::Busy, "the server is busy checking passwords".into()))
+            }
+            PasswordDone::Failed(why) => Err((Why::NotReady, why)),
+        }
+    }
+}
+
+impl Chat {
+    /// Handles the result of password work.
+    pub(crate) fn password_done(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        token: ReadToken,
+        done: PasswordDone,
+    ) {
+        let Some((id, reading)) = self.sessions.end_read(token) else { return };
+        match reading {
+            ReadPurpose::Login(login) => self.on_login_checked(node, now, id, &login, done),
+            ReadPurpose::Password(request, event) => {
+                if let Some(session) = self.sessions.all.get_mut(&id) {
+                    session.credentials.proved = Some((event, done));
+                }
+                if let Some(ask) = feature(&request) {
+                    self.run_feature(node, now, id, (*request, &*ask), MessageLookup::Unknown);
+                }
+                // The result is unused if another session already did the same. A registration may
+                // still be waiting for its name claim, however.
+                if let Some(session) = self.sessions.all.get_mut(&id)
+                    && session.claim.is_none()
+                {
+                    session.credentials.proved = None;
+                }
+            }
+            _ => {}
+        }
+        self.pump(node, now, id);
+    }
+
+    /// Handles a change to an account's password or devices. Sessions that used a replaced password
+    /// or a revoked device end.
+    pub(crate) fn credentials_changed(&mut self, node: &mut Node, event: &Event) {
+        let account = event.actor;
+        let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
+        for id in ids {
+            let Some(session) = self.sessions.all.get_mut(&id) else { continue };
+            session.credentials.written(event.mid);
+            let given = session.credentials.given;
+            if let Err(why) = self.rooms.accepts_token(account, given.as_ref()) {
+                let why = logout_reason(&self.rooms, account, given.as_ref(), why);
+                self.reject_session(node, id, refusal(SESSION, Why::BadToken, why));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::time::Hlc;
+
+    #[test]
+    fn new_password_takes_effect_once_persisted() {
+        let (password, device) = (Mid::new(2), DeviceId::new(3));
+        let new = LoginClaims { password, set_at: Hlc::default(), device };
+        let mut credentials = Credentials { pending: Some(new), ..Credentials::default() };
+        let given = [1, 2].map(|event| {
+            credentials.written(Mid::new(event));
+            credentials.given
+        });
+        assert_eq!(given, [None, Some(new)]);
+    }
+}

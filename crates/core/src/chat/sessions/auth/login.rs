@@ -1,0 +1,260 @@
+//! Exchanges a name and password for a token, before the attach.
+//!
+//! The throttle is checked first, then the cache of fast hashes from recent logins, then the slow
+//! hash. A plain name may match several accounts that were registered during a partition; the
+//! password selects one.
+//!
+//! Guessing does not reveal which names have a password: a name without one takes as long and costs
+//! as many attempts.
+
+use super::throttle::Familiar;
+use crate::chat::Chat;
+use crate::chat::accounts::{DEVICE_NAME_EXHAUSTED, DEVICES_MAX, DeviceAccess, StoredDevice};
+use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
+use crate::chat::features::account::login::{LoggedIn, Login};
+use crate::chat::features::account::register::check_device;
+use crate::chat::features::{self, Refusal, Tell as _};
+use crate::chat::login_cache::PasswordProof;
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::refuse::{BUSY_MS, RequestRejection, busy, refusal};
+use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
+use crate::io::{PasswordDone, PasswordWork, Severity};
+use crate::node::Node;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::strings::name::fold;
+use crate::types::time::Now;
+use crate::types::token::{AddressHash, LoginClaims};
+use crate::wire::session::{Item, Request, Why};
+
+/// The hash context for the pseudo-account under which attempts at a name without a password are
+/// counted.
+const UNKNOWN_NAME_CONTEXT: &str = "chatty names without a password";
+/// The retry delay given to clients when the password work queue is full, in milliseconds.
+const QUEUE_MS: u32 = 1000;
+
+/// A login whose password is being checked.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PendingLogin {
+    pub(crate) request: RequestId,
+    device: String,
+    /// The candidate accounts, in the order of the hashes.
+    candidates: Vec<LoginCandidate>,
+}
+
+/// An account that a name may refer to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct LoginCandidate {
+    account: AccountId,
+    /// The event that set its password.
+    event: Mid,
+    /// The fast hash of the supplied password for this account.
+    proof: PasswordProof,
+}
+
+impl Chat {
+    /// Handles a token request from a client that has not attached.
+    pub(crate) fn log_in(&mut self, node: &mut Node, now: Now, id: SessionId, request: &Request) {
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        session.requests.last = now.time;
+        let asked = features::request_id(request).unwrap_or(RequestId(0));
+        let result = if session.requests.reading.is_some() {
+            Err(busy(asked, "your last password is still being checked", BUSY_MS))
+        } else {
+            self.try_login(node, now, id, asked, request)
+        };
+        if let Err(no) = result {
+            self.refuse(node, id, no);
+        }
+    }
+
+    fn try_login(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        asked: RequestId,
+        request: &Request,
+    ) -> Result<(), RequestRejection> {
+        Self::check_ready(node, asked)?;
+        self.sessions.pay(now, id, asked, rate_limit::cost(request))?;
+        let invalid = |why: String| refusal(asked, Why::Invalid, why);
+        if let Some(why) = size::too_long(request) {
+            return Err(invalid(why));
+        }
+        let login = match request {
+            Request::Feature(asked) => Login::read(asked),
+            _ => None,
+        };
+        let login = login.ok_or_else(|| invalid("invalid login request".into()))?;
+        check_device(&login.device).map_err(|(_, why)| invalid(why))?;
+        let key = &node.config.token_key;
+        let known_by = |account, event| LoginCandidate {
+            account,
+            event,
+            proof: PasswordProof::of(key, account, event, &login.password),
+        };
+        let (mut found, mut hashes) = (Vec::new(), Vec::new());
+        for account in self.rooms.login_candidates(&login.name) {
+            let Some(password) = self.rooms.password(account) else { continue };
+            hashes.push(password.hash.to_string());
+            found.push(known_by(account, password.event));
+        }
+        if found.is_empty() {
+            let nobody = key.sign(UNKNOWN_NAME_CONTEXT, fold(&login.name).as_bytes());
+            found.push(known_by(AccountId::new(nobody), Mid::default()));
+        }
+        let from = self.sessions.address_of(id);
+        let slow = |ms| busy(asked, "too many wrong passwords; wait a moment", ms);
+        for one in &found {
+            self.try_password(now, (one.account, from), Some(one.proof)).map_err(slow)?;
+        }
+        let known = found.iter().position(|one| self.login_cache.has_proof(one.account, one.proof));
+        let login_under_way =
+            PendingLogin { request: asked, device: login.device, candidates: found };
+        if let Some(place) = known {
+            return self.complete_login(node, now, id, &login_under_way, place);
+        }
+        let work = PasswordWork::Check { given: login.password, hashes };
+        self.sessions.start_password_work(
+            node,
+            id,
+            ReadPurpose::Login(Box::new(login_under_way)),
+            work,
+        );
+        Ok(())
+    }
+
+    /// Charges a password attempt on an account to the throttle.
+    ///
+    /// # Errors
+    /// The number of milliseconds to wait.
+    pub(crate) fn try_password(
+        &mut self,
+        now: Now,
+        (account, from): (AccountId, AddressHash),
+        password: Option<PasswordProof>,
+    ) -> Result<(), u32> {
+        let was_here = self.login_cache.has_address(account, from);
+        let familiar = if was_here { Familiar::Yes } else { Familiar::No };
+        self.sessions.rates.login_throttle.attempt(now.time, (account, from), password, familiar)
+    }
+
+    /// Handles the result of the slow hash comparison.
+    pub(crate) fn on_login_checked(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        login: &PendingLogin,
+        done: PasswordDone,
+    ) {
+        if !self.sessions.all.get(&id).is_some_and(|session| session.phase == Phase::New) {
+            return; // it came in with a token meanwhile
+        }
+        let request = login.request;
+        let result = match done {
+            PasswordDone::Matched(place) => self.complete_login(node, now, id, login, place),
+            PasswordDone::Wrong | PasswordDone::Hashed(_) => {
+                let from = self.sessions.address_of(id);
+                for one in &login.candidates {
+                    self.sessions.rates.login_throttle.record_failure(now.time, one.account, from);
+                }
+                Err(wrong_credentials(request))
+            }
+            PasswordDone::Busy => {
+                let from = self.sessions.address_of(id);
+                for one in &login.candidates {
+                    self.sessions.rates.login_throttle.refund_attempt(one.account, from);
+                }
+                Err(busy(request, "too many users are logging in right now", QUEUE_MS))
+            }
+            PasswordDone::Failed(why) => {
+                node.log(Severity::Error, format!("could not check a password: {why}"));
+                Err(refusal(request, Why::NotReady, "this server cannot check passwords now"))
+            }
+        };
+        if let Err(no) = result {
+            self.refuse(node, id, no);
+        }
+    }
+
+    /// Issues a token for a correct password, once the device is stored here.
+    fn complete_login(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        login: &PendingLogin,
+        place: usize,
+    ) -> Result<(), RequestRejection> {
+        let PendingLogin { request, device: name, candidates: found } = login;
+        let refused = |(why, reason): Refusal| refusal(*request, why, reason);
+        let Some(LoginCandidate { account, event, proof }) = found.get(place).copied() else {
+            return Err(wrong_credentials(*request));
+        };
+        // The password may have changed during the check.
+        let password = self.rooms.password(account).filter(|password| password.event == event);
+        let set_at =
+            password.map(|password| password.set_at).ok_or_else(|| wrong_credentials(*request))?;
+        let from = self.sessions.address_of(id);
+        self.sessions.rates.login_throttle.record_success(account, from);
+        let device = self.rooms.device_named(account, name);
+        let device =
+            device.ok_or_else(|| refusal(*request, Why::Forbidden, DEVICE_NAME_EXHAUSTED))?;
+        let kept = StoredDevice { name: name.clone(), password: event, access: DeviceAccess::Open };
+        let before = self.rooms.device(account, device).map(|(_, device)| device);
+        if before.as_ref() != Some(&kept) {
+            let devices = self.rooms.features(DEVICE, RoomId::own(account)).count();
+            if before.is_none() && devices >= DEVICES_MAX {
+                let why = format!(
+                    "your account has reached the limit of {devices} devices; log in with the \
+                     name of an earlier device"
+                );
+                return Err(refusal(*request, Why::Full, why));
+            }
+            let by = (account, None, self.sessions.seen(id));
+            let what = (DEVICE, RoomId::own(account), device.bits());
+            let written = self.write_change(node, now, by, what, Merge::Last, &kept);
+            self.sessions.await_own(id, written.map_err(refused)?);
+        }
+        self.record_login(now, account, Some(proof), from);
+        let given = Some(LoginClaims { password: event, set_at, device });
+        let token = super::super::connect::tokens::seal(
+            node,
+            account,
+            given,
+            node.broadcast.not_everywhere(),
+        );
+        self.answer(node, id, Item::Fact(LoggedIn { account, token }.to_fact()));
+        Ok(())
+    }
+
+    /// Records a successful login, and broadcasts it to the other servers.
+    pub(crate) fn record_login(
+        &mut self,
+        now: Now,
+        account: AccountId,
+        proof: Option<PasswordProof>,
+        from: AddressHash,
+    ) {
+        self.ephemeral_outbox.extend(self.login_cache.record_local(
+            now.wall_ms,
+            account,
+            proof,
+            from,
+        ));
+    }
+}
+
+impl Sessions {
+    fn address_of(&self, id: SessionId) -> AddressHash {
+        let session = self.all.get(&id);
+        session.map_or_else(AddressHash::default, |session| session.client.admission.from)
+    }
+}
+
+/// The refusal for a wrong name or password, which does not say which.
+fn wrong_credentials(request: RequestId) -> RequestRejection {
+    refusal(request, Why::WrongPassword, "wrong name or password")
+}

@@ -1,0 +1,291 @@
+//! Nickname claims that are not settled yet.
+//!
+//! A claim is written immediately. The request waits until all linked servers have responded
+//! (`node/settle.rs`), and is then executed again. If two users claimed a name concurrently, both
+//! servers have both claims by then, and `chat/nicknames.rs` gives both the same result. The loser
+//! is refused and their account reverts to its former name, so they never get the refused name
+//! later.
+
+use std::collections::BTreeMap;
+
+use super::credentials::PasswordCheck;
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::accounts::{ACCOUNT, NAME};
+use crate::chat::features::Refusal;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::uncommitted::Uncommitted;
+use crate::chat::sessions::{Session, Sessions};
+use crate::io::PasswordDone;
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Body, Nick};
+use crate::types::id::{AccountId, EventId, RoomId, SessionId};
+use crate::types::strings::name::fold;
+use crate::types::time::Now;
+use crate::wire::session::Why;
+
+/// The maximum number of uncommitted claims remembered. At the limit, those that have reached the
+/// disk are dropped.
+const CLAIMING_MAX: usize = 4096;
+
+/// Names that local clients just claimed, with the sequence number in this server's log and the
+/// account.
+pub(crate) type UncommittedClaims = BTreeMap<String, (u64, AccountId)>;
+
+/// A session's claim to a name, whose result it has not received yet.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct NickClaim {
+    pub(crate) name: String,
+    /// The event that makes the claim.
+    pub(crate) event: EventId,
+    /// The account's previously requested name, if known.
+    pub(crate) before: Option<String>,
+}
+
+/// Whether a claim is settled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ClaimStatus {
+    /// It is settled, and the request can be answered.
+    Settled,
+    /// Not yet. Return for now; the request will be executed again.
+    Pending,
+}
+
+fn nick_taken(name: &str) -> Refusal {
+    (Why::NameTaken, format!("{name:?} is taken; choose another nick"))
+}
+
+impl RequestContext<'_> {
+    /// Whether the requester has a pending claim to this name.
+    fn is_claiming(&self, name: &str) -> bool {
+        let session = self.chat.sessions.all.get(&self.id);
+        session.and_then(|session| session.claim.as_ref()).is_some_and(|claim| claim.name == name)
+    }
+
+    /// Refuses a name that another account holds.
+    pub(crate) fn require_free_nick(&mut self, name: &str) -> Result<(), Refusal> {
+        if self.is_claiming(name) {
+            return Ok(()); // that is told by `take_name`
+        }
+        let account = self.account();
+        self.chat.require_free_nick(self.node, account, name)
+    }
+
+    /// Changes the requester's nickname, if it is free.
+    pub(crate) fn claim_nick(&mut self, name: &str) -> Result<ClaimStatus, Refusal> {
+        let claim = self.chat.sessions.take_claim(self.id);
+        if let Some(claim) = claim.filter(|claim| claim.name == name) {
+            self.chat.resolve_claim(self.node, self.now, self.id, claim)?;
+            return Ok(ClaimStatus::Settled);
+        }
+        self.require_free_nick(name)?;
+        let account = self.account();
+        let rooms = self.rooms();
+        let before = rooms.wanted_nick(account).map(str::to_string);
+        let asked = rooms.nick_request(account).map(|(key, _)| key.event());
+        let is_freed = rooms.is_freed(account);
+        let is_news = before.as_deref() != Some(name) || is_freed;
+        let event = match asked {
+            Some(asked) if !is_news && self.is_caught_up() => asked,
+            _ => {
+                let body = Nick { nick: name.to_string(), before: self.nick() };
+                self.write(RegisterKey::Nick(account), RoomId::new(0), &Body::Nick(body))?;
+                let session = self.chat.sessions.all.get(&self.id);
+                let seq = session.map_or(0, |session| session.causal.barrier);
+                if is_freed {
+                    // Otherwise the name would never expire again.
+                    self.chat.start_guest_expiry(self.node, self.now, account);
+                }
+                EventId { log: self.node.own_log(), seq }
+            }
+        };
+        Ok(self.wait_for(NickClaim { name: name.to_string(), event, before }))
+    }
+
+    /// Handles a retry of a claim, perhaps first made on another server, without writing it again.
+    pub(crate) fn claim_nick_retry(&mut self, name: &str) -> Result<ClaimStatus, Refusal> {
+        if self.is_claiming(name) {
+            return self.claim_nick(name);
+        }
+        let asked = self.rooms().nick_request(self.account());
+        let asked = asked.filter(|(_, asked)| *asked == name).map(|(key, _)| key.event());
+        match asked {
+            Some(event) => {
+                Ok(self.wait_for(NickClaim { name: name.to_string(), event, before: None }))
+            }
+            // It was refused, or the user has changed their name since.
+            None => self.require_free_nick(name).map(|()| ClaimStatus::Settled),
+        }
+    }
+
+    /// Executes the request again once the claim is settled.
+    fn wait_for(&mut self, claim: NickClaim) -> ClaimStatus {
+        self.chat.claim(self.node, self.now, self.id, claim);
+        self.rerun_when_durable();
+        ClaimStatus::Pending
+    }
+
+    /// Registers a name that stays the requester's even under another nickname. `proved` is kept
+    /// while the claim is pending.
+    pub(crate) fn register_name(
+        &mut self,
+        name: &str,
+        proved: &PasswordCheck,
+    ) -> Result<ClaimStatus, Refusal> {
+        // A retry after a failover is recognised by the password, which is written last.
+        let mid = self.mid.take();
+        let taken = self.claim_nick(name);
+        self.mid = mid;
+        let account = self.account();
+        if taken? == ClaimStatus::Pending {
+            let event = self.rooms().password(account).map(|password| password.event);
+            let done = match proved {
+                PasswordCheck::NewHash(hash) => PasswordDone::Hashed(hash.clone()),
+                PasswordCheck::Correct | PasswordCheck::Pending => PasswordDone::Matched(0),
+            };
+            if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+                session.credentials.proved = Some((event, done));
+            }
+            return Ok(ClaimStatus::Pending);
+        }
+        // The response does not include the nickname. If the user already had the name, nothing
+        // more needs to be written.
+        self.chat.send_nick(self.node, account);
+        // The user may hold it only with a suffix.
+        self.require_free_nick(name)?;
+        if self.rooms().registered_name(account) != Some(name) || !self.is_caught_up() {
+            self.store_own((ACCOUNT, NAME), &name)?;
+        }
+        Ok(ClaimStatus::Settled)
+    }
+}
+
+impl Chat {
+    /// Refuses a name that another account holds, has just claimed, or would gain from this
+    /// request. Every way of claiming a name checks this. A refused claim is not written, so it
+    /// cannot take effect later.
+    pub(crate) fn require_free_nick(
+        &mut self,
+        node: &Node,
+        account: AccountId,
+        name: &str,
+    ) -> Result<(), Refusal> {
+        let durable = node.broadcast.durable().upto(node.own_log());
+        let is_coming = self.sessions.uncommitted.is_claimed(durable, account, name);
+        if (is_coming || !self.rooms.is_free_for(account, name)) && !bug!(ClaimedTwice) {
+            return Err(nick_taken(name));
+        }
+        // Respelling one's own name is a new claim, which sorts after those of users who have it
+        // with a suffix.
+        let respells = |own: &&str| *own != name && fold(own) == fold(name);
+        if let Some(own) = self.rooms.wanted_nick(account).filter(respells)
+            && self.rooms.is_contested(account, name)
+        {
+            let why = format!(
+                "someone else is waiting for your name {own:?} and would get it if you changed \
+                 it to {name:?}; register {own:?} first"
+            );
+            return Err((Why::NameTaken, why));
+        }
+        Ok(())
+    }
+
+    /// Starts a session's claim to a name that is free as far as this server knows.
+    pub(crate) fn claim(&mut self, node: &mut Node, now: Now, id: SessionId, claim: NickClaim) {
+        let account = self.sessions.account(id);
+        if claim.event.log == node.own_log() {
+            self.sessions
+                .uncommitted
+                .claiming
+                .insert(fold(&claim.name), (claim.event.seq, account));
+        }
+        node.settle(now, claim.event);
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.claim = Some(claim);
+        }
+    }
+
+    /// Resolves a session's settled claim. If another account won, the session's account reverts to
+    /// its former name.
+    ///
+    /// # Errors
+    /// Another account holds the name.
+    pub(crate) fn resolve_claim(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        claim: NickClaim,
+    ) -> Result<(), Refusal> {
+        let (account, name) = (self.sessions.account(id), &claim.name);
+        // The user may have changed their name on another device since.
+        let stands = self.rooms.wanted_nick(account) == Some(name.as_str());
+        if !stands || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {
+            return Ok(());
+        }
+        // An account with no other name keeps this one, with a suffix.
+        let Some(nick) = claim.before.filter(|before| before != name) else { return Ok(()) };
+        let body = Body::Nick(Nick { nick, before: self.nick_of(account) });
+        let register = (RegisterKey::Nick(account), None);
+        self.write(node, now, id, register, RoomId::new(0), &body)?;
+        Err(nick_taken(name))
+    }
+}
+
+impl Uncommitted {
+    /// Whether another account has an uncommitted claim to a name. `durable` is how much of this
+    /// server's log is on disk.
+    fn is_claimed(&mut self, durable: u64, account: AccountId, name: &str) -> bool {
+        if self.claiming.len() >= CLAIMING_MAX {
+            self.claiming.retain(|_, (seq, _)| *seq > durable);
+        }
+        let claimed = self.claiming.get(&fold(name));
+        claimed.is_some_and(|(seq, other)| *seq > durable && *other != account)
+    }
+}
+
+impl Sessions {
+    pub(crate) fn take_claim(&mut self, id: SessionId) -> Option<NickClaim> {
+        self.all.get_mut(&id)?.claim.take()
+    }
+}
+
+impl Session {
+    /// Whether all its writes are within the `durable` part of this server's log, and the other
+    /// servers have received those that must settle first, such as a name claim.
+    pub(crate) fn has_settled(&self, node: &Node, durable: u64) -> bool {
+        let claimed = self.claim.as_ref().map(|claim| claim.event);
+        let mut settling = self.causal.settling.into_iter().chain(claimed);
+        self.causal.barrier <= durable && settling.all(|event| node.is_settled(event))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ANN: AccountId = AccountId::new(1);
+    const BOB: AccountId = AccountId::new(2);
+
+    #[test]
+    fn claim_is_pending_until_persisted() {
+        let mut coming = Uncommitted::default();
+        coming.claiming.insert("tea".into(), (5, ANN));
+        let claimed = [(4, BOB), (5, BOB), (4, ANN)];
+        let claimed = claimed.map(|(durable, by)| coming.is_claimed(durable, by, "Tea"));
+        assert_eq!(claimed, [true, false, false]);
+    }
+
+    #[test]
+    fn persisted_claims_are_dropped_at_the_limit() {
+        let claim = |seq: u64| (format!("name-{seq}"), (seq, ANN));
+        let claiming = (1..CLAIMING_MAX as u64).map(claim).collect();
+        let mut coming = Uncommitted { claiming, ..Uncommitted::default() };
+        coming.is_claimed(7, BOB, "tea");
+        assert_eq!(coming.claiming.len(), CLAIMING_MAX - 1);
+        coming.claiming.extend([claim(0)]);
+        coming.is_claimed(7, BOB, "tea");
+        assert_eq!(coming.claiming.len(), CLAIMING_MAX - 8);
+    }
+}

@@ -1,0 +1,119 @@
+//! What requests before the attach need from their server: password resets, whose rules are in
+//! [`crate::chat::features::reset`], and name checks.
+
+use serde::Serialize;
+
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::chat::features::account::reset::{LINKS, ResetLink, StoredLink};
+use crate::chat::sessions::Phase;
+use crate::chat::sessions::connect::tokens::seal;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::node::Node;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::time::{Hlc, Now};
+use crate::types::token::LoginClaims;
+use crate::types::vector::Vector;
+use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
+
+/// The key derivation context that makes the server's pseudo-random numbers unpredictable.
+const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
+
+impl RequestContext<'_> {
+    /// For requests that are sent before the attach: refuses them after it, and while the server takes no clients.
+    pub(crate) fn require_before_attach(&self) -> Result<(), Refusal> {
+        if self.chat.sessions.all.get(&self.id).is_none_or(|session| session.phase != Phase::New) {
+            return Err((Why::Invalid, "send this before attaching, on a new connection".into()));
+        }
+        Ok(Chat::check_ready(self.node, self.request)?)
+    }
+
+    /// Whether this session could attach without an account: guests are welcome, or it has shown a valid link.
+    pub(crate) fn admits_newcomer(&mut self) -> bool {
+        let (token, cursor, rooms) = (Vec::new(), Vector::new(), Vec::new());
+        let direct = Direct::Ignore;
+        let attach = Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct };
+        self.chat.check_admission(self.node, self.now, self.id, &attach).is_ok()
+    }
+
+    /// The addresses that go into links.
+    pub(crate) fn link_bases(&self) -> Vec<String> {
+        link_bases(self.chat)
+    }
+
+    /// The client's id for this change, which stays the same in retries.
+    pub(crate) const fn change_id(&self) -> Option<Mid> {
+        self.mid
+    }
+
+    /// Writes a register in an account's own room, as that account.
+    pub(crate) fn write_own_of(
+        &mut self,
+        account: AccountId,
+        feature: u16,
+        about: u128,
+        merge: Merge,
+        value: &impl Serialize,
+    ) -> Result<(), Refusal> {
+        let register = (feature, RoomId::own(account), about);
+        self.change_as((account, None, Hlc::default()), register, merge, value).map(drop)
+    }
+
+    /// Whether this server has everything that the linked servers wrote before they heard of an event. If not, it asks
+    /// them, and the request runs again when they have answered.
+    pub(crate) fn has_heard_peers(&mut self, event: EventId) -> bool {
+        let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return false };
+        if session.causal.settling.replace(event) == Some(event) {
+            return true;
+        }
+        self.node.settle(self.now, event);
+        self.rerun_when_durable();
+        false
+    }
+
+    /// Like [`Self::has_heard_peers`], for everything that this and the linked servers had written when the request
+    /// arrived.
+    pub(crate) fn has_caught_up(&mut self) -> bool {
+        let session = self.chat.sessions.all.get(&self.id);
+        let seq = self.node.broadcast.next_seq() - 1;
+        session.is_some_and(|session| session.causal.settling.is_some())
+            || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
+    }
+
+    /// Whether an event is on the disks of a majority of servers.
+    pub(crate) fn is_replicated(&self, event: EventId) -> bool {
+        let events: Vector = [(event.log, event.seq)].into_iter().collect();
+        self.node.broadcast.not_replicated(&events) == 0
+    }
+
+    /// Issues a token for an account.
+    pub(crate) fn token_for(&self, account: AccountId, given: LoginClaims) -> Vec<u8> {
+        seal(self.node, account, Some(given), self.node.broadcast.not_everywhere())
+    }
+}
+
+/// The cluster's URL and the web app's main address, as in invitations.
+fn link_bases(chat: &Chat) -> Vec<String> {
+    let web = chat.listeners.main_web_address().map(str::to_owned);
+    chat.public_urls.iter().cloned().chain(web).collect()
+}
+
+/// Makes a reset link for an operator who is logged in to this server's machine.
+pub(crate) fn operator_link(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    nick: &str,
+) -> Result<ResetLink, Refusal> {
+    Chat::check_ready(node, super::super::request::refuse::SESSION)?;
+    let unknown = || (Why::NoSuchPerson, format!("No account is named {nick:?}."));
+    let account = chat.rooms.account(nick).ok_or_else(unknown)?;
+    let seed = node.rng.bits128().to_be_bytes();
+    let (key, now_ms) = (&node.config.token_key, node.clock.client_time_ms(now));
+    let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
+    let stored = StoredLink::new(&chat.rooms, key, now_ms, account, None, &random)?;
+    let register = (LINKS, RoomId::cluster(), account.bits());
+    chat.write_change(node, now, (account, None, Hlc::default()), register, Merge::Last, &stored)?;
+    Ok(stored.reveal(account, &random, &link_bases(chat)))
+}

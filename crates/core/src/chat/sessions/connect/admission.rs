@@ -1,0 +1,160 @@
+//! Admission to the cluster: listener policy, invitations and suspensions.
+//!
+//! Each listener either admits or refuses users without an account. Where it refuses them, the
+//! client presents an invitation before the attach. An owner link is presented the same way,
+//! because someone has to be first.
+//!
+//! An invitation counts as used as soon as the account is created, and that is persisted before the
+//! welcome. A client that disconnects in between has therefore used it. If the use were written at
+//! the welcome, a server crashing just then would admit one user too many, whom the other servers
+//! would count later. The use is not refunded either, or a client could create unlimited accounts
+//! with a single-use link by disconnecting each time.
+
+use crate::chat::Chat;
+use crate::chat::address_bans::is_identifying;
+use crate::chat::features::invite::{
+    self, Invitation, InvitationAudience, UseInvitation, Validator,
+};
+use crate::chat::features::{Feature as _, Refusal, admin::owner, admin::suspend};
+use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
+use crate::io::{ClientSource, GuestPolicy};
+use crate::node::Node;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::secret::Secret;
+use crate::types::secret_link::OwnerPass;
+use crate::types::time::Now;
+use crate::types::token::AddressHash;
+use crate::wire::session::{Asked, Attach, Why};
+
+/// What is known about a client before it identifies itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct ClientAdmission {
+    guests: GuestPolicy,
+    /// Its address, used to throttle password attempts.
+    pub(crate) from: AddressHash,
+    /// The same address, unless it is a shared one.
+    identifying_address: Option<AddressHash>,
+    /// The link that it presented, until redeemed.
+    presented_link: Option<PresentedLink>,
+}
+
+/// The link presented by a user without an account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum PresentedLink {
+    Invitation(u128),
+    Pass(OwnerPass),
+}
+
+impl PresentedLink {
+    fn read(secret: &Secret, node: &Node) -> Option<Self> {
+        let key = &node.config.token_key;
+        let pass = OwnerPass::open(secret, key, node.config.me.cluster).map(Self::Pass);
+        pass.or_else(|| invite::id(secret, key).ok().map(Self::Invitation))
+    }
+}
+
+/// Whether this request presents an invitation before the attach.
+pub(crate) fn is_invitation(asked: &Asked) -> bool {
+    asked.number == UseInvitation::NUMBER
+}
+
+fn session_refusal((why, reason): Refusal) -> RequestRejection {
+    refusal(SESSION, why, reason)
+}
+
+impl Chat {
+    /// Records a client's address and its listener's guest policy.
+    pub(crate) fn on_connected(&mut self, node: &Node, id: SessionId, came: ClientSource) {
+        let hash = |from| node.config.token_key.address(from);
+        let (from, own) =
+            (came.from.map(hash), came.from.filter(|from| is_identifying(*from)).map(hash));
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            let from = from.unwrap_or_default();
+            session.client.admission = ClientAdmission {
+                guests: came.guests,
+                from,
+                identifying_address: own,
+                presented_link: None,
+            };
+        }
+    }
+
+    /// Records an invitation presented before the attach. Any error is reported at the attach.
+    pub(crate) fn present_invitation(&mut self, node: &Node, id: SessionId, asked: &Asked) {
+        let shown = postcard::take_from_bytes::<UseInvitation>(&asked.what).ok();
+        let shown = shown.and_then(|(shown, _)| PresentedLink::read(&shown.secret, node));
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.client.admission.presented_link = shown;
+        }
+    }
+
+    /// Checks that a client can attach on its listener.
+    pub(crate) fn check_admission(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        attach: &Attach,
+    ) -> Result<(), RequestRejection> {
+        let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
+        if !attach.token.is_empty() || session.client.admission.guests == GuestPolicy::Allowed {
+            session.client.admission.presented_link = None;
+            return Ok(());
+        }
+        let Some(shown) = session.client.admission.presented_link else {
+            let why =
+                "guests are not allowed here: log in, or ask the cluster's owner for an invitation";
+            return Err(refusal(SESSION, Why::Forbidden, why));
+        };
+        self.check_newcomer(node, now, shown).map_err(session_refusal)
+    }
+
+    fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<(), Refusal> {
+        let now_ms = node.clock.client_time_ms(now);
+        match shown {
+            PresentedLink::Pass(pass) => owner::check_unredeemed(&self.rooms, pass, now_ms),
+            PresentedLink::Invitation(id) => {
+                let invitation = Invitation::find(&self.rooms, id, &node.unreachable())?;
+                invitation.check_newcomer(now_ms, self.invitations.uses(id))?;
+                Validator::new(&self.rooms, now_ms).check(id, InvitationAudience::Anybody)
+            }
+        }
+    }
+
+    /// Redeems the presented invitation as the account is created. Others may have used it up since
+    /// it was presented.
+    pub(crate) fn redeem_presented(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+    ) -> Result<(), RequestRejection> {
+        let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
+        let (account, shown) = (session.account, session.client.admission.presented_link.take());
+        let Some(shown) = shown else { return Ok(()) };
+        self.check_newcomer(node, now, shown).map_err(session_refusal)?;
+        let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
+        let by = (account, None, self.sessions.seen(id));
+        let what = (invite::USES, RoomId::cluster(), invite::use_key(shown, account));
+        let written = self.write_change(node, now, by, what, Merge::First, &());
+        self.sessions.await_own(id, written.map_err(session_refusal)?);
+        self.invitations.record(shown, account);
+        Ok(())
+    }
+
+    /// Records a user's address and broadcasts it to the other servers.
+    pub(crate) fn record_address(&mut self, now: Now, id: SessionId) {
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        let (account, from) = (session.account, session.client.admission.identifying_address);
+        if let Some(from) = from {
+            self.ephemeral_outbox.push(self.addresses.record_local(now.wall_ms, account, from));
+        }
+    }
+
+    /// The refusal for a suspended account.
+    pub(crate) fn suspended(&self, now_ms: u64, account: AccountId) -> Option<RequestRejection> {
+        let why = suspend::suspension(&self.rooms, now_ms, account)?;
+        Some(refusal(SESSION, Why::Forbidden, why))
+    }
+}

@@ -1,0 +1,302 @@
+//! Attaching and reattaching.
+//!
+//! An attach goes through stages. The server fetches what the client saw elsewhere (or reports it
+//! stale after a timeout), writes the requested name, sends the welcome, and delivers what the
+//! client missed. Then the session is live. Requests sent in the meantime wait.
+
+use std::sync::Arc;
+
+use crate::chat::Chat;
+use crate::chat::features::account::reset::logout_reason;
+use crate::chat::features::cost;
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::Phase;
+use crate::chat::sessions::auth::nick_claims::NickClaim;
+use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
+use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Body, Nick};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::{Hlc, Now, Time};
+use crate::types::token::{FOREIGN_TOKEN, LoginClaims, Token};
+use crate::types::vector::Vector;
+use crate::wire::session::{
+    Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, check_nick, check_room,
+};
+
+/// An attach in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Attaching {
+    pub(crate) attach: Attach,
+    whose: AccountOrigin,
+    pub(crate) name: NickIntent,
+    /// The events that the client saw elsewhere, which must arrive here first.
+    pub(crate) need: Vector,
+    pub(crate) stage: Stage,
+}
+
+/// Whether the account was created for this attach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum AccountOrigin {
+    Created,
+    Existing,
+}
+
+/// The meaning of the nickname in an attach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum NickIntent {
+    /// The client wants this name, if it gives one.
+    Wanted,
+    /// The client repeats a name that its account has since changed elsewhere.
+    Outdated,
+}
+
+/// The maximum number of unknown logs in a cursor, from server runs that began while this one was
+/// disconnected. Further ones are ignored, and the client receives those messages again.
+const UNKNOWN_LOGS_MAX: usize = 1024;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Stage {
+    /// Waiting, until this deadline, for the events that the client saw elsewhere.
+    Fetching(Time),
+    /// Waiting for its name to be durable and confirmed as unique.
+    Naming,
+    /// Reading what it missed up to a vector. Recent entries from this position on follow.
+    Reading(u64, Arc<Vector>),
+}
+
+impl Attaching {
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        match self.stage {
+            Stage::Fetching(until) => Some(until),
+            Stage::Naming | Stage::Reading(..) => None,
+        }
+    }
+}
+
+/// An admitted client.
+struct Admitted {
+    account: AccountId,
+    /// The credentials behind the token, if the account has a password.
+    given: Option<LoginClaims>,
+    /// The timestamp that its events must exceed.
+    seen: Hlc,
+    /// See [`Attaching::need`].
+    need: Vector,
+}
+
+/// Whether a returning client asks for a name that its account no longer wants. It repeats the last name it knew. Its
+/// cursor tells whether it has seen the account's newest name, which another device may have taken.
+fn has_outdated_nick(rooms: &Rooms, account: AccountId, attach: &Attach) -> bool {
+    let (Some(said), Some((key, wanted))) = (&attach.nick, rooms.nick_request(account)) else {
+        return false;
+    };
+    said != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
+}
+
+impl Chat {
+    /// Handles a session's first request.
+    pub(crate) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.client.addressing = RoomAddressing::of(attach.minor);
+        }
+        if let Err(no) = self.check_admission(node, now, id, &attach) {
+            return self.reject_session(node, id, no);
+        }
+        let whose =
+            if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
+        match self.admit(node, now, &mut attach) {
+            Ok(Admitted { account, given, seen, need }) => {
+                if let Some(no) = self.suspended(node.clock.client_time_ms(now), account) {
+                    return self.reject_session(node, id, no);
+                }
+                attach.token = Vec::new();
+                let until = now.time + node.config.timing.attach_wait;
+                let Some(session) = self.sessions.all.get_mut(&id) else { return };
+                (session.account, session.credentials.given) = (account, given);
+                let from = session.client.admission.from;
+                session.attached_at = now.time;
+                session.causal.seen = seen;
+                session.client.direct = attach.direct == Direct::Take;
+                let (name, stage) = (NickIntent::Wanted, Stage::Fetching(until));
+                session.phase =
+                    Phase::Attaching(Box::new(Attaching { attach, whose, name, need, stage }));
+                self.sessions.index.attach(account, id);
+                self.sessions.schedule.blocked.insert(id);
+                self.presence.enter(account, None);
+                if given.is_some() {
+                    self.record_login(now, account, None, from);
+                }
+                self.record_address(now, id);
+                self.advance(node, now, id);
+            }
+            Err(no) => self.reject_session(node, id, no),
+        }
+    }
+
+    fn admit(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        attach: &mut Attach,
+    ) -> Result<Admitted, RequestRejection> {
+        Self::check_ready(node, SESSION)?;
+        if self.sessions.len() > node.config.limits.sessions {
+            return Err(busy(SESSION, "this server has too many clients", 1000));
+        }
+        if attach.rooms.len() > ROOMS_OPEN_MAX {
+            let why = format!("a session can have at most {ROOMS_OPEN_MAX} rooms open");
+            return Err(refusal(SESSION, Why::Invalid, why));
+        }
+        let invalid = |why| refusal(SESSION, Why::Invalid, why);
+        attach.nick.as_deref().map_or(Ok(()), check_nick).map_err(invalid)?;
+        // A suffix can make a room's name longer than users are allowed to type.
+        let check =
+            |name: &str| check_room(name).or_else(|why| self.rooms.find(name).map(drop).ok_or(why));
+        attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
+        let horizon = now.wall_ms.saturating_add(node.config.timing.max_skew_ms);
+        for opened in &mut attach.rooms {
+            // The client echoes a timestamp from a clock that may be ahead by up to the maximum
+            // skew.
+            opened.since = opened.since.min(Hlc::at_ms(horizon));
+        }
+        attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
+        if attach.token.is_empty() {
+            Self::check_writable(node, SESSION)?;
+            if self.rooms.accounts() >= node.config.limits.accounts {
+                let why =
+                    "this cluster has reached its account limit; log in with an existing account";
+                return Err(refusal(SESSION, Why::Full, why));
+            }
+            let guests = &mut self.sessions.rates.guests;
+            let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
+            guests.take(now.time, 1).map_err(too_fast)?;
+            let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
+            let (seen, need) = (Hlc::default(), attach.cursor.clone());
+            return Ok(Admitted { account, given: None, seen, need });
+        }
+        let config = &node.config;
+        let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
+            return Err(refusal(SESSION, Why::BadToken, FOREIGN_TOKEN));
+        };
+        let Token { account, given, hlc: seen, .. } = token;
+        let taken = self.rooms.accepts_token(account, given.as_ref());
+        let reason = |why| logout_reason(&self.rooms, account, given.as_ref(), why);
+        taken.map_err(|why| refusal(SESSION, Why::BadToken, reason(why)))?;
+        let mut need = self.bounded(node, token.vector);
+        need.join(&attach.cursor);
+        Ok(Admitted { account, given, seen, need })
+    }
+
+    /// Checks that this server accepts clients.
+    pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
+        let why = match node.state() {
+            ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
+            ServerState::CatchingUp => "this server is still catching up; connect to another one",
+            ServerState::Stopping => "this server is shutting down; connect to another one",
+        };
+        Err(refusal(request, Why::NotReady, why))
+    }
+
+    /// Limits the number of unknown logs in a client's cursor.
+    fn bounded(&self, node: &Node, cursor: Vector) -> Vector {
+        let mut unknown = 0;
+        let mut fits = |log| {
+            unknown += usize::from(!node.broadcast.knows(log));
+            node.broadcast.knows(log) || unknown <= UNKNOWN_LOGS_MAX
+        };
+        cursor.iter().filter(|(log, _)| fits(*log)).collect()
+    }
+
+    /// Advances an attach as far as currently possible.
+    pub(crate) fn advance(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        let Phase::Attaching(attaching) = &session.phase else { return };
+        match &attaching.stage {
+            Stage::Fetching(until) => {
+                let durable = node.broadcast.durable();
+                let here = durable.covers_all(&attaching.need);
+                if here || *until <= now.time || node.is_fully_synced() {
+                    self.name_session(node, now, id);
+                }
+            }
+            Stage::Naming => {
+                let durable = node.broadcast.durable().upto(node.own_log());
+                if !session.has_settled(node, durable) {
+                    return;
+                }
+                let Some(claim) = self.sessions.take_claim(id) else {
+                    return self.welcome(node, now, id);
+                };
+                // A client that loses the claim is welcomed with its previous name, or with a
+                // suffix.
+                let _ = self.resolve_claim(node, now, id, claim);
+                self.advance(node, now, id);
+            }
+            Stage::Reading(..) => {}
+        }
+    }
+
+    /// Writes the requested nickname if it differs from the account's.
+    fn name_session(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        if let Err(no) = self.redeem_presented(node, now, id) {
+            return self.reject_session(node, id, no);
+        }
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        let Phase::Attaching(attaching) = &mut session.phase else { return };
+        let whose = attaching.whose;
+        attaching.stage = Stage::Naming;
+        let (account, seen) = (session.account, session.causal.seen);
+        let held = self.rooms.wanted_nick(account).map(str::to_string);
+        let is_freed = self.rooms.is_freed(account);
+        if has_outdated_nick(&self.rooms, account, &attaching.attach) {
+            (attaching.name, attaching.attach.nick) = (NickIntent::Outdated, None);
+        }
+        let wanted = match &attaching.attach.nick {
+            Some(nick) => Some(nick.clone()),
+            None if held.is_none() => Some(format!("guest-{}", node.rng.below(1_000_000))),
+            // Reclaim a released name.
+            None => held.clone().filter(|_| is_freed),
+        };
+        let wanted = wanted.filter(|nick| is_freed || held.as_ref() != Some(nick));
+        let is_free =
+            wanted.as_ref().is_some_and(|nick| self.require_free_nick(node, account, nick).is_ok());
+        // An account that has a name keeps it if the new one is taken. One without a name needs
+        // one, even with a suffix.
+        if let Some(nick) = wanted.filter(|_| is_free || held.is_none()) {
+            // When writes are refused, an existing account attaches with its current name.
+            if let Err(no) = Self::check_writable(node, SESSION) {
+                match whose {
+                    AccountOrigin::Created => self.reject_session(node, id, no),
+                    AccountOrigin::Existing => self.advance(node, now, id),
+                }
+                return;
+            }
+            // Charge as for a nickname change, or reattaching would allow free writes.
+            let paid = whose == AccountOrigin::Created
+                || self.sessions.pay(now, id, SESSION, cost::WRITE).is_ok();
+            let seen = self.min_timestamp(node, now, seen, RegisterKey::Nick(account));
+            let Some(seen) = seen.ok().filter(|_| paid) else {
+                return self.advance(node, now, id);
+            };
+            let before = self.rooms.nick(account).unwrap_or_default();
+            let mid = Mid::at(now.wall_ms, node.rng.bits128());
+            let body = Body::Nick(Nick { nick: nick.clone(), before });
+            // A name is short: it always fits.
+            if let Ok(key) = node.append(now, seen, (RoomId::new(0), account, mid), &body) {
+                self.sessions.await_own(id, key);
+                if is_free {
+                    let claim = NickClaim { name: nick, event: key.event(), before: held };
+                    self.claim(node, now, id, claim);
+                }
+            }
+            if whose == AccountOrigin::Created || is_freed {
+                self.start_guest_expiry(node, now, account);
+            }
+        } else {
+            self.record_visit(node, now, account);
+        }
+        self.advance(node, now, id);
+    }
+}

@@ -1,0 +1,92 @@
+//! The start and end of a session: its client disconnects, stays idle too long, or is rejected.
+
+use std::time::Duration;
+
+use crate::chat::Chat;
+use crate::chat::sessions::request::rate_limit::TokenBucket;
+use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
+use crate::chat::sessions::{Phase, Session};
+use crate::io::Output;
+use crate::node::Node;
+use crate::types::id::{RoomId, SessionId};
+use crate::types::time::{Now, Time};
+use crate::wire::session::Why;
+
+/// A session without an account ends after being idle for this long.
+const UNATTACHED_IDLE_LIMIT: Duration = Duration::from_secs(10);
+
+impl Chat {
+    pub(crate) fn on_session_up(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        let rate = TokenBucket::new(node.config.limits.session_rate);
+        self.sessions.all.insert(id, Session::new(rate, now.time));
+        self.sessions.schedule.schedule_idle_check(id, now.time + UNATTACHED_IDLE_LIMIT);
+    }
+
+    /// Ends idle sessions that have not attached, because they use up capacity.
+    fn end_idle_unattached(&mut self, node: &mut Node, now: Now) {
+        while let Some(id) = self.sessions.schedule.take_idle_check(now.time) {
+            let Some(session) = self.sessions.all.get(&id) else { continue };
+            if session.phase != Phase::New {
+                continue;
+            }
+            let until = session.requests.last + UNATTACHED_IDLE_LIMIT;
+            let is_looked_at = session.requests.reading.is_some();
+            if is_looked_at || self.sessions.reads.is_verifying(id) {
+                self.sessions.schedule.schedule_idle_check(id, now.time + UNATTACHED_IDLE_LIMIT);
+            } else if until > now.time {
+                self.sessions.schedule.schedule_idle_check(id, until);
+            } else {
+                let why = "a client must attach or send a request within 10 seconds";
+                self.reject_session(node, id, refusal(SESSION, Why::Protocol, why));
+            }
+        }
+    }
+
+    /// Sends a session the reason for its rejection, and ends it.
+    pub(crate) fn reject_session(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
+        self.refuse_at_once(node, id, no);
+        self.end_session(id, None);
+        node.emit(Output::CloseSession(id));
+    }
+
+    /// Handles a lost connection. Unless the client detached, it stays present for the grace
+    /// period.
+    pub(crate) fn on_session_down(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        let linger = now.time + node.config.timing.grace;
+        let session = self.sessions.all.get(&id).filter(|session| session.phase != Phase::New);
+        if let Some(account) = session.map(|session| session.account) {
+            self.record_visit(node, now, account);
+        }
+        self.end_session(id, Some(linger));
+        self.sessions.all.remove(&id);
+    }
+
+    /// Removes a session from all indexes. Its send queue remains until the connection closes.
+    pub(crate) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        let account = session.account;
+        let rooms: Vec<RoomId> = session.rooms.keys().copied().collect();
+        for room in rooms {
+            self.sessions.close(id, room);
+            self.presence.leave(account, Some(room), linger);
+        }
+        if self.sessions.index.detach(account, id) {
+            self.presence.leave(account, None, linger);
+        }
+        self.sessions.unfollow(id);
+        self.sessions.schedule.blocked.remove(&id);
+        self.sessions.forget_read(id);
+        self.sessions.acks.forget(id);
+        self.sessions.forget_all(id);
+    }
+
+    pub(crate) fn sessions_timeout(&mut self, node: &mut Node, now: Now) {
+        let blocked: Vec<SessionId> = self.sessions.schedule.blocked.iter().copied().collect();
+        for id in blocked {
+            self.advance(node, now, id);
+        }
+        self.end_idle_unattached(node, now);
+        self.send_due_tokens(node, now);
+        self.check_acks(node, now);
+    }
+}

@@ -1,0 +1,75 @@
+//! Session tokens: a sealed record of what a client has seen and written, so that the next server
+//! knows what it must have first.
+
+use crate::chat::Chat;
+use crate::node::Node;
+use crate::types::id::{AccountId, SessionId};
+use crate::types::time::Now;
+use crate::types::token::{LoginClaims, Token};
+use crate::types::vector::Vector;
+use crate::wire::session::{Item, Line, TokenBytes};
+
+impl Chat {
+    /// Sends a departing client a token for everything that it wrote and saw here. If it attaches
+    /// elsewhere immediately, that server fetches those events or reports them missing.
+    pub(crate) fn send_current_token(&mut self, node: &mut Node, id: SessionId) {
+        let unsafe_yet = node.broadcast.not_everywhere();
+        self.send_token(node, id, &unsafe_yet);
+    }
+
+    /// Sends a new token if the client reads entries that its tokens do not cover.
+    pub(crate) fn cover_with_token(&mut self, node: &mut Node, id: SessionId, lines: &[Line]) {
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        if lines.iter().any(|line| !session.causal.token_vector.covers(line.key().event())) {
+            self.send_current_token(node, id);
+        }
+    }
+
+    /// Sends a new token if it covers more than the last.
+    pub(crate) fn send_token(&mut self, node: &mut Node, id: SessionId, not_everywhere: &Vector) {
+        let durable = self.withheld.shown(node.broadcast.durable());
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        let same = session.causal.token_vector == durable;
+        if !session.is_live() || !session.pending.gapped.is_empty() || same {
+            return;
+        }
+        let vector: Vector = durable
+            .iter()
+            .filter(|(log, upto)| session.causal.token_vector.upto(*log) != *upto)
+            .collect();
+        let told = durable;
+        let token = seal(node, session.account, session.credentials.given, not_everywhere.clone());
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.causal.token_vector = told;
+        }
+        self.deliver_answer(node, vec![id], Item::Token(TokenBytes { token, vector }));
+    }
+
+    /// Sends the periodic tokens that are due.
+    pub(crate) fn send_due_tokens(&mut self, node: &mut Node, now: Now) {
+        let mut not_everywhere = None;
+        while let Some(id) = self.sessions.schedule.take_token(now.time) {
+            if !self.sessions.all.get(&id).is_some_and(|session| session.is_live()) {
+                continue; // gone since
+            }
+            let period = node.config.timing.token_period;
+            self.sessions.schedule.schedule_token(id, now.time, period);
+            let vector = not_everywhere.take().unwrap_or_else(|| node.broadcast.not_everywhere());
+            self.send_token(node, id, &vector);
+            not_everywhere = Some(vector);
+        }
+    }
+}
+
+/// Builds an account's token, with its credentials and the events that a server must have before it
+/// attaches.
+pub(crate) fn seal(
+    node: &Node,
+    account: AccountId,
+    given: Option<LoginClaims>,
+    vector: Vector,
+) -> Vec<u8> {
+    let config = &node.config;
+    let (cluster, hlc) = (config.me.cluster, node.clock.last());
+    Token { cluster, account, vector, hlc, given }.seal(&config.token_key)
+}

@@ -1,0 +1,156 @@
+//! The welcome that completes an attach, and reopening the client's rooms.
+
+use std::sync::Arc;
+
+use super::attach::{Attaching, NickIntent, Stage};
+use super::tokens::seal;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::moderation::removed::Removed;
+use crate::chat::features::room::naming::DELETED_REASON;
+use crate::chat::sessions::request::refuse::SESSION;
+use crate::chat::sessions::{OpenRoom, Phase, Session};
+use crate::node::Node;
+use crate::store::register::Membership;
+use crate::types::id::{Origin, RoomId, SessionId};
+use crate::types::time::{Hlc, Key, Now};
+use crate::wire::session::{
+    CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed, Welcome,
+};
+
+impl Chat {
+    pub(crate) fn welcome(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        let place = self.sessions.recent.lines.end();
+        let durable = node.broadcast.durable().clone();
+        let shown = self.withheld.shown(&durable);
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        let Phase::Attaching(attaching) = &mut session.phase else { return };
+        attaching.stage = Stage::Reading(place, shown);
+        let Attaching { attach, name, need, .. } = (**attaching).clone();
+        let (account, given) = (session.account, session.credentials.given);
+        let (rooms, closed) = self.reopen_rooms(node, now, id, &attach.rooms);
+        for room in &rooms {
+            let view = OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
+            self.enter_room(id, room.id, view);
+        }
+        let nick = self.nick_of(account);
+        // If a log is forked, the local events under these IDs may belong to the other branch.
+        let doubted = |log| u64::from(node.broadcast.is_forked(log));
+        let lacks = |log, upto: u64| upto.saturating_sub(durable.upto(log)).max(doubted(log));
+        let stale: Vec<(Origin, u64)> = need
+            .iter()
+            .map(|(log, upto)| (log.origin, lacks(log, upto)))
+            .filter(|(_, missing)| *missing > 0)
+            .collect();
+        let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
+        let clock_ms = node.clock.client_time_ms(now);
+        for RoomClosed { room, .. } in &closed {
+            if attach.minor >= REMOVALS_SINCE
+                && let Err(denied) = self.check_access(clock_ms, (account, *room), Permission::Join)
+            {
+                self.send_update(node, vec![id], &Removed::because(*room, &denied));
+            }
+        }
+        let welcome = Welcome {
+            minor: CLIENT_MINOR,
+            cluster: node.config.me.cluster,
+            server: node.config.me.slot.clone(),
+            origin: node.config.me.origin,
+            servers: node.members().all.clone(),
+            account,
+            nick: nick.clone(),
+            clock_ms,
+            token: seal(node, account, given, node.broadcast.not_everywhere()),
+            closed,
+            rooms,
+            stale,
+        };
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.nick = nick;
+            session.causal.lacked = lacked;
+            session.causal.welcomed_ms = clock_ms;
+            // The token's vector is sent with the first entries.
+            session.causal.token_vector = Arc::default();
+        }
+        self.deliver_answer(node, vec![id], Item::Welcome(welcome));
+        if name == NickIntent::Outdated {
+            // Otherwise the client would send the old name to the next server too.
+            let named = self.named(SESSION, account);
+            self.deliver_answer(node, vec![id], named);
+        }
+        if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
+            && let Some(listeners) = self.listeners.client_update(node.members())
+        {
+            self.send_update(node, vec![id], &listeners);
+        }
+        self.read_missed(node, now, id, account, &attach, place);
+    }
+
+    /// Splits the rooms that a client claims to have open into those reopened here and those
+    /// closed, with reasons.
+    fn reopen_rooms(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        opened: &[Opened],
+    ) -> (Vec<OpenedRoom>, Vec<RoomClosed>) {
+        let (account, last) = (self.sessions.account(id), node.clock.last());
+        let now_ms = node.clock.client_time_ms(now);
+        let (mut rooms, mut closed) = (Vec::new(), Vec::new());
+        for Opened { room: name, since } in opened {
+            if let Some(room) = self.rooms.deleted_since(name, *since) {
+                self.record_alias(id, room, name);
+                let why = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
+                closed.push(RoomClosed { room, name: name.clone(), why });
+                continue;
+            }
+            let open = self.resolve_open_room(node, id, (name, *since), opened);
+            let Ok(room) = open else { continue };
+            if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
+                continue; // another spelling of a room that is named already
+            }
+            let why = match self.rooms.membership(room, account) {
+                // The user left, and their server died before telling them. A timestamp that the
+                // clock has not reached says nothing about when.
+                Some((key, Membership::Left)) if *since < key.hlc && key.hlc <= last => {
+                    Some(ClosedWhy::Left)
+                }
+                // A removed user must rejoin first, whatever time the client claims.
+                _ => self.reopen_denial(now_ms, (account, room), name),
+            };
+            if let Some(why) = why {
+                closed.push(RoomClosed { room, name: name.clone(), why });
+                continue;
+            }
+            rooms.push(self.opened_room(id, room, name, *since));
+        }
+        (rooms, closed)
+    }
+
+    /// Opens a room in a session, and makes its account present there.
+    pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId, view: OpenRoom) {
+        let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
+            return;
+        };
+        if self.sessions.open(id, room, view) {
+            self.presence.enter(account, Some(room));
+        }
+    }
+
+    pub(crate) fn opened_room(
+        &self,
+        id: SessionId,
+        room: RoomId,
+        name: &str,
+        since: Hlc,
+    ) -> OpenedRoom {
+        let told = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
+        OpenedRoom {
+            id: room,
+            name: told.or_else(|| self.rooms.name(room)).unwrap_or(name).to_string(),
+            since,
+            topic: self.rooms.topic(room).to_string(),
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! An account's unread counts, computed from each conversation's recent history
+//! ([`crate::chat::tails`]) and shared by all its devices.
+//!
+//! When a user changes whom they ignore or their highlight words, the affected rooms are recounted.
+//! No message was sent there, so this must not notify anyone: these rooms are listed in the same
+//! way as those that load late.
+
+use std::sync::Arc;
+
+use crate::chat::Chat;
+use crate::chat::features::account::settings::Settings;
+use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
+use crate::chat::history_cache::{Reader, Unread};
+use crate::store::register::Membership;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::{Key, Now};
+use crate::types::vector::Vector;
+
+/// The maximum number of logs in a read position sent to a client. The newest are sent, which hold
+/// the latest messages.
+const LOGS_SENT_MAX: usize = 64;
+
+impl Chat {
+    /// An account with its current settings.
+    pub(super) fn reader(&self, account: AccountId) -> Arc<Reader> {
+        Arc::new(self.tails.reader(account, &Settings::of(&self.rooms, account)))
+    }
+
+    /// Resends the unread counts that an account's new settings affect.
+    pub(super) fn recount(&mut self, now: Now, account: AccountId) {
+        let reader = self.reader(account);
+        for id in self.sessions.followers_of(account) {
+            let Some(follower) = self.sessions.followers.all.get_mut(&id) else { continue };
+            let before = std::mem::replace(&mut follower.reader, reader.clone());
+            let rooms: Vec<RoomId> = follower.rooms.iter().copied().collect();
+            for room in rooms {
+                // Without the recent history, assume that it differs.
+                let differs = self.tails.get(room).is_none_or(|tail| {
+                    tail.differs(room, &before, &reader) || self.lacks_words(&reader, room)
+                });
+                if differs {
+                    self.sessions.followers.mark_recount(now.time, id, room);
+                }
+            }
+        }
+    }
+
+    /// Whether a room has unread messages that were not searched for one of the user's highlight
+    /// words.
+    fn lacks_words(&self, reader: &Reader, room: RoomId) -> bool {
+        self.tails.get(room).is_some_and(|tail| tail.lacks_words_of(reader))
+            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.lines > 0)
+    }
+
+    /// Whether a room may have more unread messages than its cached history shows, because ignored
+    /// users wrote the cached ones.
+    fn is_cut_short(&self, reader: &Reader, room: RoomId) -> bool {
+        reader.ignores_anyone()
+            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.is_cut_short)
+    }
+
+    /// Whether a room's recent history is loaded so that it can be counted. If not, loading starts.
+    pub(super) fn can_count(&mut self, reader: &Reader, room: RoomId) -> bool {
+        if self.lacks_words(reader, room) {
+            self.tails.invalidate(room);
+        }
+        if self.is_cut_short(reader, room) {
+            self.tails.read_deeper(room);
+        }
+        self.tails.want(room, self.rooms.sum(room).messages)
+    }
+
+    /// Whether an account is a member of a room, or has direct messages in it.
+    pub(super) fn has_conversation(&self, account: AccountId, room: RoomId) -> bool {
+        let is_direct = || self.rooms.direct_with(room, account).is_some();
+        self.rooms.is_member(room, account) || (self.rooms.sum(room).messages > 0 && is_direct())
+    }
+
+    /// Whether a room can be described to an account. It cannot while its name is unknown here,
+    /// which may last a long time.
+    pub(super) fn is_known(&self, account: AccountId, room: RoomId) -> bool {
+        self.rooms.name(room).is_some() || self.rooms.direct_with(room, account).is_some()
+    }
+
+    /// A user's unread counts in a room, the key up to which everything is read, and what they have
+    /// read beyond it.
+    fn unread(&self, reader: &Reader, room: RoomId) -> Option<(Unread, Key, Vector)> {
+        let since = match self.rooms.membership(room, reader.account) {
+            Some((key, Membership::Joined)) => key,
+            _ => Key::MIN,
+        };
+        let seen = self.marks.read_state(&self.rooms, (reader.account, room));
+        let (since, seen) = (since.max(seen.since()), seen.to_vector());
+        let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
+        Some((unread, since, seen))
+    }
+
+    /// A conversation's state, with its read position if the count may be incomplete. `None` while
+    /// the room's name is unknown here.
+    pub(super) fn conversation(
+        &self,
+        now_ms: u64,
+        reader: &Reader,
+        room: RoomId,
+    ) -> Option<(Conversation, Option<ReadUpto>)> {
+        let (tail, account) = (self.tails.get(room)?, reader.account);
+        let (unread, since, seen) = self.unread(reader, room)?;
+        let (with, mentions) = match self.rooms.direct_with(room, account) {
+            // Every direct message counts as a mention.
+            Some(other) => {
+                let nick = self.nick_of(other);
+                (ConversationKind::Person { account: other, nick }, unread.lines)
+            }
+            None => {
+                let name = self.rooms.name(room)?.to_string();
+                (self.room_for(now_ms, (account, room), name), unread.mentions)
+            }
+        };
+        let conversation = Conversation {
+            room,
+            with,
+            unread: unread.lines,
+            mentions,
+            first_unread: unread.first,
+            newest: tail.newest().cloned(),
+        };
+        let read = unread.has_more.then(|| {
+            // Logs are ordered by their start time.
+            let older = seen.len().saturating_sub(LOGS_SENT_MAX);
+            ReadUpto { room, since, seen: seen.iter().skip(older).collect() }
+        });
+        Some((conversation, read))
+    }
+}

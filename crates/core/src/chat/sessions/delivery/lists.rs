@@ -1,0 +1,184 @@
+//! Long responses: the room list, a room's participants, and this server's status.
+//!
+//! Each requires a full scan, so all share one server-wide rate limit on entries. Each is split
+//! into items that fit a frame.
+
+use crate::chat::Chat;
+use crate::chat::access::{self, DirectoryVisibility};
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::refuse::busy;
+use crate::node::Node;
+use crate::store::RoomChecksum;
+use crate::types::id::{RequestId, RoomId, SessionId, Slot};
+use crate::types::time::Now;
+use crate::wire::session::{
+    Item, LinkState, LinkStatus, Participant, RoomDigest, RoomInfo, Status,
+};
+
+/// The maximum size of one item's entries, in bytes. Longer lists continue in further items. A
+/// frame holds 1 MiB, and a status also carries a vector.
+const LIST_BYTES_MAX: usize = 256 * 1024;
+/// The status entry that combines all direct messages and non-public rooms. No room can have this
+/// name.
+const DIRECT_MESSAGES: &str = "direct messages";
+
+/// An entry of a list.
+pub(crate) trait ListEntry {
+    /// An upper bound on its encoded size, in bytes.
+    fn bytes(&self) -> usize;
+}
+
+/// The size of an entry in bytes, excluding its strings.
+const ENTRY_BYTES: usize = 64;
+
+impl ListEntry for RoomInfo {
+    fn bytes(&self) -> usize {
+        ENTRY_BYTES + self.name.len() + self.topic.len()
+    }
+}
+
+impl ListEntry for RoomDigest {
+    fn bytes(&self) -> usize {
+        ENTRY_BYTES + self.room.len()
+    }
+}
+
+impl ListEntry for Participant {
+    fn bytes(&self) -> usize {
+        ENTRY_BYTES
+            + self.nick.len()
+            + self.servers.iter().map(|s| 1 + s.as_str().len()).sum::<usize>()
+    }
+}
+
+impl Chat {
+    /// Charges this many entries to the server-wide list limit, and refuses the request if that is
+    /// exhausted.
+    pub(crate) fn pay_list(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: RequestId,
+        entries: usize,
+    ) -> bool {
+        let taken = self.sessions.rates.lists.take(now.time, entries as u64);
+        if let Err(ms) = taken {
+            self.refuse(node, id, busy(request, "too many list requests", ms));
+        }
+        taken.is_ok()
+    }
+
+    pub(crate) fn status(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
+        if !self.pay_list(node, now, id, request, self.rooms.sums_len()) {
+            return;
+        }
+        let me = node.config.me.clone();
+        let others = node.members().others();
+        let links = others.map(|server| self.link_status(node, &server.name)).collect();
+        let status = Status {
+            request,
+            server: me.slot,
+            disk: me.server,
+            origin: me.origin,
+            state: node.state(),
+            standing: node.broadcast.disk_health(),
+            links,
+            vector: (**node.broadcast.durable()).clone(),
+            rooms: Vec::new(),
+            more: false,
+            lag: node.broadcast.lag(),
+            sessions: u32::try_from(self.sessions.attached()).unwrap_or(u32::MAX),
+            uptime_s: now.time.since(node.started).as_secs(),
+            certificate_ends_ms: node.certificate_ends_ms,
+        };
+        for (rooms, more) in split_into_chunks(self.room_digests()) {
+            self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
+        }
+    }
+
+    /// An 8-byte digest of each public room's timeline. All other rooms and direct conversations
+    /// share one, because anyone can request the status, and IDs can be derived from two accounts
+    /// or a name. A message in the only private room is thus indistinguishable from a direct
+    /// message.
+    fn room_digests(&self) -> Vec<RoomDigest> {
+        let (mut rooms, mut others) = (Vec::new(), None);
+        // The remains of a deleted room are erased everywhere, and not compared.
+        let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
+        for (room, RoomChecksum { messages, digest }) in sums {
+            let name = self.rooms.name(room).filter(|_| access::is_public(&self.rooms, room));
+            if let Some(name) = name {
+                rooms.push(RoomDigest { room: name.to_string(), messages, digest });
+                continue;
+            }
+            let all: &mut RoomChecksum = others.get_or_insert_default();
+            all.messages = all.messages.wrapping_add(messages);
+            // Addition is order-independent, and no room's digest masks another's.
+            all.digest = all.digest.wrapping_add(digest);
+        }
+        rooms.sort_by(|a, b| a.room.cmp(&b.room));
+        rooms.extend(others.map(|RoomChecksum { messages, digest }| RoomDigest {
+            room: DIRECT_MESSAGES.to_string(),
+            messages,
+            digest,
+        }));
+        rooms
+    }
+
+    fn link_status(&self, node: &Node, slot: &Slot) -> LinkStatus {
+        let link = node.links.iter().find(|(_, peer)| peer.slot == *slot).map(|(id, _)| *id);
+        let (state, rtt_micros) = link.map_or((LinkState::Down, 0), |id| node.health.link(id));
+        let behind = link.map_or(0, |id| node.broadcast.behind(id));
+        LinkStatus { server: slot.clone(), state, rtt_micros, behind }
+    }
+}
+
+impl RequestContext<'_> {
+    /// A room's list entry for a user with this visibility. `watching` is the number of non-members
+    /// present.
+    pub(crate) fn room_info(
+        &self,
+        room: RoomId,
+        seen: DirectoryVisibility,
+        watching: usize,
+    ) -> Option<RoomInfo> {
+        let rooms = self.rooms();
+        let name = rooms.name(room)?.to_string();
+        let keep = self.node.config.retention;
+        let bare =
+            RoomInfo { id: room, name, topic: String::new(), participants: 0, messages: 0, keep };
+        match seen {
+            DirectoryVisibility::Nothing => None,
+            DirectoryVisibility::Name => Some(bare),
+            DirectoryVisibility::All => {
+                let here = rooms.members(room).count() + watching;
+                Some(RoomInfo {
+                    topic: rooms.topic(room).to_string(),
+                    participants: u32::try_from(here).unwrap_or(u32::MAX),
+                    messages: rooms.sum(room).messages,
+                    keep: rooms.retention(room).unwrap_or(keep),
+                    ..bare
+                })
+            }
+        }
+    }
+}
+
+/// Splits a list into at least one chunk, each fitting a frame and paired with whether more follow.
+pub(crate) fn split_into_chunks<T: ListEntry>(list: Vec<T>) -> Vec<(Vec<T>, bool)> {
+    let mut pieces = vec![(Vec::new(), false)];
+    let mut bytes = 0;
+    for entry in list {
+        bytes += entry.bytes();
+        if let Some((last, more)) = pieces.last_mut() {
+            if bytes <= LIST_BYTES_MAX || last.is_empty() {
+                last.push(entry);
+                continue;
+            }
+            *more = true;
+        }
+        bytes = entry.bytes();
+        pieces.push((vec![entry], false));
+    }
+    pieces
+}

@@ -1,0 +1,12 @@
+//! Delivery to clients: fan-out, subscriptions, send queues and backpressure.
+
+pub(crate) mod causality;
+pub(crate) mod change_dedup;
+pub(crate) mod fanout;
+pub(crate) mod follow;
+pub(crate) mod lists;
+pub(crate) mod pages;
+pub(crate) mod pending;
+pub(crate) mod schedule;
+pub(crate) mod send_queue;
+pub(crate) mod subscriptions;

@@ -1,0 +1,78 @@
+//! History pages: their size limit, and whether they are complete.
+
+use std::time::Duration;
+
+use crate::chat::Chat;
+use crate::node::Node;
+use crate::store::Entry;
+use crate::types::id::{LinkId, RequestId, RoomId, SessionId};
+use crate::types::time::Now;
+use crate::wire::session::{Item, Line, LinkState, Page};
+
+/// The maximum size of a page's entries, in bytes. Older ones need another request.
+pub(crate) const PAGE_BYTES_MAX: usize = 512 * 1024;
+
+/// A disk write that takes this long counts as lagging, because newer events are not shown yet.
+const DISK_LAG_MAX: Duration = Duration::from_secs(1);
+
+/// A link with this round-trip time counts as lagging, because the peer's state is not known here.
+const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
+
+impl Chat {
+    /// Whether this server shows everything that any server had on disk a few seconds ago. That
+    /// requires all servers to be linked and live, to have reported what they hold, and to answer
+    /// pings promptly. Nothing may be missing except what this disk is about to write, and no log
+    /// may be forked.
+    pub(crate) fn is_complete(&self, node: &Node, now: Now) -> bool {
+        let is_up = |link: &LinkId| {
+            let (state, _) = node.health.link(*link);
+            state == LinkState::Up && node.round_trip(*link) < ROUND_TRIP_MAX
+        };
+        let since = node.broadcast.saving_since();
+        node.all_peers_announced()
+            && node.links.keys().all(is_up)
+            && node.broadcast.missing() == 0
+            && !node.broadcast.has_forks()
+            && self.withheld.is_empty()
+            && !node.disk_failing
+            && since.is_none_or(|since| now.time.since(since) < DISK_LAG_MAX)
+    }
+
+    pub(crate) fn page(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        (request, complete): (RequestId, bool),
+        lines: Vec<Line>,
+        more: bool,
+    ) {
+        let (lines, cut) = newest_lines(self.withheld.filter_visible(node, lines));
+        self.cover_with_token(node, id, &lines);
+        let unreachable = node.unreachable();
+        let page = Page { request, lines, more: more || cut, complete, unreachable };
+        self.answer(node, id, Item::Page(page));
+    }
+}
+
+/// The events that belong to this room. If a log is forked, the event at a position may be a
+/// different one.
+pub(crate) fn lines_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
+    let in_room = entries.into_iter().filter(|entry| entry.event.room == room);
+    in_room.map(|entry| Line { origin: entry.log.origin, event: entry.event }).collect()
+}
+
+/// The newest entries that fit a page, and whether older ones were cut off.
+pub(crate) fn newest_lines(mut lines: Vec<Line>) -> (Vec<Line>, bool) {
+    let mut bytes = 0;
+    let fits = lines
+        .iter()
+        .rev()
+        .take_while(|line| {
+            bytes += line.event.cost();
+            bytes <= PAGE_BYTES_MAX
+        })
+        .count();
+    let cut = lines.len() - fits;
+    lines.drain(..cut);
+    (lines, cut > 0)
+}

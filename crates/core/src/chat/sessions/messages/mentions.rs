@@ -1,0 +1,220 @@
+//! Finds the users that a text mentions: `@bob` anywhere, `bob:` or `bob,` at the start, or `bob`
+//! as a whole word outside code and links.
+//!
+//! The server that accepts the message decides this once, and stores account IDs with it, because
+//! names can change hands later.
+
+use crate::chat::rooms::Rooms;
+use crate::types::event::MENTIONS_MAX;
+use crate::types::id::AccountId;
+use crate::types::message_style::Manner;
+use crate::types::strings::invisible::is_invisible;
+use crate::types::text::{MentionMatcher, Span, spans};
+use crate::wire::session::NICK_CHARS_MAX;
+
+/// The maximum length of a nickname with its suffix, in characters.
+const NAME_CHARS_MAX: usize = NICK_CHARS_MAX + 7;
+/// The maximum number of lookups for explicit mentions in one text. No real conversation needs
+/// more.
+const EXPLICIT_LOOKUPS_MAX: usize = 128;
+/// The most lookups for names without an `@` in one text, which bounds the work that a long message causes.
+const WORD_LOOKUPS_MAX: usize = 5000;
+
+/// The eligible users that a text mentions, up to [`MENTIONS_MAX`]. Explicit mentions come first.
+pub(crate) fn mentions(
+    text: &str,
+    rooms: &Rooms,
+    is_eligible: impl Fn(&AccountId) -> bool,
+) -> Vec<AccountId> {
+    let who = |name: &str| rooms.account(name).filter(&is_eligible);
+    let mut found = explicit_mentions(text, who);
+    // `/me` does not mention a user called "me".
+    let (_, text) = Manner::of(text);
+    let names = candidates(text, |name| who(name).is_some(), |start| rooms.has_nick_prefix(start));
+    if names.is_empty() {
+        return found;
+    }
+    // The code that highlights names in clients decides which of them count, so that the two agree.
+    for span in spans(text, &MentionMatcher::new("", [], names)) {
+        if let Span::Name(name) = span
+            && let Some(account) = who(name.trim_start_matches('@'))
+            && found.len() < MENTIONS_MAX
+            && !found.contains(&account)
+        {
+            found.push(account);
+        }
+    }
+    found
+}
+
+/// The names that occur in a text. Not all of them need be whole words.
+fn candidates(
+    text: &str,
+    is_name: impl Fn(&str) -> bool,
+    is_prefix: impl Fn(&str) -> bool,
+) -> Vec<&str> {
+    let is_letter = |c: char| c.is_ascii_alphanumeric();
+    let is_boundary =
+        |at: usize| !(text[..at].ends_with(is_letter) && text[at..].starts_with(is_letter));
+    let (mut found, mut lookups) = (Vec::new(), 0);
+    for (start, _) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
+        let word = name_in(&text[start..]);
+        let ends = word.char_indices().map(|(at, c)| at + c.len_utf8());
+        for end in ends.filter(|end| is_boundary(start + end)) {
+            if lookups == WORD_LOOKUPS_MAX {
+                return found;
+            }
+            lookups += 1;
+            let name = &word[..end];
+            if is_name(name) {
+                found.push(name);
+            }
+            let without_suffix = name.split_once('~').map_or(name, |(nick, _)| nick);
+            if end < word.len() && !is_prefix(without_suffix) {
+                break;
+            }
+        }
+    }
+    found
+}
+
+/// The accounts that a text mentions explicitly, in its order; `who` looks up a name.
+fn explicit_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
+    let mut found = Vec::new();
+    let mut left = EXPLICIT_LOOKUPS_MAX;
+    // Names can contain punctuation, so the longest existing name wins.
+    let mut look_up = |names: Vec<&str>| {
+        for name in names {
+            if left == 0 {
+                return false;
+            }
+            left -= 1;
+            if let Some(account) = who(name) {
+                if !found.contains(&account) {
+                    found.push(account);
+                }
+                break;
+            }
+        }
+        found.len() < MENTIONS_MAX
+    };
+    if !look_up(addressed(text)) {
+        return found;
+    }
+    let mut before = None;
+    for (at, c) in text.char_indices() {
+        // `me@bob.org` is not a mention.
+        let is_call = c == '@' && !before.is_some_and(char::is_alphanumeric);
+        before = Some(c);
+        if is_call && !look_up(names_after_at(&text[at + 1..])) {
+            break;
+        }
+    }
+    found
+}
+
+/// The longest prefix of a text that could be a name.
+fn name_in(text: &str) -> &str {
+    let mut chars = text.char_indices();
+    let end = chars.by_ref().take(NAME_CHARS_MAX).find(|(_, c)| is_invisible(*c));
+    let end = end.or_else(|| chars.next()).map_or(text.len(), |(at, _)| at);
+    &text[..end]
+}
+
+/// The possible names in a leading `name:` or `name,`, longest first.
+fn addressed(text: &str) -> Vec<&str> {
+    let name = name_in(text);
+    let ends = name.char_indices().rev().filter(|(_, c)| matches!(c, ':' | ','));
+    ends.map(|(end, _)| &name[..end]).filter(|name| !name.is_empty()).collect()
+}
+
+/// The possible names after an `@`, longest first: the whole word, then without trailing
+/// punctuation, or cut at inner punctuation other than that which joins parts of a name.
+fn names_after_at(text: &str) -> Vec<&str> {
+    let name = name_in(text);
+    let mut names = vec![name];
+    let mut is_end = true;
+    for (end, c) in name.char_indices().rev() {
+        if c.is_alphanumeric() {
+            is_end = false;
+        } else if is_end || !matches!(c, '-' | '_' | '~') {
+            names.push(&name[..end]);
+        }
+    }
+    names.retain(|name| !name.is_empty());
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The indexes of the users that a text mentions, from a fixed list.
+    fn of(text: &str) -> Vec<u128> {
+        let people = ["ann", "bob", "ann_b", "Zoë", "bob~k3v9xq", "a.b", ":o"];
+        let who = |name: &str| {
+            let place = people.iter().position(|known| *known == name)?;
+            Some(AccountId::new(place as u128))
+        };
+        explicit_mentions(text, who).into_iter().map(AccountId::bits).collect()
+    }
+
+    #[test]
+    fn at_sign_or_leading_name_is_a_mention() {
+        assert_eq!(of("@ann and @bob, tea?"), [0, 1]);
+        assert_eq!([of("bob: tea?"), of("bob, tea?"), of("bob tea?")], [vec![1], vec![1], vec![]]);
+        assert_eq!([of("tea, bob: tea"), of("ann:bob: tea")], [vec![], vec![0]]);
+        assert_eq!(of("(@Zoë)... @@ann @ann"), [3, 0], "each once");
+        assert_eq!(of("me@bob.org, @ bob"), []);
+    }
+
+    #[test]
+    fn longest_existing_name_wins() {
+        assert_eq!([of("@ann_b's"), of("@ann_c"), of("@ann_")], [vec![2], vec![], vec![0]]);
+        assert_eq!(
+            [of("@bob~k3v9xq!"), of("@a.b."), of("@ann,@bob")],
+            [vec![4], vec![5], vec![0, 1]]
+        );
+        assert_eq!([of("@:o"), of(":o: hm"), of("@ann\u{200b}x")], [vec![6], vec![6], vec![0]]);
+    }
+
+    #[test]
+    fn names_with_punctuation_or_a_suffix_are_candidates_within_a_bounded_search() {
+        let nicks = ["bob", "a.b", "Zoë"];
+        let is_name = |name: &str| nicks.contains(&name) || name == "bob~k3v9xq";
+        let is_prefix = |start: &str| nicks.iter().any(|nick| nick.starts_with(start));
+        let found = candidates("hi a.b, Zoë and bob~k3v9xq! kabob", is_name, is_prefix);
+        assert_eq!(found, ["a.b", "Zoë", "bob", "bob~k3v9xq"]);
+        let after =
+            |words| candidates(&format!("{}bob", "x ".repeat(words)), is_name, is_prefix).len();
+        assert_eq!([WORD_LOOKUPS_MAX - 1, WORD_LOOKUPS_MAX].map(after), [1, 0]);
+    }
+
+    #[test]
+    fn mentions_and_lookups_are_bounded() {
+        let names = |n: usize| (0..n).map(|n| format!("@p{n} ")).collect::<String>();
+        let everybody = |name: &str| name.strip_prefix('p')?.parse().ok().map(AccountId::new);
+        assert_eq!(explicit_mentions(&names(3), everybody).len(), 3);
+        assert_eq!(explicit_mentions(&names(99), everybody).len(), MENTIONS_MAX);
+        let looked_up = std::cell::Cell::new(0);
+        let nobody = |_: &str| {
+            looked_up.set(looked_up.get() + 1);
+            None
+        };
+        assert_eq!(
+            (explicit_mentions(&names(999), nobody).len(), looked_up.get()),
+            (0, EXPLICIT_LOOKUPS_MAX)
+        );
+    }
+
+    #[test]
+    fn lookup_covers_longest_name_with_suffix() {
+        let longest = std::cell::Cell::new(0);
+        let nobody = |name: &str| {
+            longest.set(longest.get().max(name.chars().count()));
+            None
+        };
+        explicit_mentions(&format!("@{}", "é".repeat(99)), nobody);
+        assert_eq!(longest.get(), NICK_CHARS_MAX + "~k3v9xq".len());
+    }
+}

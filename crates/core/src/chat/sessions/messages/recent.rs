@@ -1,0 +1,374 @@
+//! Bounded in-memory caches of the newest timeline entries and message identities.
+//!
+//! Both know exactly what they cover: an older cursor or message ID goes to the disk, and is never
+//! guessed at.
+
+use std::collections::{BTreeMap, VecDeque, btree_map};
+
+use crate::chat::sessions::delivery::change_dedup::RecentChanges;
+use crate::config::Limits;
+use crate::store::indexes_change_id;
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::time::Key;
+use crate::types::vector::Vector;
+use crate::wire::session::Line;
+
+/// The caches of what was delivered and written most recently.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct RecentCaches {
+    pub(crate) lines: RecentEntries,
+    pub(crate) mids: RecentMids,
+    pub(crate) changes: RecentChanges,
+}
+
+impl RecentCaches {
+    /// Empty caches for a server with `durable` on its disk, covering no message IDs before
+    /// `mids_floor_ms`.
+    pub(crate) fn new(limits: &Limits, durable: Vector, mids_floor_ms: u64) -> Self {
+        Self {
+            lines: RecentEntries::new(limits.recent_lines, durable),
+            mids: RecentMids::new(limits.recent_mids, mids_floor_ms),
+            changes: RecentChanges::default(),
+        }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        self.lines.assert_invariants();
+        self.mids.assert_invariants();
+        self.changes.assert_invariants();
+    }
+}
+
+/// The recipients of an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Audience {
+    /// The sessions that have its room open.
+    Room,
+    /// The two parties of a direct conversation.
+    Direct(AccountId, AccountId),
+}
+
+/// An entry that was delivered.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct CachedEntry {
+    pub(crate) line: Line,
+    pub(crate) audience: Audience,
+    /// Its previous position, if it moved.
+    pub(crate) from: Option<Key>,
+    /// Other keys under which a client may have seen it.
+    aliases: Vec<Key>,
+}
+
+impl CachedEntry {
+    /// Whether a client with this cursor has received the message.
+    pub(crate) fn is_covered(&self, cursor: &Vector) -> bool {
+        let own = [self.line.key()];
+        let keys = own.iter().chain(&self.from).chain(&self.aliases);
+        keys.into_iter().any(|key| cursor.covers(key.event()))
+    }
+}
+
+/// The newest entries, in the order in which this server delivered them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct RecentEntries {
+    lines: VecDeque<CachedEntry>,
+    /// The number of entries evicted so far.
+    base: u64,
+    max: usize,
+    /// What a cursor must cover for the cache to hold everything that it misses.
+    min_cursor: Vector,
+}
+
+impl RecentEntries {
+    pub(crate) const fn new(max: usize, durable: Vector) -> Self {
+        Self { lines: VecDeque::new(), base: 0, max, min_cursor: durable }
+    }
+
+    pub(crate) fn push(&mut self, line: Line, audience: Audience, from: Option<Key>) {
+        self.lines.push_back(CachedEntry { line, audience, from, aliases: Vec::new() });
+        if self.lines.len() > self.max
+            && let Some(dropped) = self.lines.pop_front()
+        {
+            self.base += 1;
+            let event = dropped.line.key().event();
+            self.min_cursor.raise(event.log, event.seq);
+        }
+    }
+
+    /// Records a duplicate of a message under a larger key. The search starts at the newest entry,
+    /// because senders retry recent messages.
+    pub(crate) fn alias(&mut self, of: Key, alias: Key) {
+        if let Some(kept) = self.lines.iter_mut().rev().find(|kept| kept.line.key() == of) {
+            kept.aliases.push(alias);
+        }
+    }
+
+    /// The position after the newest entry.
+    pub(crate) fn end(&self) -> u64 {
+        self.base + self.lines.len() as u64
+    }
+
+    /// The entries from a position on, or `None` if some were evicted.
+    pub(crate) fn from(&self, place: u64) -> Option<impl Iterator<Item = &CachedEntry>> {
+        let skip = usize::try_from(place.checked_sub(self.base)?).ok()?;
+        Some(self.lines.iter().skip(skip))
+    }
+
+    /// The position from which the cache holds everything that a cursor misses, if it does.
+    pub(crate) fn since(&self, cursor: &Vector) -> Option<u64> {
+        cursor.covers_all(&self.min_cursor).then_some(self.base)
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        assert!(self.lines.len() <= self.max, "recent lines over their bound");
+    }
+}
+
+/// An identity ordered by message ID, which starts with a time, so that recent ones are adjacent.
+type ByMid = (Mid, AccountId, RoomId);
+
+const fn by_mid(identity: &Identity) -> ByMid {
+    (identity.mid, identity.account, identity.room)
+}
+
+/// The newest identities of messages and changes. It is exact for every message ID from `floor_ms`
+/// on.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct RecentMids {
+    known: BTreeMap<ByMid, KnownMessage>,
+    order: VecDeque<Identity>,
+    max: usize,
+    floor_ms: u64,
+    /// The same bound for change IDs. It is separate because they can hold any time, which must not
+    /// send messages to the disk.
+    changes_floor_ms: u64,
+}
+
+/// What is cached about a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct KnownMessage {
+    pub(crate) key: Key,
+    /// A hash of its content.
+    pub(crate) content: u64,
+}
+
+/// The result of looking up a message identity in the cache.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MidLookup {
+    KnownMessage(KnownMessage),
+    New,
+    /// Only the disk knows.
+    TooOld,
+}
+
+impl RecentMids {
+    pub(crate) const fn new(max: usize, floor_ms: u64) -> Self {
+        Self {
+            known: BTreeMap::new(),
+            order: VecDeque::new(),
+            max,
+            floor_ms,
+            changes_floor_ms: floor_ms,
+        }
+    }
+
+    pub(crate) fn lookup(&self, identity: &Identity) -> MidLookup {
+        let ms = identity.mid.unix_ms();
+        let may_be_on_disk = if identity.is_of_change() {
+            // An ID without a time is never stored on disk: see `indexes_change_id`.
+            (1..self.changes_floor_ms).contains(&ms)
+        } else {
+            ms < self.floor_ms
+        };
+        match self.known.get(&by_mid(identity)) {
+            Some(known) => MidLookup::KnownMessage(*known),
+            None if may_be_on_disk => MidLookup::TooOld,
+            None => MidLookup::New,
+        }
+    }
+
+    /// Records a message. Among duplicates the smallest key wins. `content` is called only when
+    /// needed.
+    pub(crate) fn record(&mut self, identity: Identity, key: Key, content: impl FnOnce() -> u64) {
+        match self.known.entry(by_mid(&identity)) {
+            btree_map::Entry::Occupied(mut held) => {
+                if key < held.get().key {
+                    held.insert(KnownMessage { key, content: content() });
+                }
+                return;
+            }
+            btree_map::Entry::Vacant(none) => {
+                none.insert(KnownMessage { key, content: content() });
+            }
+        }
+        self.order.push_back(identity);
+        if self.order.len() > self.max
+            && let Some(oldest) = self.order.pop_front()
+            && let Some(known) = self.known.remove(&by_mid(&oldest))
+        {
+            let is_of_change = oldest.is_of_change();
+            if is_of_change && !indexes_change_id(oldest.mid, known.key.hlc) {
+                return; // nor does a disk know it
+            }
+            let floor_ms =
+                if is_of_change { &mut self.changes_floor_ms } else { &mut self.floor_ms };
+            *floor_ms = (*floor_ms).max(oldest.mid.unix_ms().saturating_add(1));
+        }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        assert!(self.known.len() <= self.max, "recent message ids over their bound");
+        assert_eq!(self.known.len(), self.order.len(), "each is known once");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::types::event::Event;
+    use crate::types::id::{Log, Origin};
+    use crate::types::time::Hlc;
+
+    const LOG: Log = Log::of(Origin::new(1));
+
+    fn line(seq: u64) -> Line {
+        let event = Event {
+            seq,
+            hlc: Hlc::from_bits(seq),
+            wall_ms: 0,
+            room: RoomId::new(1),
+            actor: AccountId::new(1),
+            mid: Mid::new(seq.into()),
+            kind: 2,
+            body: Vec::new(),
+        };
+        Line { origin: LOG.origin, event: Arc::new(event) }
+    }
+
+    fn vector(upto: u64) -> Vector {
+        [(LOG, upto)].into_iter().collect()
+    }
+
+    fn seqs(recent: &RecentEntries, place: u64) -> Option<Vec<u64>> {
+        recent.from(place).map(|lines| lines.map(|kept| kept.line.event.seq).collect())
+    }
+
+    #[test]
+    fn cache_keeps_newest_entries_and_detects_eviction() {
+        let mut recent = RecentEntries::new(3, vector(10));
+        assert_eq!((recent.end(), seqs(&recent, 0)), (0, Some(vec![])));
+        for seq in 11..=13 {
+            recent.push(line(seq), Audience::Room, None);
+        }
+        recent.assert_invariants();
+        assert_eq!((seqs(&recent, 0), seqs(&recent, 2)), (Some(vec![11, 12, 13]), Some(vec![13])));
+        // A cursor that covers everything earlier misses at most these.
+        assert_eq!((recent.since(&vector(10)), recent.since(&vector(9))), (Some(0), None));
+        recent.push(line(14), Audience::Room, None);
+        recent.push(line(15), Audience::Room, None);
+        assert_eq!((recent.end(), seqs(&recent, 1)), (5, None), "some after it are gone");
+        assert_eq!(seqs(&recent, 2), Some(vec![13, 14, 15]));
+        assert_eq!((recent.since(&vector(12)), recent.since(&vector(11))), (Some(2), None));
+    }
+
+    #[test]
+    fn entry_is_covered_under_any_of_its_keys() {
+        let mut recent = RecentEntries::new(3, Vector::new());
+        let key = |origin: u128, seq| Key { origin: Origin::new(origin), ..line(seq).key() };
+        recent.push(line(5), Audience::Room, Some(key(2, 9)));
+        recent.push(line(6), Audience::Room, None);
+        recent.alias(line(5).key(), key(3, 7));
+        let of = |origin, upto| [(Log::of(Origin::new(origin)), upto)].into_iter().collect();
+        let covered = |cursor: &Vector| -> Vec<bool> {
+            recent.from(0).into_iter().flatten().map(|kept| kept.is_covered(cursor)).collect()
+        };
+        assert_eq!(covered(&of(1, 4)), [false, false]);
+        assert_eq!(covered(&of(1, 5)), [true, false]);
+        assert_eq!(covered(&of(2, 9)), [true, false], "where it stood before");
+        assert_eq!(covered(&of(3, 6)), [false, false]);
+        assert_eq!(covered(&of(3, 7)), [true, false], "another key");
+    }
+
+    #[test]
+    #[should_panic(expected = "recent lines over their bound")]
+    fn too_many_entries_violate_invariant() {
+        let mut newest = RecentCaches::new(&Limits::default(), Vector::new(), 0);
+        newest.lines.push(line(1), Audience::Room, None);
+        newest.lines.max = 0;
+        newest.assert_invariants();
+    }
+
+    #[test]
+    fn old_message_ids_are_left_to_the_disk() {
+        let mut mids = RecentMids::new(2, 100);
+        let of = |ms: u64| Identity {
+            room: RoomId::new(1),
+            account: AccountId::new(1),
+            mid: Mid::at(ms, 1),
+        };
+        let known = |seq| KnownMessage { key: line(seq).key(), content: seq };
+        assert_eq!(
+            (mids.lookup(&of(99)), mids.lookup(&of(100))),
+            (MidLookup::TooOld, MidLookup::New)
+        );
+        mids.record(of(200), line(5).key(), || 5);
+        mids.record(of(200), line(9).key(), || 9);
+        assert_eq!(
+            mids.lookup(&of(200)),
+            MidLookup::KnownMessage(known(5)),
+            "the smallest key counts"
+        );
+        mids.record(of(200), line(3).key(), || 3);
+        assert_eq!(mids.lookup(&of(200)), MidLookup::KnownMessage(known(3)));
+        mids.record(of(300), line(6).key(), || 6);
+        assert_eq!(mids.lookup(&of(150)), MidLookup::New);
+        mids.record(of(250), line(7).key(), || 7);
+        assert_eq!(
+            (mids.lookup(&of(200)), mids.lookup(&of(201))),
+            (MidLookup::TooOld, MidLookup::New)
+        );
+        assert_eq!(mids.lookup(&of(300)), MidLookup::KnownMessage(known(6)));
+        mids.assert_invariants();
+    }
+
+    const fn change(ms: u64) -> Identity {
+        Identity::of_change(AccountId::new(1), Mid::at(ms, 1))
+    }
+
+    /// A cache with space for one ID, after these two changes.
+    fn after(names: [u64; 2]) -> RecentMids {
+        let mut mids = RecentMids::new(1, 100);
+        let key = Key { hlc: Hlc::at_ms(6000), ..line(1).key() };
+        names.into_iter().for_each(|ms| mids.record(change(ms), key, || 0));
+        mids
+    }
+
+    #[test]
+    fn evicted_changes_send_only_older_changes_to_the_disk() {
+        let mids = after([5000, 6000]);
+        let message = Identity { room: RoomId::new(1), ..change(200) };
+        let recalled = [message, change(5000), change(5001)].map(|asked| mids.lookup(&asked));
+        assert_eq!(recalled, [MidLookup::New, MidLookup::TooOld, MidLookup::New]);
+    }
+
+    #[test]
+    fn timeless_or_far_future_change_ids_cause_no_disk_lookup() {
+        let mids = after([9_000_000, 6000]);
+        let recalled = [change(0), change(99), change(7000)].map(|asked| mids.lookup(&asked));
+        assert_eq!(recalled, [MidLookup::New, MidLookup::TooOld, MidLookup::New]);
+    }
+
+    #[test]
+    #[should_panic(expected = "each is known once")]
+    fn duplicate_identity_violates_invariant() {
+        let mut mids = RecentMids::new(2, 0);
+        let identity =
+            Identity { room: RoomId::new(1), account: AccountId::new(1), mid: Mid::new(1) };
+        mids.record(identity, line(1).key(), || 0);
+        mids.order.push_back(identity);
+        mids.assert_invariants();
+    }
+}

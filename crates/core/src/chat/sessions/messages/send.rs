@@ -1,0 +1,444 @@
+//! Sending messages: each is accepted exactly once despite reconnects, and acknowledged when it is
+//! safe.
+//!
+//! A message's identity is (room, account, mid). A known identity is answered with that message's
+//! state and appends nothing. A second event for it can only come from a server that did not know
+//! the first yet, and the store makes it an alias.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hasher as _};
+use std::time::Duration;
+
+use super::acks::AckWaiter;
+use super::mentions::mentions;
+use super::recent::{KnownMessage, MidLookup};
+use crate::bugs::bug;
+use crate::chat::features::Refusal;
+use crate::chat::features::room::policy::{Door, RoomRules};
+use crate::chat::rooms::Naming;
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::inbox::RequestState;
+use crate::chat::sessions::request::rate_limit::NEW_CONVERSATION;
+use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
+use crate::chat::{Chat, access};
+use crate::node::Node;
+use crate::store::is_before_cutoff;
+use crate::types::event::{Besides, Body, Direct, Identity, Msg};
+use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::message_style::Manner;
+use crate::types::time::{Key, Now, Time};
+use crate::wire::session::{
+    Item, Level, Line, Replicated, Send, Sent, Target, Why, check_text, id_and_name,
+};
+
+/// How long to wait for a message that was refused as busy, beyond its retry delay.
+const RETRY_GRACE: Duration = Duration::from_secs(3);
+
+/// The advice given when a configured limit is reached.
+pub(crate) const RAISE_LIMIT_HINT: &str = "the server operator can raise the limit";
+
+/// The most message ids in one notice.
+const NOTICES_MAX: usize = 4096;
+
+impl RequestState {
+    /// Reserves a busy-refused message's place in the order. Of several, the earliest goes first.
+    pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, no: &RequestRejection) {
+        if no.why == Why::Busy
+            && self.awaited.is_none_or(|(first, until)| mid <= first || until <= now)
+        {
+            let wait = Duration::from_millis(no.retry_ms.into());
+            self.awaited = Some((mid, now + wait + RETRY_GRACE));
+        }
+    }
+
+    /// How many milliseconds a message must still wait for an earlier one, if any.
+    fn waits_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
+        let (_, until) = self.awaited.filter(|(first, until)| *first < mid && now < *until)?;
+        let wait = until.since(now).saturating_sub(RETRY_GRACE);
+        Some(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))
+    }
+}
+
+impl Chat {
+    /// Handles a message. All checks come first, so a refused one changes nothing.
+    pub(crate) fn send_request(&mut self, node: &mut Node, now: Now, id: SessionId, send: Send) {
+        if let Err(no) = self.accept(node, now, id, &send) {
+            self.refuse_message(node, now, id, send.mid, no);
+        }
+    }
+
+    /// Refuses a message. One that will be retried keeps its place: later ones already in flight
+    /// are also refused until it returns or its sender must have given up.
+    pub(crate) fn refuse_message(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        mid: Mid,
+        no: RequestRejection,
+    ) {
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.requests.await_retry(now.time, mid, &no);
+        }
+        self.refuse(node, id, no);
+    }
+
+    fn accept(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+    ) -> Result<(), RequestRejection> {
+        let request = send.request;
+        let invalid = |why: String| refusal(request, Why::Invalid, why);
+        check_text(&send.text).map_err(invalid)?;
+        Self::check_writable(node, request)?;
+        if self.sessions.acks.is_full() {
+            return Err(busy(request, "too many messages are waiting for other servers", 1000));
+        }
+        let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        let account = session.account;
+        let (room, body) = self.address(node, now, id, send)?;
+        if let Err(no) = self.check_retained(request, room, send.mid) {
+            // A user who must not know of the room does not learn its retention cutoff.
+            if let Some(name) = send.to.room_name()
+                && RoomRules::of(&self.rooms, room).door == Door::Invited
+            {
+                self.authorize_send(node, now, (id, request), (room, name))?;
+            }
+            return Err(no);
+        }
+        let identity = Identity { room, account, mid: send.mid };
+        match self.sessions.recent.mids.lookup(&identity) {
+            MidLookup::KnownMessage(known) => {
+                self.answer_known(node, now, id, send, (room, &body), known)
+            }
+            MidLookup::New => self.append_message(node, now, id, send, (room, &body)),
+            MidLookup::TooOld => {
+                let (why, query) =
+                    (ReadPurpose::Message(send.clone()), self.message_query(identity, &send.to));
+                self.sessions.read(node, id, why, query);
+                Ok(())
+            }
+        }
+    }
+
+    /// Resumes a message after it was looked up on disk.
+    pub(crate) fn send_looked_up(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+        found: Option<Line>,
+    ) {
+        let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
+        let found = found.map(|line| {
+            let content = line.event.body().map_or(0, |body| content_hash(&body));
+            (line.event.room, KnownMessage { key: line.key(), content })
+        });
+        let result = self.address(node, now, id, send).and_then(|(room, body)| {
+            // Another session of the account may have sent it during the read.
+            let identity = Identity { room, account, mid: send.mid };
+            let known = found.or_else(|| match self.sessions.recent.mids.lookup(&identity) {
+                MidLookup::KnownMessage(known) => Some((room, known)),
+                MidLookup::New | MidLookup::TooOld => None,
+            });
+            match known {
+                Some((room, known)) => self.answer_known(node, now, id, send, (room, &body), known),
+                None => {
+                    // The state of the disk and the clock may also have changed.
+                    Self::check_writable(node, send.request)?;
+                    self.append_message(node, now, id, send, (room, &body))
+                }
+            }
+        });
+        if let Err(no) = result {
+            self.refuse_message(node, now, id, send.mid, no);
+        }
+    }
+
+    /// Refuses a message whose ID predates the room's retention cutoff. It would be erased
+    /// immediately, and may be a duplicate.
+    fn check_retained(
+        &self,
+        request: RequestId,
+        room: RoomId,
+        mid: Mid,
+    ) -> Result<(), RequestRejection> {
+        if !is_before_cutoff(mid, self.rooms.cutoff_ms(room)) || bug!(FloorOnStamp) {
+            return Ok(()); // a stamp of now is above every floor
+        }
+        let why = "the message is older than this room's retention limit";
+        Err(refusal(request, Why::Expired, why))
+    }
+
+    /// A message's room and body.
+    fn address(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+    ) -> Result<(RoomId, Body), RequestRejection> {
+        let (request, account) = (send.request, self.sessions.account(id));
+        let nick = self.nick_of(account);
+        let text = send.text.clone();
+        let to = match &send.to {
+            Target::Room(said) => {
+                let room = self.resolve_message_room(node, now, id, (send.mid, said));
+                let room = room.map_err(|(why, reason)| refusal(request, why, reason))?;
+                return Ok((room, Body::Msg(Msg { nick, text })));
+            }
+            Target::Account(to) => *to,
+            Target::Nick(to) => self.rooms.account(to).ok_or_else(|| {
+                refusal(request, Why::NoSuchPerson, format!("no user is named {to:?}"))
+            })?,
+        };
+        let to_nick = self
+            .rooms
+            .nick(to)
+            .ok_or_else(|| refusal(request, Why::NoSuchPerson, "there is no such account"))?;
+        let body = Body::Direct(Direct { nick, to, to_nick, text });
+        Ok((RoomId::direct(account, to), body))
+    }
+
+    fn append_message(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+        (room, body): (RoomId, &Body),
+    ) -> Result<(), RequestRejection> {
+        let request = send.request;
+        let refused = |(why, reason): Refusal| refusal(request, why, reason);
+        if send.mid.unix_ms() > node.latest_id_ms(now) {
+            let why = "the message id's time is in the future: use the server's clock";
+            return Err(refusal(request, Why::BadMid, why));
+        }
+        if let Target::Room(said) = &send.to {
+            let (by_id, name) = id_and_name(said);
+            if by_id.is_none() {
+                let account = self.sessions.account(id);
+                access::check_unambiguous(&self.rooms, account, name, room).map_err(refused)?;
+            }
+            // A removed user cannot post anything new. A retry of an earlier message still
+            // succeeds.
+            self.authorize_send(node, now, (id, request), (room, name))?;
+            self.check_can_create(node, now, id, (room, name), Naming::Implicit)
+                .map_err(refused)?;
+        }
+        let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
+        if begins {
+            self.check_conversation_limit(node, id, request, room)?;
+            self.sessions.charge_extra(now, id, NEW_CONVERSATION);
+        }
+        let room_rate = node.config.limits.room_rate;
+        let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        let (account, seen) = (session.account, session.causal.seen);
+        if let Some(wait) = session.requests.waits_for_earlier(now.time, send.mid) {
+            return Err(busy(request, "an earlier message of yours must be sent first", wait));
+        }
+        let rate = self.sessions.rates.room(now.time, room, room_rate);
+        rate.take(now.time, 1)
+            .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
+        if let Some(name) = send.to.room_name() {
+            self.create_room(node, now, id, (room, name), None).map_err(refused)?;
+        }
+        let mut bytes = body.encode();
+        let mentions = self.mentioned(room, account, body);
+        let in_room = matches!(body, Body::Msg(_)).then_some(room);
+        let access = self.withheld.newest_changes(&self.rooms, node, in_room);
+        let besides = Besides { mentions, access, manner: manner_of(body) };
+        if besides != Besides::default() {
+            bytes.extend(besides.encode());
+        }
+        let key = node
+            .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
+            .map_err(|why| refusal(request, Why::Invalid, why))?;
+        self.withheld.record_own(node, key.seq, besides.access);
+        if begins {
+            self.sessions.rates.conversations_started.entry(account).or_default().insert(room);
+        }
+        let identity = Identity { room, account, mid: send.mid };
+        self.sessions.recent.mids.record(identity, key, || content_hash(body));
+        if let Some(session) = self.sessions.all.get_mut(&id) {
+            session.causal.barrier = key.seq;
+            session.requests.awaited.take_if(|(first, _)| *first == send.mid);
+        }
+        self.wait_for(node, now, id, send, room, key);
+        Ok(())
+    }
+
+    /// The participants that a room message mentions, excluding its sender. A direct message always
+    /// notifies its recipient, and lists nobody.
+    fn mentioned(&self, room: RoomId, writer: AccountId, body: &Body) -> Vec<AccountId> {
+        let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
+        let is_called = |who: &AccountId| *who != writer && self.is_participant(room, *who);
+        mentions(text, &self.rooms, is_called)
+    }
+
+    /// Checks that this session can start a direct conversation. The total counts only persisted
+    /// ones, so a few concurrent extras may pass. The per-account limit counts only those that the
+    /// account started, so that others cannot use it up by writing to them.
+    fn check_conversation_limit(
+        &self,
+        node: &Node,
+        id: SessionId,
+        request: RequestId,
+        room: RoomId,
+    ) -> Result<(), RequestRejection> {
+        let limits = &node.config.limits;
+        let full = |why: String| Err(refusal(request, Why::Full, why));
+        let most = limits.conversations;
+        if self.rooms.conversations() >= most {
+            return full(format!(
+                "the cluster has reached the limit of {most} conversations; {RAISE_LIMIT_HINT}"
+            ));
+        }
+        let most = limits.conversations_each;
+        let account = self.sessions.all.get(&id).map(|session| session.account);
+        let begun =
+            account.and_then(|account| self.sessions.rates.conversations_started.get(&account));
+        if begun.is_some_and(|begun| begun.len() >= most && !begun.contains(&room)) {
+            let why = format!(
+                "you have reached the limit of {most} conversations started on this server; {RAISE_LIMIT_HINT}"
+            );
+            return full(why);
+        }
+        Ok(())
+    }
+
+    fn answer_known(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+        (room, body): (RoomId, &Body),
+        known: KnownMessage,
+    ) -> Result<(), RequestRejection> {
+        if known.content != content_hash(body) {
+            let why = "another message was already sent with this id";
+            return Err(refusal(send.request, Why::Conflict, why));
+        }
+        self.wait_for(node, now, id, send, room, known.key);
+        let event = known.key.event();
+        if node.broadcast.durable().covers(event) {
+            self.answer_stored(node, event);
+        }
+        Ok(())
+    }
+
+    fn wait_for(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+        room: RoomId,
+        key: Key,
+    ) {
+        let waiter = AckWaiter {
+            session: id,
+            request: send.request,
+            mid: send.mid,
+            room,
+            key,
+            answer_at: Some(send.level),
+            late: false,
+            deadline: now.time + node.config.timing.ack_timeout,
+        };
+        self.sessions.acks.wait(key.event(), waiter);
+    }
+
+    /// Acknowledges the messages that have become safe.
+    pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
+        for log in self.sessions.acks.logs() {
+            self.answer_replicated(node, log);
+            let durable = node.broadcast.durable().upto(log);
+            for seq in self.sessions.acks.stored(log, durable) {
+                self.answer_stored(node, EventId { log, seq });
+            }
+        }
+        for event in self.sessions.acks.expire(now.time) {
+            if node.broadcast.durable().covers(event) {
+                self.answer_stored(node, event);
+            }
+        }
+    }
+
+    /// Sends the final acknowledgement for everything in a log that is on a majority of disks.
+    fn answer_replicated(&mut self, node: &mut Node, log: Log) {
+        // Only up to what was delivered here. An acknowledgement implies everything before it in
+        // the log, so it must not overtake entries that wait for a slow disk.
+        let upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
+        // A message that no server would show is not safe yet.
+        let upto = if log == node.own_log() {
+            self.withheld.replicated_with_dependencies(node, upto)
+        } else {
+            upto
+        };
+        let mut notices: BTreeMap<SessionId, Vec<(Mid, u16)>> = BTreeMap::new();
+        for (seq, waiters) in self.sessions.acks.replicated(log, upto) {
+            let replicas = self.replicas(node, EventId { log, seq });
+            for waiter in waiters {
+                match waiter.answer_at {
+                    Some(_) => self.answer_sent(node, &waiter, Level::Replicated, replicas),
+                    None => {
+                        notices.entry(waiter.session).or_default().push((waiter.mid, replicas));
+                    }
+                }
+            }
+        }
+        for (session, mids) in notices {
+            for mids in mids.chunks(NOTICES_MAX) {
+                let mids = mids.to_vec();
+                self.deliver_proof(node, session, Item::Replicated(Replicated { mids }));
+            }
+        }
+    }
+
+    /// Acknowledges a locally stored event to waiters that asked for no more, or have timed out.
+    fn answer_stored(&mut self, node: &mut Node, event: EventId) {
+        let replicas = self.replicas(node, event);
+        for waiter in self.sessions.acks.take_stored_acks(event) {
+            self.answer_sent(node, &waiter, Level::Stored, replicas);
+        }
+    }
+
+    fn answer_sent(&mut self, node: &mut Node, waiter: &AckWaiter, level: Level, replicas: u16) {
+        let AckWaiter { session, request, mid, room, key, .. } = *waiter;
+        let account = self.sessions.all.get(&session).map(|session| session.account);
+        let to = account.and_then(|account| self.rooms.direct_with(room, account));
+        let sent = Sent { request, mid, room, key, level, replicas, to };
+        self.deliver_proof(node, session, Item::Sent(sent));
+    }
+
+    fn replicas(&self, node: &Node, event: EventId) -> u16 {
+        u16::try_from(node.broadcast.replicas(event)).unwrap_or(u16::MAX)
+    }
+}
+
+/// The manner of a message, such as an action.
+fn manner_of(body: &Body) -> Manner {
+    match body {
+        Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => Manner::of(text).0,
+        _ => Manner::Said,
+    }
+}
+
+/// An eight-byte hash of a message's text, without the names that may change between retries. It is
+/// compared only on this server, and only within one account.
+pub(crate) fn content_hash(body: &Body) -> u64 {
+    let text = match body {
+        Body::Msg(msg) => &msg.text,
+        Body::Direct(direct) => &direct.text,
+        _ => return 0,
+    };
+    let mut hasher = DefaultHasher::new();
+    hasher.write(text.as_bytes());
+    hasher.finish()
+}

@@ -1,0 +1,91 @@
+//! Context methods for cluster-wide requests: link secrets, the cluster's addresses, and whether a
+//! change is final.
+
+use super::context::RequestContext;
+use crate::chat::invitation_uses::InvitationUses;
+use crate::io::{Peer, Standing};
+use crate::store::register::RegisterKey;
+use crate::types::id::Slot;
+use crate::types::secret::Secret;
+use crate::types::secret_link::{LinkPurpose, OwnerPass, link};
+use crate::types::time::Key;
+use crate::types::token::TokenKey;
+use crate::types::vector::Vector;
+
+/// The key derivation context for new secrets.
+const SECRET_CONTEXT: &str = "chatty 1 secrets of links";
+
+impl RequestContext<'_> {
+    /// The key that hashes secrets for storage.
+    pub(crate) fn token_key(&self) -> &TokenKey {
+        &self.node.config.token_key
+    }
+
+    /// The pass in a link, if it belongs to this cluster.
+    pub(crate) fn pass(&self, secret: &Secret) -> Option<OwnerPass> {
+        OwnerPass::open(secret, self.token_key(), self.node.config.me.cluster)
+    }
+
+    /// A secret that only the requester learns. A retry yields the same one on any server.
+    pub(crate) fn new_secret(&self) -> Secret {
+        let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
+        Secret::of(&self.token_key().sign(SECRET_CONTEXT, &asked).to_be_bytes())
+    }
+
+    /// The links with a secret, one for each way to reach the cluster.
+    pub(crate) fn links(&self, purpose: LinkPurpose, secret: &Secret) -> Vec<Secret> {
+        let places = self.chat.public_urls.iter().map(String::as_str);
+        let places = places.chain(self.chat.listeners.main_web_address());
+        places.map(|place| link(place, purpose, secret)).collect()
+    }
+
+    /// The link to this server's own web app, if it has one.
+    pub(crate) fn local_link(&self, purpose: LinkPurpose, secret: &Secret) -> Option<Secret> {
+        let address = self.chat.listeners.web_address(&self.node.config.me.slot)?;
+        Some(link(address, purpose, secret))
+    }
+
+    /// Who used which invitation.
+    pub(crate) const fn invitations(&self) -> &InvitationUses {
+        &self.chat.invitations
+    }
+
+    /// Records the requester's use of an invitation, so that the next request counts it.
+    pub(crate) fn record_invitation_use(&mut self, invitation: u128) {
+        let account = self.account();
+        self.chat.invitations.record(invitation, account);
+    }
+
+    /// The servers that this one cannot reach.
+    pub(crate) fn unreachable(&self) -> Vec<Slot> {
+        self.node.unreachable()
+    }
+
+    /// Whether this server and its linked peers form a majority of the voters. At most one side of
+    /// a partition does.
+    pub(crate) fn has_quorum(&self) -> bool {
+        let members = self.node.members();
+        let is_heard = |slot: &&Slot| **slot == members.me || self.node.is_linked(slot);
+        members.voters().filter(is_heard).count() >= members.majority()
+    }
+
+    /// Whether this server is linked to all others.
+    pub(crate) fn is_linked_to_all(&self) -> bool {
+        self.node.all_peers_announced()
+    }
+
+    /// Whether a first-write-wins register is final: its event is on a majority of disks and on all
+    /// linked servers, and this server has everything that they had by then. Any earlier write is
+    /// therefore known here.
+    pub(crate) fn is_settled(&self, register: &RegisterKey) -> bool {
+        let Some(event) = self.rooms().written_by(register).map(Key::event) else { return false };
+        let of: Vector = [(event.log, event.seq)].into_iter().collect();
+        let broadcast = &self.node.broadcast;
+        // A disk that was rolled back does not count here either.
+        let counts = |peer: &&Peer| peer.standing != Standing::RolledBack;
+        let mut linked = self.node.links.values().filter(counts);
+        broadcast.not_replicated(&of) == 0
+            && linked.all(|peer| broadcast.missing_on(&peer.slot, &of) == 0)
+            && broadcast.durable().covers_all(&broadcast.claimed())
+    }
+}

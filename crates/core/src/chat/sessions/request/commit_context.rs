@@ -1,0 +1,198 @@
+//! The context in which a feature reacts to one of its events once it is persisted.
+//!
+//! It mostly just marks who is affected. They are sent the then-current state a moment later.
+
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+
+use super::refuse::{SESSION, refusal};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::{self, Refusal, Tell};
+use crate::chat::rooms::Rooms;
+use crate::node::Node;
+use crate::store::Entry;
+use crate::types::event::{Change, Event};
+use crate::types::id::{AccountId, Log, RoomId};
+use crate::types::time::Now;
+use crate::wire::session::{ClosedWhy, Line};
+
+/// A persisted event, and the operations available to its feature.
+pub(crate) struct CommitContext<'a, What = Change> {
+    chat: &'a mut Chat,
+    node: &'a mut Node,
+    now: Now,
+    /// The log of the server that wrote it.
+    log: Log,
+    /// The event, with its author and room.
+    pub(crate) event: &'a Arc<Event>,
+    /// Its decoded body.
+    pub(crate) change: What,
+}
+
+impl Chat {
+    /// Runs the feature's handler, if any, for an event that is persisted and applied to its
+    /// register.
+    pub(crate) fn feature_changed(&mut self, node: &mut Node, now: Now, entry: &Entry) {
+        let (log, event) = (entry.log, &entry.event);
+        features::follow_up(CommitContext { chat: self, node, now, log, event, change: () });
+    }
+}
+
+impl CommitContext<'_, ()> {
+    /// Decodes the event's body and calls the handler with it.
+    pub(crate) fn decode_and_run<What: DeserializeOwned>(
+        self,
+        changed: fn(&mut CommitContext<'_, What>),
+    ) {
+        let Self { chat, node, now, log, event, change: () } = self;
+        if let Ok(change) = postcard::from_bytes(&event.body) {
+            changed(&mut CommitContext { chat, node, now, log, event, change });
+        }
+    }
+}
+
+impl<What> CommitContext<'_, What> {
+    /// The stored state of rooms and users, including this change.
+    pub(crate) const fn rooms(&self) -> &Rooms {
+        &self.chat.rooms
+    }
+
+    /// The cluster's clock, in Unix milliseconds.
+    pub(crate) fn clock_ms(&self) -> u64 {
+        self.node.clock.client_time_ms(self.now)
+    }
+
+    /// Whether a user has a permission in the event's room.
+    pub(crate) fn is_allowed(&self, account: AccountId, deed: Permission) -> bool {
+        self.chat.check_access(self.clock_ms(), (account, self.event.room), deed).is_ok()
+    }
+
+    /// Marks the room as changed for all its members.
+    pub(crate) fn changed_for_all(&mut self) {
+        self.chat.changed(self.now, self.event.room);
+    }
+
+    /// Marks the room as changed for one account.
+    pub(crate) fn changed_for(&mut self, account: AccountId) {
+        self.chat.changed_for(self.now, account, self.event.room);
+    }
+
+    /// Marks all of an account's rooms as changed for it.
+    pub(crate) fn changed_everywhere(&mut self, account: AccountId) {
+        let rooms: Vec<RoomId> = self.chat.rooms.memberships(account).collect();
+        rooms.into_iter().for_each(|room| self.chat.changed_for(self.now, account, room));
+    }
+
+    /// Marks the room's member list, pins or settings as changed for its subscribers.
+    pub(crate) fn changed_for_subscribers(&mut self) {
+        self.chat.sessions.subscriptions.room_changed(self.event.room);
+    }
+
+    /// Sends the author's account-wide state to their devices again.
+    pub(crate) fn changed_for_own_devices(&mut self) {
+        self.changed_for_devices_of(self.event.actor);
+    }
+
+    /// Sends one user's account-wide state to their devices again.
+    pub(crate) fn changed_for_devices_of(&mut self, account: AccountId) {
+        if self.chat.sessions.index.has(account) {
+            self.chat.sessions.subscriptions.account_state_changed(account);
+        }
+    }
+
+    /// The same for every connected user.
+    pub(crate) fn changed_for_all_devices(&mut self) {
+        let sessions = &mut self.chat.sessions;
+        for (account, _) in sessions.index.all() {
+            sessions.subscriptions.account_state_changed(account);
+        }
+    }
+
+    /// Sends an update to a user immediately, if they are attached here.
+    pub(crate) fn notify(&mut self, account: AccountId, fact: &impl Tell) {
+        let sessions = self.chat.sessions.followers_of(account);
+        if !sessions.is_empty() {
+            self.chat.send_update(self.node, sessions, fact);
+        }
+    }
+
+    /// Shows the event to everyone who shares a room with its author.
+    pub(crate) fn show_to_neighbours(&mut self) {
+        let line = Line { origin: self.log.origin, event: self.event.clone() };
+        self.chat.show_to_neighbours(self.node, self.now, line);
+    }
+
+    /// Closes the room for a user unless they are currently allowed to watch it. A late event
+    /// therefore does not close a room that they have rejoined, and the opening time that their
+    /// client claims is irrelevant.
+    pub(crate) fn evict(&mut self, account: AccountId, why: &ClosedWhy) {
+        let room = self.event.room;
+        if self.log == self.node.own_log() {
+            // The removal was already in force while it was being written.
+            self.chat.sessions.uncommitted.on_kick_persisted((room, account), self.event.seq);
+        }
+        if !bug!(KickedHears) {
+            self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), why);
+        }
+    }
+
+    /// Closes the room for everybody.
+    pub(crate) fn close(&mut self, by: String, reason: &str) {
+        let (room, why) = (self.event.room, ClosedWhy::Kicked { by, reason: reason.into() });
+        for account in self.chat.accounts_in(room) {
+            self.chat.close_rooms(self.node, room, account, None, &why);
+        }
+    }
+
+    /// Closes a room for everyone who is not allowed to watch it.
+    pub(crate) fn evict_unauthorized(&mut self, room: RoomId, by: String, reason: &str) {
+        let accounts = self.chat.accounts_in(room);
+        let why = ClosedWhy::Kicked { by, reason: reason.into() };
+        self.chat.evict_unauthorized(self.node, self.now, room, accounts, &why);
+    }
+
+    /// Closes the room in the author's sessions that opened it before this event.
+    pub(crate) fn close_older(&mut self, why: &ClosedWhy) {
+        let (room, account) = (self.event.room, self.event.actor);
+        self.chat.close_rooms(self.node, room, account, Some(self.event.hlc), why);
+    }
+
+    /// The rooms that are open on this server.
+    pub(crate) fn open_rooms(&self) -> Vec<RoomId> {
+        self.chat.sessions.index.rooms.keys().copied().collect()
+    }
+
+    /// Ends the sessions of an account.
+    pub(crate) fn end_sessions(&mut self, account: AccountId, (why, reason): Refusal) {
+        let no = refusal(SESSION, why, reason);
+        let sessions = Vec::from_iter(self.chat.sessions.index.of(account));
+        for id in sessions {
+            self.chat.reject_session(self.node, id, no.clone());
+        }
+    }
+
+    /// Ends the author's sessions whose password or device is no longer valid.
+    pub(crate) fn end_old_logins(&mut self) {
+        self.chat.credentials_changed(self.node, self.event);
+    }
+
+    /// Records that the author used an invitation.
+    pub(crate) fn record_invitation_use(&mut self, invitation: u128) {
+        self.chat.invitations.record(invitation, self.event.actor);
+    }
+}
+
+impl CommitContext<'_> {
+    /// The account that the change is about, if its subkey is one.
+    pub(crate) const fn subject(&self) -> AccountId {
+        AccountId::new(self.change.about)
+    }
+
+    /// Applies a changed setting to the author's unread counts.
+    pub(crate) fn changed_unread_settings(&mut self) {
+        self.chat.follow_settings(self.now, self.event.actor, &self.change.value);
+    }
+}

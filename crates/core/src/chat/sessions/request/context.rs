@@ -1,0 +1,416 @@
+//! The context of a request being executed: the requester, and the operations available to a
+//! feature. Methods on a single topic are defined with that topic, such as claiming a name in
+//! `nick_claims.rs` and creating a room in `create.rs`.
+
+use serde::Serialize;
+
+use super::disk_reads::ReadPurpose;
+use super::uncommitted::UncommittedKick;
+use crate::chat::Chat;
+use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
+use crate::chat::features::{Open, Refusal};
+use crate::chat::presence::Presence;
+use crate::chat::retention::write_cutoff;
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::bans::AddressBan;
+use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
+use crate::chat::sessions::delivery::pending::PendingResponse;
+use crate::node::Node;
+use crate::store::Query;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Body, EncodedBody, Identity, Join, Kick, Merge};
+use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
+use crate::types::time::{Hlc, Key, Now};
+use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
+
+/// How many entries are sent when a feature request opens a room: one page.
+const INITIAL_ENTRIES: u32 = 50;
+
+/// A request being executed, and a feature's access to the server.
+pub(crate) struct RequestContext<'a> {
+    pub(crate) chat: &'a mut Chat,
+    pub(crate) node: &'a mut Node,
+    pub(crate) now: Now,
+    /// The requesting session.
+    pub(crate) id: SessionId,
+    /// The request's ID.
+    pub(crate) request: RequestId,
+    /// The client's ID for the change.
+    pub(crate) mid: Option<Mid>,
+    /// The complete request, kept so that it can be executed again after a disk read.
+    pub(crate) raw_request: &'a Request,
+    /// See [`Self::find_message`].
+    pub(crate) lookup: MessageLookup,
+}
+
+/// Whether the message that a request refers to exists and is retained.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MessageLookup {
+    /// Only the disk knows.
+    Unknown,
+    /// It exists.
+    Found,
+    /// It does not exist.
+    Missing,
+}
+
+impl RequestContext<'_> {
+    /// The state of rooms and users on this server's disk.
+    pub(crate) const fn rooms(&self) -> &Rooms {
+        &self.chat.rooms
+    }
+
+    /// The presence of users.
+    pub(crate) const fn presence(&self) -> &Presence {
+        &self.chat.presence
+    }
+
+    /// The requester's account.
+    pub(crate) fn account(&self) -> AccountId {
+        self.chat.sessions.account(self.id)
+    }
+
+    /// The requester's nickname.
+    pub(crate) fn nick(&self) -> String {
+        self.nick_of(self.account())
+    }
+
+    /// An account's nickname.
+    pub(crate) fn nick_of(&self, account: AccountId) -> String {
+        self.chat.nick_of(account)
+    }
+
+    /// Looks up an account by nickname.
+    pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
+        let nobody = || (Why::NoSuchPerson, format!("no user is named {nick:?}"));
+        self.rooms().account(nick).ok_or_else(nobody)
+    }
+
+    /// Resolves a room name, whether or not the room exists.
+    pub(crate) fn room_of(&mut self, name: &str) -> Result<RoomId, Refusal> {
+        self.chat.room_of(self.node, self.id, name)
+    }
+
+    /// Resolves a request's room reference to an ID and the name given.
+    fn resolve_room<'a>(&mut self, said: &'a str) -> Result<(RoomId, &'a str), Refusal> {
+        self.chat.resolve_room(self.node, self.id, said)
+    }
+
+    /// Resolves a room reference, if the requester is allowed to know of the room.
+    pub(crate) fn room(&mut self, said: &str) -> Result<RoomId, Refusal> {
+        let (room, name) = self.resolve_room(said)?;
+        let is_by_name = name == said;
+        let unknown =
+            || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
+        self.rooms().name(room).ok_or_else(unknown)?;
+        self.check_access(room, Permission::Find).map_err(|denied| match denied {
+            Denied::Unknown => unknown(),
+            denied => denied.to_refusal(name, Permission::Find),
+        })?;
+        Ok(room)
+    }
+
+    /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
+    /// the requester resolves to an empty one, like a nonexistent room.
+    pub(crate) fn room_to_read(&mut self, said: &str) -> Result<RoomId, Refusal> {
+        let (room, name) = self.resolve_room(said)?;
+        match self.check_access(room, Permission::Read) {
+            Ok(()) => Ok(room),
+            Err(Denied::Unknown) => Ok(RoomId::new(0)),
+            Err(denied) => Err(denied.to_refusal(name, Permission::Read)),
+        }
+    }
+
+    /// The name of a room that exists.
+    pub(crate) fn name_of(&self, room: RoomId) -> Result<String, Refusal> {
+        self.rooms().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
+    }
+
+    /// Whether a user is a member of a room or has it open.
+    pub(crate) fn is_in(&self, room: RoomId, account: AccountId) -> bool {
+        self.chat.is_participant(room, account)
+    }
+
+    /// The servers on which a user is attached, with this room open if one is given.
+    pub(crate) fn servers_of(&self, account: AccountId, room: Option<RoomId>) -> Vec<Slot> {
+        self.presence().servers(account, room, &self.node.config.me.slot)
+    }
+
+    /// The cluster's clock, in Unix milliseconds.
+    pub(crate) fn clock_ms(&self) -> u64 {
+        self.node.clock.client_time_ms(self.now)
+    }
+
+    /// How many milliseconds another server's clock may be ahead of this one's.
+    pub(crate) fn max_skew_ms(&self) -> u64 {
+        self.node.config.timing.max_skew_ms
+    }
+
+    /// Checks the requester's permission in a room given by ID.
+    pub(crate) fn authorize(&self, room: RoomId, deed: Permission) -> Result<(), Refusal> {
+        self.rooms().name(room).ok_or_else(access::no_such_room_id)?;
+        self.check_access(room, deed)
+            .map_err(|denied| denied.to_refusal_by_id(self.rooms(), room, deed))
+    }
+
+    /// Resolves a room reference and checks the requester's permission in it.
+    pub(crate) fn authorize_named(
+        &mut self,
+        said: &str,
+        deed: Permission,
+    ) -> Result<RoomId, Refusal> {
+        let room = self.room(said)?;
+        self.check_access(room, deed)
+            .map_err(|denied| denied.to_refusal(id_and_name(said).1, deed))?;
+        Ok(room)
+    }
+
+    fn check_access(&self, room: RoomId, deed: Permission) -> Result<(), Denied> {
+        self.chat.check_access(self.clock_ms(), (self.account(), room), deed)
+    }
+
+    /// Whether a user is currently banned from a room.
+    pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
+        let out = access::removal_of(self.rooms(), self.clock_ms(), (account, room));
+        out.is_some_and(|out| out.ban.is_some())
+    }
+
+    /// The address part of a new ban: see [`crate::chat::addresses`].
+    pub(crate) fn new_address_ban(&self, room: RoomId, account: AccountId) -> Option<AddressBan> {
+        self.chat.new_address_ban(self.clock_ms(), (room, account))
+    }
+
+    /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
+    /// they were admitted since.
+    pub(crate) fn address_banned_since(&self, room: RoomId) -> Option<u64> {
+        self.chat.address_banned_since(self.clock_ms(), room, self.account())
+    }
+
+    /// Whether this server has everything that the requester saw elsewhere. If not, the local state
+    /// may be older than what they want to change. Check this before skipping a write as redundant,
+    /// or refusing because something is missing.
+    pub(crate) fn is_caught_up(&self) -> bool {
+        let session = self.chat.sessions.all.get(&self.id);
+        session.is_some_and(|s| self.node.broadcast.durable().covers_all(&s.causal.lacked))
+    }
+
+    /// For a retried change: whether it, or a later one, wrote this register. A crashed server may
+    /// have replicated only part of the change.
+    pub(crate) fn has_written(&self, register: &RegisterKey) -> bool {
+        self.rooms().winner(register) >= self.applied_change()
+    }
+
+    /// Writes a register. Later responses to the requester wait until it is on this server's disk.
+    pub(crate) fn write(
+        &mut self,
+        register: RegisterKey,
+        room: RoomId,
+        body: impl Into<EncodedBody>,
+    ) -> Result<(), Refusal> {
+        self.check_not_superseded(&register)?;
+        self.chat.write(self.node, self.now, self.id, (register, self.mid), room, body)
+    }
+
+    /// Checks that features can write changes: see [`Self::change`].
+    pub(crate) fn require_changes_enabled(&self) -> Result<(), Refusal> {
+        self.node.check_changes_supported().map_err(|why| (Why::Forbidden, why))
+    }
+
+    /// Checks that a write to this register would take effect, which it does not if a clock far
+    /// ahead wrote it last. For writes that belong together, check all registers before writing the
+    /// first.
+    pub(crate) fn require_writable(&self, register: RegisterKey) -> Result<(), Refusal> {
+        self.chat.min_timestamp(self.node, self.now, Hlc::default(), register).map(drop)
+    }
+
+    /// Writes a feature's register in a room.
+    pub(crate) fn change(
+        &mut self,
+        feature: u16,
+        room: RoomId,
+        about: u128,
+        merge: Merge,
+        value: &impl Serialize,
+    ) -> Result<(), Refusal> {
+        self.check_not_superseded(&RegisterKey::Feature(feature, room, about))?;
+        let by = (self.account(), self.mid, self.chat.sessions.seen(self.id));
+        self.change_as(by, (feature, room, about), merge, value).map(drop)
+    }
+
+    /// Writes a feature's register on behalf of any account.
+    pub(crate) fn change_as(
+        &mut self,
+        by: (AccountId, Option<Mid>, Hlc),
+        what: (u16, RoomId, u128),
+        merge: Merge,
+        value: &impl Serialize,
+    ) -> Result<Key, Refusal> {
+        let key = self.chat.write_change(self.node, self.now, by, what, merge, value)?;
+        self.chat.sessions.await_own(self.id, key);
+        Ok(key)
+    }
+
+    /// Deletes a room's messages whose IDs are from this Unix millisecond or earlier.
+    pub(crate) fn set_cutoff(&mut self, room: RoomId, ms: u64) -> Result<(), Refusal> {
+        let floor =
+            write_cutoff(self.node, self.now, room, ms).map_err(|why| (Why::Invalid, why))?;
+        self.chat.sessions.await_own(self.id, floor);
+        Ok(())
+    }
+
+    /// Puts a kick into force immediately, before it is on disk.
+    pub(crate) fn record_pending_kick(&mut self, room: RoomId, kick: Kick) {
+        self.record_pending_removal(room, kick, None);
+    }
+
+    /// Puts a ban of this many milliseconds into force immediately; 0 means permanent.
+    pub(crate) fn record_pending_ban(&mut self, room: RoomId, kick: Kick, for_ms: u64) {
+        self.record_pending_removal(room, kick, Some(BanRemaining::of(for_ms)));
+    }
+
+    fn record_pending_removal(&mut self, room: RoomId, kick: Kick, ban: Option<BanRemaining>) {
+        let seq = self.chat.sessions.all.get(&self.id).map_or(0, |session| session.causal.barrier);
+        let out = Removal { by: kick.nick, reason: kick.reason, ban };
+        self.chat
+            .sessions
+            .uncommitted
+            .kicking
+            .insert((room, kick.account), UncommittedKick { seq, out });
+    }
+
+    /// Makes a user a member, as if they had joined.
+    pub(crate) fn add_member(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
+        let member = RegisterKey::Member(room, account);
+        let seen = self.chat.min_timestamp(self.node, self.now, Hlc::default(), member)?;
+        let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
+        let body = Body::Join(Join { nick: self.nick_of(account) });
+        let key = self.node.append(self.now, seen, (room, account, mid), &body);
+        let key = key.map_err(|why| (Why::Invalid, why))?;
+        self.chat.sessions.await_own(self.id, key);
+        Ok(())
+    }
+
+    /// Joins the requester to a room once their writes are on disk, and responds by opening it. If
+    /// this request already joined them once, they only watch, because they may have been kicked
+    /// since.
+    pub(crate) fn open(&mut self, room: String) {
+        let is_over = self.has_joined_since_request(&room) || self.was_kicked_since_request(&room);
+        let mode = if is_over { Mode::Watch } else { Mode::Join };
+        let open = Open { request: self.request, room, last: INITIAL_ENTRIES, mode };
+        self.chat.sessions.requeue_front(self.id, open.into());
+    }
+
+    /// Whether the requester joined or left a room after this request was first executed.
+    fn has_joined_since_request(&mut self, name: &str) -> bool {
+        let Ok(room) = self.room_of(name) else { return false };
+        let member = RegisterKey::Member(room, self.account());
+        self.applied_change().is_some_and(|begun| self.rooms().winner(&member) > Some(begun))
+    }
+
+    /// The key of this request's change, if it was already applied in whole or in part.
+    pub(crate) fn applied_change(&self) -> Option<Key> {
+        let change = Identity::of_change(self.account(), self.mid?);
+        self.chat.sessions.applied_change(self.id, &change)
+    }
+
+    /// Executes the request again once its writes are on disk. The second run responds.
+    pub(crate) fn rerun_when_durable(&mut self) {
+        self.chat.sessions.requeue_front(self.id, self.raw_request.clone());
+    }
+
+    /// Executes the request again once the linked servers also have its writes, so that the
+    /// requester finds them after moving to one.
+    pub(crate) fn rerun_when_settled(&mut self) {
+        if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+            let event = EventId { log: self.node.own_log(), seq: session.causal.barrier };
+            self.node.settle(self.now, event);
+            session.causal.settling = Some(event);
+        }
+        self.rerun_when_durable();
+    }
+
+    /// Responds with a page of a room, read from disk.
+    pub(crate) fn read_page(&mut self, room: RoomId, before: Key, limit: usize) {
+        let within = self.node.broadcast.durable().clone();
+        self.read(room, Query::Page { room, before, limit, within });
+    }
+
+    /// Responds with those of these messages that are still retained, read from disk.
+    pub(crate) fn read_lines(&mut self, room: RoomId, messages: Vec<Identity>) {
+        self.read(room, Query::Lines(messages));
+    }
+
+    /// Responds with a page holding the event with this key, read from disk.
+    pub(crate) fn read_event(&mut self, room: RoomId, at: Key) {
+        let EventId { log, seq } = at.event();
+        self.read(room, Query::Events { log, from: seq, to: seq, bytes_max: 1 });
+    }
+
+    /// Looks up the message that the request refers to. If the result is `Unknown`, a disk read has
+    /// started and the request will be executed again, so return for now.
+    pub(crate) fn find_message(&mut self, line: Identity) -> MessageLookup {
+        if self.lookup == MessageLookup::Unknown {
+            let why = ReadPurpose::Line(Box::new(self.raw_request.clone()));
+            self.chat.sessions.read(self.node, self.id, why, Query::Lines(vec![line]));
+        }
+        self.lookup
+    }
+
+    fn read(&mut self, room: RoomId, query: Query) {
+        let complete = self.chat.is_complete(self.node, self.now);
+        let why = ReadPurpose::Page { request: self.request, room, complete };
+        self.chat.sessions.read(self.node, self.id, why, query);
+    }
+
+    /// Charges this many entries to the server-wide list limit. If that is exhausted, refuses the
+    /// request and returns false.
+    pub(crate) fn pay_list(&mut self, entries: usize) -> bool {
+        self.chat.pay_list(self.node, self.now, self.id, self.request, entries)
+    }
+
+    /// Sends a response, after this session's earlier effects.
+    pub(crate) fn answer(&mut self, item: Item) {
+        self.chat.answer(self.node, self.id, item);
+    }
+
+    /// Responds with a list, split into as many items as needed.
+    pub(crate) fn answer_list<T: ListEntry>(
+        &mut self,
+        list: Vec<T>,
+        item: impl Fn(Vec<T>, bool) -> Item,
+    ) {
+        for (piece, more) in split_into_chunks(list) {
+            self.answer(item(piece, more));
+        }
+    }
+
+    /// Responds with `Done`.
+    pub(crate) fn done(&mut self) {
+        self.answer(Item::Done(Plain { request: self.request }));
+    }
+
+    /// Responds with the requester's nickname as of the time that the response is sent.
+    pub(crate) fn answer_with_name(&mut self) {
+        self.chat.answer_later(self.node, self.id, PendingResponse::Named(self.request));
+    }
+
+    /// Checks that a feature can store this subkey in a room, given a limit of `most`. Registers
+    /// are never removed, but existing ones can always be changed.
+    ///
+    /// # Errors
+    /// `full`, if the limit is reached.
+    pub(crate) fn require_capacity(
+        &self,
+        feature: u16,
+        room: RoomId,
+        about: u128,
+        most: usize,
+        full: String,
+    ) -> Result<(), Refusal> {
+        let is_new = self.rooms().feature(feature, room, about).is_none();
+        if is_new && self.rooms().features(feature, room).count() >= most {
+            return Err((Why::Full, full));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,203 @@
+//! Disk reads in progress and their continuations: at most one per session, plus a verification of
+//! the whole disk.
+
+use std::collections::BTreeMap;
+
+use super::context::MessageLookup;
+use super::dispatch::request_id;
+use super::refuse::refusal;
+use super::verify::Verifying;
+use crate::chat::Chat;
+use crate::chat::features::{Open, feature};
+use crate::chat::sessions::Sessions;
+use crate::chat::sessions::auth::login::PendingLogin;
+use crate::chat::sessions::delivery::pages::lines_in;
+use crate::io::{Output, PasswordWork};
+use crate::node::Node;
+use crate::store::{Query, Rows};
+use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
+use crate::types::time::Now;
+use crate::wire::session::{self, Request, Why};
+
+/// Why a session reads the disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum ReadPurpose {
+    /// To catch up on what it missed.
+    Missed,
+    /// To get the recent history of a room that it opens. Entries delivered from this position on
+    /// are merged in.
+    Open(Open, RoomId, u64),
+    /// A page.
+    Page {
+        request: RequestId,
+        room: RoomId,
+        /// Whether the history was complete at the time of the request.
+        complete: bool,
+    },
+    /// To check whether a message is a duplicate.
+    Message(session::Send),
+    /// To check whether a requested change was already applied.
+    Change(Box<Request>),
+    /// To check that the message a feature request refers to exists.
+    Line(Box<Request>),
+    /// Not a disk read: password work for a feature request, with the account's password at the
+    /// time.
+    Password(Box<Request>, Option<Mid>),
+    /// Not a disk read: password work for a login.
+    Login(Box<PendingLogin>),
+}
+
+/// The reads in progress, by token.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PendingReads {
+    of: BTreeMap<ReadToken, SessionId>,
+    pub(crate) verifying: Option<Verifying>,
+    last: u64,
+}
+
+impl PendingReads {
+    pub(crate) const fn new() -> Self {
+        Self { of: BTreeMap::new(), verifying: None, last: 1 }
+    }
+
+    /// The next read token. It is odd, while those of `node/` are even.
+    const fn next_token(&mut self) -> ReadToken {
+        self.last += 2;
+        ReadToken(self.last)
+    }
+}
+
+impl Sessions {
+    /// A token for a read that belongs to no session.
+    pub(crate) const fn read_token(&mut self) -> ReadToken {
+        self.reads.next_token()
+    }
+
+    /// Starts a read for a session, which handles no other request until the result arrives.
+    pub(crate) fn read(&mut self, node: &mut Node, id: SessionId, why: ReadPurpose, query: Query) {
+        let token = self.start_read(id, why);
+        node.emit(Output::Read(token, query));
+    }
+
+    /// Starts password work for a session, which handles no other request until the result arrives.
+    pub(crate) fn start_password_work(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        why: ReadPurpose,
+        work: PasswordWork,
+    ) {
+        let token = self.start_read(id, why);
+        node.emit(Output::Password(token, work));
+    }
+
+    fn start_read(&mut self, id: SessionId, why: ReadPurpose) -> ReadToken {
+        let token = self.reads.next_token();
+        self.reads.of.insert(token, id);
+        if let Some(session) = self.all.get_mut(&id) {
+            session.requests.reading = Some((token, why));
+        }
+        token
+    }
+
+    /// Completes a read, and returns its session and purpose.
+    pub(crate) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, ReadPurpose)> {
+        let id = self.reads.of.remove(&token)?;
+        let reading = &mut self.all.get_mut(&id)?.requests.reading;
+        let (_, why) = reading.take_if(|(asked, _)| *asked == token)?;
+        Some((id, why))
+    }
+
+    /// Abandons a session's read.
+    pub(crate) fn forget_read(&mut self, id: SessionId) {
+        let reading = self.all.get(&id).and_then(|session| session.requests.reading.as_ref());
+        if let Some((token, _)) = reading {
+            self.reads.of.remove(token);
+        }
+    }
+
+    pub(crate) fn assert_reads(&self) {
+        for (id, session) in &self.all {
+            if let Some((token, _)) = &session.requests.reading {
+                assert_eq!(self.reads.of.get(token), Some(id), "a read knows its session");
+            }
+        }
+    }
+}
+
+impl Chat {
+    /// Handles the result of a session's disk query.
+    pub(crate) fn on_session_read(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        token: ReadToken,
+        rows: Rows,
+    ) {
+        if self.verify_read(node, now, token, &rows) {
+            return;
+        }
+        let Some((id, reading)) = self.sessions.end_read(token) else { return };
+        let rows = match (&reading, rows) {
+            (ReadPurpose::Page { room, .. }, Rows::Events(entries)) => {
+                Rows::Page(lines_in(*room, entries), false)
+            }
+            (_, rows) => rows,
+        };
+        match (reading, rows) {
+            (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
+            (ReadPurpose::Open(open, room, place), Rows::Page(lines, more)) => {
+                self.finish_open(node, now, id, &open, (room, place), (lines, more));
+            }
+            (ReadPurpose::Page { request, room, complete }, Rows::Page(lines, more)) => {
+                let complete = complete && self.is_complete(node, now);
+                // The user may have been removed during the read, and the page may hold entries
+                // that were withheld until then.
+                match self.authorize_read(node, now, id, room) {
+                    Ok(()) => self.page(node, id, (request, complete), lines, more),
+                    Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),
+                }
+            }
+            (ReadPurpose::Message(send), Rows::Message(found)) => {
+                self.send_looked_up(node, now, id, &send, found);
+            }
+            (ReadPurpose::Message(send), Rows::Page(lines, _)) => {
+                self.send_looked_up(node, now, id, &send, lines.into_iter().next());
+            }
+            (ReadPurpose::Change(request), Rows::Message(found)) => {
+                let found = found.map(|line| line.key());
+                self.change_looked_up(node, now, id, *request, found);
+            }
+            (ReadPurpose::Line(request), Rows::Page(lines, _)) => {
+                if let Some(ask) = feature(&request) {
+                    let sought = if lines.is_empty() {
+                        MessageLookup::Missing
+                    } else {
+                        MessageLookup::Found
+                    };
+                    self.run_feature(node, now, id, (*request, &*ask), sought);
+                }
+            }
+            (reading, rows) => self.read_failed(node, id, &reading, rows),
+        }
+        self.pump(node, now, id);
+    }
+
+    fn read_failed(&mut self, node: &mut Node, id: SessionId, reading: &ReadPurpose, rows: Rows) {
+        let request = match reading {
+            ReadPurpose::Missed => RequestId(0),
+            ReadPurpose::Open(open, ..) => open.request,
+            ReadPurpose::Page { request, .. } => *request,
+            ReadPurpose::Message(send) => send.request,
+            ReadPurpose::Change(request)
+            | ReadPurpose::Line(request)
+            | ReadPurpose::Password(request, _) => request_id(request),
+            ReadPurpose::Login(login) => login.request,
+        };
+        let why = match rows {
+            Rows::Failed(why) => format!("the disk could not be read: {why}"),
+            _ => "unexpected response from storage".into(),
+        };
+        self.refuse(node, id, refusal(request, Why::Storage, why));
+    }
+}

@@ -1,0 +1,295 @@
+//! Dispatches client requests. Session requests are handled here, messages in `send.rs`, and the
+//! rest in [`crate::chat::features`].
+//!
+//! A request is checked once, against this server's durable state. Other servers do not check it
+//! again.
+
+use super::context::{MessageLookup, RequestContext};
+use super::disk_reads::ReadPurpose;
+use super::inbox::Queued;
+use super::refuse::{BUSY_MS, busy, refusal};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::login::Login;
+use crate::chat::features::account::reset::ResetPassword;
+use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
+use crate::chat::sessions::connect::admission::is_invitation;
+use crate::chat::sessions::messages::recent::MidLookup;
+use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
+use crate::io::Output;
+use crate::node::Node;
+use crate::store::Query;
+use crate::types::event::Identity;
+use crate::types::id::{RequestId, SessionId};
+use crate::types::time::{Key, Now};
+use crate::wire::session::{Item, Plain, Pong, Request, Why};
+
+impl Sessions {
+    /// The event of a change that was already applied without its client being told. It is not
+    /// applied again, because someone may have changed the same thing since.
+    pub(crate) fn applied_change(&self, id: SessionId, change: &Identity) -> Option<Key> {
+        match self.recent.mids.lookup(change) {
+            MidLookup::KnownMessage(known) => Some(known.key),
+            MidLookup::New => None,
+            MidLookup::TooOld => {
+                let (looked_up, found) = self.all.get(&id)?.requests.looked_up?;
+                found.filter(|_| looked_up == change.mid)
+            }
+        }
+    }
+
+    /// Whether a change must be looked up on disk first, because it may predate this run or have
+    /// been evicted from the cache.
+    fn needs_disk_lookup(&self, id: SessionId, change: &Identity) -> bool {
+        let looked_up = self.all.get(&id).and_then(|session| session.requests.looked_up);
+        looked_up.is_none_or(|(last, _)| last != change.mid)
+            && self.recent.mids.lookup(change) == MidLookup::TooOld
+    }
+}
+
+impl Chat {
+    /// Handles a client's request.
+    pub(crate) fn on_request(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: Request,
+    ) {
+        let left = node.config.limits.requests_bytes.saturating_sub(self.sessions.inbox_bytes);
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        match (&session.phase, request) {
+            (Phase::Closing, _) => {}
+            (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),
+            (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
+            (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
+            // A server's status needs no account.
+            (Phase::New, asked @ (Request::Status(_) | Request::Verify(_)))
+            // A client that was told this server is dead wants to check, even while it is
+            // attaching.
+            | (Phase::New | Phase::Attaching(_), asked @ Request::Ping(_)) => {
+                session.requests.last = now.time;
+                let cost = rate_limit::cost(&asked);
+                self.dispatch(node, now, id, asked, cost);
+            }
+            (Phase::New, Request::Feature(asked)) if is_invitation(&asked) => {
+                self.present_invitation(node, id, &asked);
+            }
+            (Phase::New, request) if !precedes_attach(&request) => {
+                self.protocol_error(node, id, "the first request must be an attach");
+            }
+            (_, Request::Attach(_)) => self.protocol_error(node, id, "this session is already attached"),
+            (_, Request::Unattended(_)) => {
+                self.protocol_error(node, id, "unattended mode must be requested before attaching");
+            }
+            (_, Request::Detach(_)) => {
+                self.send_current_token(node, id);
+                self.end_session(id, None);
+                node.emit(Output::CloseSession(id));
+            }
+            (_, request) => {
+                let request = match features::validate_body(request) {
+                    Ok(request) => request,
+                    Err(error) => return self.protocol_error(node, id, &error.to_string()),
+                };
+                if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
+                    let why = "this server does not support that request: it runs a different \
+                               version than your client; upgrade the older one";
+                    let no = refusal(request_id(&request), Why::UnknownRequest, why);
+                    return self.refuse_at_once(node, id, no);
+                }
+                if let Some(why) = size::too_long(&request) {
+                    let no = refusal(request_id(&request), Why::Invalid, why);
+                    return self.refuse_at_once(node, id, no);
+                }
+                let (bytes, cost) = (size::bytes(&request), rate_limit::cost(&request));
+                if !session.requests.fits(&node.config.limits, bytes, left) {
+                    let no = busy(request_id(&request), "too many pending requests", BUSY_MS);
+                    if let Request::Send(send) = &request {
+                        session.requests.await_retry(now.time, send.mid, &no);
+                    }
+                    return self.refuse_at_once(node, id, no);
+                }
+                if !matches!(request, Request::Ping(_)) {
+                    session.requests.last = now.time;
+                }
+                self.sessions.enqueue_request(id, request, bytes, cost);
+                self.pump(node, now, id);
+            }
+        }
+    }
+
+    /// Executes a session's queued requests in order, as far as possible.
+    pub(crate) fn pump(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        loop {
+            let durable = node.broadcast.durable().upto(node.own_log());
+            let Some(session) = self.sessions.all.get_mut(&id) else { return };
+            let has_settled = session.has_settled(node, durable);
+            let ready = (session.is_live() || session.phase == Phase::New)
+                && session.requests.reading.is_none()
+                && session
+                    .requests
+                    .inbox
+                    .front()
+                    .is_some_and(|queued| is_pipelined(&queued.request) || has_settled);
+            if !ready {
+                let waits = !session.requests.inbox.is_empty()
+                    || !session.pending.answers.is_empty()
+                    || matches!(session.phase, Phase::Attaching(_));
+                if waits {
+                    self.sessions.schedule.blocked.insert(id);
+                } else {
+                    self.sessions.schedule.blocked.remove(&id);
+                }
+                return;
+            }
+            let Some(Queued { request, cost, .. }) = self.sessions.take_request(id) else { return };
+            self.dispatch(node, now, id, request, cost);
+        }
+    }
+
+    fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
+        let asked = request_id(&request);
+        if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {
+            let why = "read the responses to your earlier requests first";
+            return self.refuse(node, id, busy(asked, why, BUSY_MS));
+        }
+        if cost > 0
+            && let Err(no) = self.sessions.pay(now, id, asked, cost)
+        {
+            match request {
+                Request::Send(send) => self.refuse_message(node, now, id, send.mid, no),
+                _ => self.refuse(node, id, no),
+            }
+            return;
+        }
+        if let Some(ask) = feature(&request) {
+            return self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
+        }
+        match request {
+            Request::Send(send) => self.send_request(node, now, id, send),
+            Request::Ping(Plain { request }) => self.pong(node, now, id, request),
+            Request::Verify(Plain { request }) => self.verify(node, now, id, request),
+            Request::Status(Plain { request }) => self.status(node, now, id, request),
+            // Features are handled above, and other requests are never queued: see `on_request`.
+            _ => {}
+        }
+    }
+
+    /// Resumes a request after its change was looked up on disk.
+    pub(crate) fn change_looked_up(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: Request,
+        found: Option<Key>,
+    ) {
+        if let (Some(session), Request::Feature(asked)) = (self.sessions.all.get_mut(&id), &request)
+        {
+            session.requests.looked_up = Some((asked.mid, found));
+        }
+        if let Some(ask) = feature(&request) {
+            self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
+        }
+    }
+
+    /// Executes a feature request. This runs again after any disk read that the request needs.
+    pub(crate) fn run_feature(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        (request, ask): (Request, &dyn FeatureHandler),
+        sought: MessageLookup,
+    ) {
+        let asked = request_id(&request);
+        let mid = match &request {
+            // A read-only request is executed every time, whatever its ID.
+            Request::Feature(asked) if features::effect(asked.number) == Effect::Changes => {
+                Some(asked.mid)
+            }
+            _ => None,
+        };
+        let account = ask.written_for().unwrap_or_else(|| self.sessions.account(id));
+        let change = mid.map(|mid| Identity::of_change(account, mid));
+        if let Some(change) = change.filter(|change| self.sessions.needs_disk_lookup(id, change)) {
+            let why = ReadPurpose::Change(Box::new(request));
+            return self.sessions.read(node, id, why, Query::Message(change));
+        }
+        let made = change.and_then(|change| self.sessions.applied_change(id, &change));
+        if let Some(seq) = made.and_then(|key| not_durable(node, key)) {
+            // Another session just made this change. Respond once it is on disk.
+            if let Some(session) = self.sessions.all.get_mut(&id) {
+                session.causal.barrier = session.causal.barrier.max(seq);
+            }
+            return self.sessions.requeue_front(id, request);
+        }
+        let whole = &request;
+        let mut turn = RequestContext {
+            chat: self,
+            node,
+            now,
+            id,
+            request: asked,
+            mid,
+            raw_request: whole,
+            lookup: sought,
+        };
+        let result = match made {
+            Some(_) if !bug!(MadeTwice) => ask.execute_retry(&mut turn),
+            _ => ask.execute(&mut turn),
+        };
+        if let Err((why, reason)) = result {
+            self.refuse(node, id, refusal(asked, why, reason));
+        }
+    }
+
+    fn pong(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
+        let clock_ms = node.clock.client_time_ms(now);
+        self.answer(node, id, Item::Pong(Pong { request, clock_ms }));
+    }
+}
+
+/// The sequence number of this server's event, if it is not on disk yet.
+fn not_durable(node: &Node, key: Key) -> Option<u64> {
+    let (own, event) = (node.own_log(), key.event());
+    let waits = event.log == own && !node.broadcast.durable().covers(event);
+    waits.then_some(event.seq)
+}
+
+fn is_login(request: &Request) -> bool {
+    matches!(request, Request::Feature(asked) if asked.number == Login::NUMBER)
+}
+
+/// Features that are queued and run like any other, but before the session has an account.
+fn precedes_attach(request: &Request) -> bool {
+    let numbers = [ResetPassword::NUMBER, CheckName::NUMBER];
+    matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
+}
+
+/// Requests that need not wait for the session's own writes: they read no shared state.
+const fn is_pipelined(request: &Request) -> bool {
+    matches!(request, Request::Send(_) | Request::Ping(_))
+}
+
+/// Requests whose responses may be long. They wait until the client has read earlier ones.
+fn has_long_response(request: &Request) -> bool {
+    match request {
+        Request::Status(_) => true,
+        request => feature(request).is_some_and(|ask| ask.has_long_response()),
+    }
+}
+
+pub(crate) fn request_id(request: &Request) -> RequestId {
+    match request {
+        Request::Send(r) => r.request,
+        Request::Status(r)
+        | Request::Ping(r)
+        | Request::Detach(r)
+        | Request::Verify(r)
+        | Request::Unattended(r) => r.request,
+        request => features::request_id(request).unwrap_or(RequestId(0)),
+    }
+}

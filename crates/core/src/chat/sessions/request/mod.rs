@@ -1,0 +1,16 @@
+//! Request handling: queueing, rate limits, dispatch, writes and responses.
+
+pub(crate) mod cluster;
+pub(crate) mod commit_context;
+pub(crate) mod context;
+pub(crate) mod disk_reads;
+pub(crate) mod dispatch;
+pub(crate) mod inbox;
+pub(crate) mod rate_limit;
+pub(crate) mod refuse;
+pub(crate) mod responses;
+pub(crate) mod size;
+pub(crate) mod stale_retries;
+pub(crate) mod uncommitted;
+pub(crate) mod verify;
+pub(crate) mod write;

@@ -1,0 +1,82 @@
+//! The responses to refused requests.
+//!
+//! Every client gets a [`Refused`] with the closest first-release code. Clients that can decode it
+//! first get the exact reason, if there is one.
+
+use crate::chat::Chat;
+use crate::chat::features::refusal_detail::RefusalDetail;
+use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::sessions::Session;
+use crate::node::Node;
+use crate::types::id::{RequestId, SessionId};
+use crate::wire::session::{Item, Refused, Why};
+
+/// The request ID in a refusal of the whole session.
+pub(crate) const SESSION: RequestId = RequestId(0);
+/// The retry delay for a request that waits for the disk, in milliseconds.
+pub(crate) const BUSY_MS: u32 = 200;
+
+/// The response to a refused request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RequestRejection {
+    /// Which request, or [`SESSION`].
+    request: RequestId,
+    pub(crate) why: Why,
+    /// The human-readable reason.
+    reason: String,
+    /// The retry delay, if the refusal is temporary.
+    pub(crate) retry_ms: u32,
+}
+
+pub(crate) fn refusal(request: RequestId, why: Why, reason: impl Into<String>) -> RequestRejection {
+    let retry_ms = if why == Why::Busy { BUSY_MS } else { 0 };
+    RequestRejection { request, why, reason: reason.into(), retry_ms }
+}
+
+/// A temporary refusal with a retry delay.
+pub(crate) fn busy(
+    request: RequestId,
+    reason: impl Into<String>,
+    retry_ms: u32,
+) -> RequestRejection {
+    RequestRejection { retry_ms: retry_ms.max(1), ..refusal(request, Why::Busy, reason) }
+}
+
+/// Drops the request ID.
+impl From<RequestRejection> for Refusal {
+    fn from(no: RequestRejection) -> Self {
+        (no.why, no.reason)
+    }
+}
+
+impl Chat {
+    /// Refuses a request, after all earlier effects of its session.
+    pub(crate) fn refuse(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
+        for item in self.rejection_items(id, no) {
+            self.answer(node, id, item);
+        }
+    }
+
+    /// Refuses a request ahead of the responses to earlier ones.
+    pub(crate) fn refuse_at_once(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
+        for item in self.rejection_items(id, no) {
+            self.deliver_answer(node, vec![id], item);
+        }
+    }
+
+    /// Ends a session that violates the protocol.
+    pub(crate) fn protocol_error(&mut self, node: &mut Node, id: SessionId, why: &str) {
+        self.reject_session(node, id, refusal(SESSION, Why::Protocol, why));
+    }
+
+    /// The items that report a rejection to a session.
+    fn rejection_items(&self, id: SessionId, no: RequestRejection) -> Vec<Item> {
+        let RequestRejection { request, why, reason, retry_ms } = no;
+        let refused = Item::Refused(Refused { request, code: why.into(), reason, retry_ms });
+        let reads_facts = self.sessions.all.get(&id).is_some_and(Session::supports_updates);
+        if reads_facts && why.is_finer() {
+            return vec![Item::Fact(RefusalDetail { request, why }.to_fact()), refused];
+        }
+        vec![refused]
+    }
+}

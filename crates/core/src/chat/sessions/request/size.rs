@@ -1,0 +1,52 @@
+//! Request size limits, and the memory that a queued request uses.
+//!
+//! They are checked on arrival, before the request is queued.
+
+use crate::chat::features::{TextField, feature, unread};
+use crate::types::event::TEXT_BYTES_MAX;
+use crate::wire::session::{Request, Target};
+
+/// The maximum size of a feature request in bytes, enough for some names and a topic.
+const FEATURE_BYTES_MAX: usize = 4096;
+
+/// The size of a request in memory, in bytes.
+pub(crate) fn bytes(request: &Request) -> usize {
+    let more = match unread(request) {
+        Some(what) => what.len(),
+        None => {
+            with_texts(request, |texts| texts.iter().map(|text| text.text.len()).sum::<usize>())
+        }
+    };
+    size_of::<Request>() + more
+}
+
+/// The error message for a request that is too long, if it is.
+pub(crate) fn too_long(request: &Request) -> Option<String> {
+    let text = with_texts(request, |texts| {
+        let TextField { what, text, max } = texts.iter().find(|text| text.text.len() > text.max)?;
+        Some(format!("the {what} is {} bytes long; the limit is {max}", text.len()))
+    });
+    text.or_else(|| match request {
+        Request::Feature(asked) if asked.what.len() > FEATURE_BYTES_MAX => {
+            let bytes = asked.what.len();
+            Some(format!("the request is {bytes} bytes long; the limit is {FEATURE_BYTES_MAX}"))
+        }
+        _ => None,
+    })
+}
+
+fn with_texts<R>(request: &Request, look: impl FnOnce(&[TextField<'_>]) -> R) -> R {
+    match request {
+        Request::Send(send) => {
+            let text = TextField { what: "text", text: &send.text, max: TEXT_BYTES_MAX };
+            match &send.to {
+                Target::Room(name) | Target::Nick(name) => look(&[TextField::name(name), text]),
+                Target::Account(_) => look(&[text]),
+            }
+        }
+        request => match feature(request) {
+            Some(ask) => look(&ask.texts()),
+            None => look(&[]),
+        },
+    }
+}

@@ -1,0 +1,104 @@
+//! Writes clients' changes. Each is ordered after the register's current value so that it takes
+//! effect, and a feature's changes are written only once all servers support it.
+
+use serde::Serialize;
+
+use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::node::{Node, Unwritable};
+use crate::store::register::RegisterKey;
+use crate::types::event::{Change, EncodedBody, Identity, Merge};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::{Hlc, Key, Now};
+use crate::wire::session::Why;
+
+impl Chat {
+    /// Checks that this server accepts writes.
+    pub(crate) fn check_writable(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
+        node.writable().map_err(|why| match why {
+            Unwritable::Clock => {
+                let why = "this server's clock is off, so it is not accepting writes";
+                refusal(request, Why::ClockSkew, why)
+            }
+            Unwritable::Forked => {
+                let why = "this server is running twice (its machine was cloned), so it is not accepting writes";
+                refusal(request, Why::NotReady, why)
+            }
+            Unwritable::Disk(why) => refusal(request, Why::Storage, why),
+            Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
+        })
+    }
+
+    /// Writes a register for a session, with the client's change ID if there is one. Its next
+    /// responses wait until the write is on disk.
+    pub(crate) fn write(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        (register, mid): (RegisterKey, Option<Mid>),
+        room: RoomId,
+        body: impl Into<EncodedBody>,
+    ) -> Result<(), Refusal> {
+        Self::check_writable(node, RequestId(0))?;
+        let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        let (account, seen) = (session.account, session.causal.seen);
+        let seen = self.min_timestamp(node, now, seen, register)?;
+        let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
+        let EncodedBody(kind, bytes) = body.into();
+        let key = node
+            .append_kind(now, seen, (room, account, name), (kind, bytes))
+            .map_err(|why| (Why::Invalid, why))?;
+        if mid.is_some() {
+            self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
+        }
+        self.sessions.await_own(id, key);
+        Ok(())
+    }
+
+    /// Writes a feature's register as this account, with the client's change ID if there is one,
+    /// ordered after what was seen. All feature changes go through here, and none before all
+    /// servers support the feature.
+    pub(crate) fn write_change(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        (account, mid, seen): (AccountId, Option<Mid>, Hlc),
+        (feature, room, about): (u16, RoomId, u128),
+        merge: Merge,
+        value: &impl Serialize,
+    ) -> Result<Key, Refusal> {
+        let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
+        Self::check_writable(node, RequestId(0))?;
+        let register = RegisterKey::Feature(feature, room, about);
+        let seen = self.min_timestamp(node, now, seen, register)?;
+        let value = crate::types::to_bytes(value);
+        let change = Change { nick: self.nick_of(account), feature, about, merge, value };
+        let key = node
+            .append_change(now, seen, (room, account, name), &change)
+            .map_err(|why| (Why::Forbidden, why))?;
+        self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
+        Ok(key)
+    }
+
+    /// The timestamp that a write to this register must exceed: both what the writer has seen and
+    /// the current value, which this server's clock may not have reached.
+    pub(crate) fn min_timestamp(
+        &self,
+        node: &Node,
+        now: Now,
+        seen: Hlc,
+        register: RegisterKey,
+    ) -> Result<Hlc, Refusal> {
+        let Some(winner) = self.rooms.winner(&register) else { return Ok(seen) };
+        if !node.clock.is_within_skew(now, winner.hlc) {
+            let why = "the current value was written by a clock that is far ahead; try again later";
+            return Err((Why::ClockSkew, why.into()));
+        }
+        // The clock does not follow a timestamp too far ahead, which must not mask the one within
+        // reach.
+        let seen = if node.clock.is_within_skew(now, seen) { seen } else { Hlc::default() };
+        Ok(seen.max(winner.hlc))
+    }
+}

@@ -1,0 +1,169 @@
+//! Checks sessions' room permissions with [`crate::chat::access`], and evicts those that have lost
+//! access.
+
+use std::collections::BTreeSet;
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{self, Denied, Permission, Removal};
+use crate::chat::features::Refusal;
+use crate::chat::features::moderation::removed::Removed;
+use crate::chat::features::room::policy::RoomRules;
+use crate::chat::features::timeline::conversations::ConversationKind;
+use crate::chat::sessions::request::refuse::{RequestRejection, refusal};
+use crate::node::Node;
+use crate::store::register::{Register, RegisterKey};
+use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
+use crate::types::time::Now;
+use crate::wire::session::ClosedWhy;
+
+impl Chat {
+    /// Checks a permission, including removals that are not on disk yet, so that no event of the
+    /// user follows their removal in this log.
+    pub(crate) fn check_access(
+        &self,
+        now_ms: u64,
+        (account, room): (AccountId, RoomId),
+        deed: Permission,
+    ) -> Result<(), Denied> {
+        let coming =
+            self.sessions.uncommitted.kicking.get(&(room, account)).map(|kick| kick.out.clone());
+        access::check_permission(&self.rooms, now_ms, (account, room), coming, deed)?;
+        let comes = matches!(
+            deed,
+            Permission::Join | Permission::Watch | Permission::Say | Permission::SetTopic
+        );
+        if comes && self.is_address_banned(now_ms, room, account) {
+            return Err(Denied::AddressBanned);
+        }
+        Ok(())
+    }
+
+    /// Describes a room from a member's point of view.
+    pub(crate) fn room_for(
+        &self,
+        now_ms: u64,
+        whose: (AccountId, RoomId),
+        name: String,
+    ) -> ConversationKind {
+        let (account, room) = whose;
+        let door = RoomRules::of(&self.rooms, room).door;
+        let rank = access::rank(&self.rooms, room, account, door);
+        let silence = match self.check_access(now_ms, whose, Permission::Say) {
+            Ok(()) => String::new(),
+            Err(denied) => denied.to_refusal(&name, Permission::Say).1,
+        };
+        ConversationKind::Room { name, door, rank, silence }
+    }
+
+    /// Checks a session's permission in a room, using the client's name for the room in the
+    /// refusal.
+    pub(crate) fn authorize(
+        &self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        (room, name): (RoomId, &str),
+        deed: Permission,
+    ) -> Result<(), Refusal> {
+        let judged = self.check_access(
+            node.clock.client_time_ms(now),
+            (self.sessions.account(id), room),
+            deed,
+        );
+        judged.map_err(|denied| denied.to_refusal(name, deed))
+    }
+
+    /// Checks that a session can post, and builds the response to its message if not.
+    pub(crate) fn authorize_send(
+        &self,
+        node: &Node,
+        now: Now,
+        (id, request): (SessionId, RequestId),
+        room: (RoomId, &str),
+    ) -> Result<(), RequestRejection> {
+        let judged = self.authorize(node, now, id, room, Permission::Say);
+        judged.map_err(|(why, reason)| refusal(request, why, reason))
+    }
+
+    /// Checks that a session can read a room whose history it requested.
+    pub(crate) fn authorize_read(
+        &self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        room: RoomId,
+    ) -> Result<(), Refusal> {
+        let judged = self.check_access(
+            node.clock.client_time_ms(now),
+            (self.sessions.account(id), room),
+            Permission::Read,
+        );
+        judged.map_err(|denied| denied.to_refusal_by_id(&self.rooms, room, Permission::Read))
+    }
+
+    /// Why a room that a client claims to have open is closed, or `None` if it can stay open.
+    pub(crate) fn reopen_denial(
+        &self,
+        now_ms: u64,
+        whose: (AccountId, RoomId),
+        name: &str,
+    ) -> Option<ClosedWhy> {
+        let denied = self.check_access(now_ms, whose, Permission::Watch).err()?;
+        Some(match denied {
+            Denied::Removal(Removal { by, reason, .. }, _) => ClosedWhy::Kicked { by, reason },
+            denied => {
+                let (_, reason) = denied.to_refusal(name, Permission::Watch);
+                ClosedWhy::Kicked { by: String::new(), reason }
+            }
+        })
+    }
+
+    /// Whether a user is a member of a room or has it open on any server.
+    pub(crate) fn is_participant(&self, room: RoomId, account: AccountId) -> bool {
+        self.rooms.is_member(room, account) || self.presence.is_in(room, account)
+    }
+
+    /// The sessions that receive the messages of a room or a direct conversation.
+    pub(crate) fn sessions_in(&self, room: RoomId) -> BTreeSet<SessionId> {
+        match self.rooms.register(&RegisterKey::Direct(room)) {
+            Some(Register::Direct { low, high }) => {
+                [*low, *high].into_iter().flat_map(|who| self.sessions.taking_direct(who)).collect()
+            }
+            _ => self.sessions.index.in_room(room).collect(),
+        }
+    }
+
+    /// The accounts that have a room open.
+    pub(crate) fn accounts_in(&self, room: RoomId) -> BTreeSet<AccountId> {
+        self.sessions.index.in_room(room).map(|id| self.sessions.account(id)).collect()
+    }
+
+    /// Closes a room for those of these accounts that are not allowed to watch it.
+    pub(crate) fn evict_unauthorized(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        room: RoomId,
+        accounts: BTreeSet<AccountId>,
+        why: &ClosedWhy,
+    ) {
+        let now_ms = node.clock.client_time_ms(now);
+        for account in accounts {
+            let may = self.check_access(now_ms, (account, room), Permission::Watch);
+            if may.is_err() && !bug!(StrangersStay) {
+                if let Err(denied) = self.check_access(now_ms, (account, room), Permission::Join) {
+                    let is_affected = |id: &SessionId| {
+                        let session = self.sessions.all.get(id);
+                        session.is_some_and(|s| s.supports_updates() && s.rooms.contains_key(&room))
+                    };
+                    let ids: Vec<_> = self.sessions.index.of(account).filter(is_affected).collect();
+                    if !ids.is_empty() {
+                        self.send_update(node, ids, &Removed::because(room, &denied));
+                    }
+                }
+                self.close_rooms(node, room, account, None, why);
+            }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Room creation. Joining or posting to a room that does not exist creates it.
+
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::chat::rooms::Naming;
+use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::rate_limit::NEW_ROOM;
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Body, RoomCreate};
+use crate::types::id::{Mid, RoomId, SessionId};
+use crate::types::strings::name::composed;
+use crate::types::time::Now;
+use crate::wire::session::Why;
+
+/// The context that the token key signs to derive a new group's ID.
+const GROUP_ID_CONTEXT: &str = "chatty 1 ids of rooms";
+
+impl Chat {
+    /// Whether no room with this ID exists or is being created.
+    fn is_free(&self, room: RoomId) -> bool {
+        self.rooms.name(room).is_none() && !self.sessions.uncommitted.creating.contains(&room)
+    }
+
+    /// Checks that the room exists or that this session can create it.
+    pub(crate) fn check_can_create(
+        &self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        (room, name): (RoomId, &str),
+        naming: Naming,
+    ) -> Result<(), Refusal> {
+        if !self.is_free(room) {
+            return Ok(());
+        }
+        self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
+        self.check_name(node, now, name)?;
+        let limits = &node.config.limits;
+        if self.rooms.count() + self.sessions.uncommitted.creating.len() >= limits.rooms {
+            let most = limits.rooms;
+            // Deleted rooms count, because their tombstones are stored forever.
+            let why = format!(
+                "can't create {name}: the cluster has reached the limit of {most} rooms; {RAISE_LIMIT_HINT}"
+            );
+            return Err((Why::Full, why));
+        }
+        let founded = self.sessions.all.get(&id).map_or(0, |s| self.rooms.founded(s.account));
+        if founded >= limits.rooms_founded {
+            let why = format!(
+                "can't create {name}: you have reached the limit of {founded} rooms; ask someone else to create it"
+            );
+            return Err((Why::Full, why));
+        }
+        Ok(())
+    }
+
+    /// Writes the room's first event unless it exists. The event carries the requester's change ID,
+    /// unless another event identifies the request.
+    pub(crate) fn create_room(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        (room, name): (RoomId, &str),
+        mid: Option<Mid>,
+    ) -> Result<(), Refusal> {
+        if !self.is_free(room) {
+            return Ok(());
+        }
+        // Keep the name as typed if the ID derives from it, and otherwise store its composed form.
+        let is_released = RoomId::public(name) == room;
+        let name = if is_released { name.to_string() } else { composed(name) };
+        let body = Body::RoomCreate(RoomCreate { name });
+        self.write(node, now, id, (RegisterKey::Room(room), mid), room, &body)?;
+        self.sessions.charge_extra(now, id, NEW_ROOM);
+        self.sessions.uncommitted.creating.insert(room);
+        Ok(())
+    }
+}
+
+impl RequestContext<'_> {
+    /// Whether no room with this ID exists or is being created.
+    pub(crate) fn is_free(&self, room: RoomId) -> bool {
+        self.chat.is_free(room)
+    }
+
+    /// Creates a room with the requester as its founder.
+    pub(crate) fn create_room(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
+        self.chat.check_can_create(self.node, self.now, self.id, (room, name), Naming::Explicit)?;
+        self.chat.create_room(self.node, self.now, self.id, (room, name), self.mid)
+    }
+
+    /// For a retry: whether the original request created the room, whatever its current name.
+    pub(crate) fn has_created(&self, name: &str) -> bool {
+        self.applied_change().is_some_and(|event| self.rooms().was_created_by(name, event))
+    }
+
+    /// A group ID that nobody else can derive. A retry yields the same one on any server.
+    pub(crate) fn new_group_id(&self) -> RoomId {
+        let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
+        RoomId::group(self.token_key().sign(GROUP_ID_CONTEXT, &asked))
+    }
+}

@@ -1,0 +1,7 @@
+//! Rooms as sessions use them: name resolution, authorization, creation and opening.
+
+pub(crate) mod authorize;
+pub(crate) mod create;
+pub(crate) mod legacy_ids;
+pub(crate) mod open_close;
+pub(crate) mod resolve;

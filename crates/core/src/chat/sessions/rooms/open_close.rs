@@ -1,0 +1,207 @@
+//! Opening and closing rooms: the initial history, and the resulting joins and leaves. Costs and
+//! retries are in `features/room/open.rs`.
+
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::{Close, Open, Refusal};
+use crate::chat::rooms::Naming;
+use crate::chat::sessions::OpenRoom;
+use crate::chat::sessions::delivery::pages::newest_lines;
+use crate::chat::sessions::messages::recent::CachedEntry;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::refuse::refusal;
+use crate::node::Node;
+use crate::store::register::{Membership, RegisterKey};
+use crate::store::{Query, is_retained};
+use crate::types::event::{Body, Join, Leave};
+use crate::types::id::{Mid, RoomId, SessionId};
+use crate::types::time::{Key, Now};
+use crate::wire::session::{
+    CloseMode, Item, Line, Mode, PAGE_LINES_MAX, Plain, ROOMS_OPEN_MAX, RoomOpened, Why,
+    id_and_name,
+};
+
+impl RequestContext<'_> {
+    /// Opens a room for the requester, who joins or watches it.
+    pub(crate) fn open_room(&mut self, open: Open) -> Result<(), Refusal> {
+        self.chat.open_room(self.node, self.now, self.id, open, self.mid)
+    }
+
+    /// Closes a room for the requester, and leaves it if requested.
+    pub(crate) fn close_room(&mut self, close: &Close) -> Result<(), Refusal> {
+        self.chat.close_room(self.node, self.now, self.id, close, self.mid)
+    }
+
+    /// Closes a room in this session only, if it is open.
+    pub(crate) fn close_in_session(&mut self, said: &str) -> Result<(), Refusal> {
+        let (room, _) = self.chat.resolve_room(self.node, self.id, said)?;
+        self.chat.close_in_session(self.id, room);
+        Ok(())
+    }
+}
+
+impl Chat {
+    fn open_room(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        open: Open,
+        mid: Option<Mid>,
+    ) -> Result<(), Refusal> {
+        let (room, name) = self.room_to_enter(node, now, id, &open.room)?;
+        let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        if session.rooms.len() >= ROOMS_OPEN_MAX && !session.rooms.contains_key(&room) {
+            let why = format!("you have {ROOMS_OPEN_MAX} rooms open; close one first");
+            return Err((Why::Full, why));
+        }
+        let account = session.account;
+        let deed = match open.mode {
+            Mode::Join => Permission::Join,
+            Mode::Watch => Permission::Watch,
+        };
+        self.authorize(node, now, id, (room, name), deed)?;
+        if open.mode == Mode::Join {
+            if !self.rooms.is_member(room, account) {
+                let nick = self.nick_of(account);
+                let body = Body::Join(Join { nick });
+                Self::check_writable(node, open.request)?;
+                self.check_can_create(node, now, id, (room, name), Naming::Implicit)?;
+                // The join carries the change ID and marks completion, because the server may crash
+                // between the two writes.
+                self.create_room(node, now, id, (room, name), None)?;
+                self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;
+                self.sessions.uncommitted.kicking.remove(&(room, account));
+            }
+            // The membership must be on the disk before the room is shown as open.
+            let own = node.own_log();
+            let durable = node.broadcast.durable().upto(own);
+            let waits = self.sessions.all.get(&id).is_some_and(|s| s.causal.barrier > durable);
+            if waits {
+                let open = Open { mode: Mode::Watch, ..open };
+                self.sessions.requeue_front(id, open.into());
+                return Ok(());
+            }
+        }
+        let place = self.sessions.recent.lines.end();
+        let limit = open.last.min(PAGE_LINES_MAX) as usize;
+        if limit == 0 {
+            self.finish_open(node, now, id, &open, (room, place), (Vec::new(), false));
+            return Ok(());
+        }
+        let within = node.broadcast.durable().clone();
+        let query = Query::Page { room, before: Key::MAX, limit, within };
+        self.sessions.read(node, id, ReadPurpose::Open(open, room, place), query);
+        Ok(())
+    }
+
+    /// Completes opening a room. Entries that arrived during the disk read are merged into the
+    /// initial history, not sent after it, because a token issued meanwhile covers them.
+    pub(crate) fn finish_open(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        open: &Open,
+        (room, place): (RoomId, u64),
+        rows: (Vec<Line>, bool),
+    ) {
+        let limit = open.last.min(PAGE_LINES_MAX) as usize;
+        let rows = (self.withheld.filter_visible(node, rows.0), rows.1);
+        let recent = self.sessions.recent.lines.from(place);
+        let in_room = recent.map(|recent| recent.filter(|kept| kept.line.event.room == room));
+        let lines = in_room.and_then(|recent| with_recent(rows, recent, limit));
+        let Some(mut lines) = lines.filter(|_| !self.rooms.is_deleted(room)) else {
+            // The cache overflowed during the read, or the room was deleted: start again.
+            let open = Open { mode: Mode::Watch, ..open.clone() };
+            self.sessions.requeue_front(id, open.into());
+            return;
+        };
+        let floor = self.rooms.cutoff_ms(room);
+        lines.retain(|line| is_retained(&line.event, floor));
+        // The user may have been removed during the read.
+        let (_, name) = id_and_name(&open.room);
+        let watched = self.authorize(node, now, id, (room, name), Permission::Watch);
+        if let Err((why, reason)) = watched {
+            return self.refuse(node, id, refusal(open.request, why, reason));
+        }
+        self.open_under(node, id, room, name);
+        let since = node.clock.last();
+        let opened = self.opened_room(id, room, name, since);
+        let newest = lines.last().map_or(Key::MIN, Line::key);
+        let was = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
+        let newest = newest.max(was.map_or(Key::MIN, |view| view.newest));
+        let (lines, _) = newest_lines(lines);
+        let (complete, unreachable) = (self.is_complete(node, now), node.unreachable());
+        let name = opened.name.clone();
+        let shown = lines.clone();
+        let item = RoomOpened { request: open.request, room: opened, lines, complete, unreachable };
+        self.deliver_answer(node, vec![id], Item::RoomOpened(item));
+        self.enter_room(id, room, OpenRoom { name, since, newest });
+        self.cover_with_token(node, id, &shown);
+    }
+
+    fn close_room(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        close: &Close,
+        mid: Option<Mid>,
+    ) -> Result<(), Refusal> {
+        let (room, name) = self.resolve_room(node, id, &close.room)?;
+        let account = self.sessions.account(id);
+        let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
+        // A user who is being kicked cannot turn that into a voluntary leave.
+        let is_coming = self.sessions.uncommitted.kicking.contains_key(&(room, account));
+        let stays = self.rooms.is_member(room, account) && !is_coming;
+        // This may be a retry after a failover.
+        let left = matches!(self.rooms.membership(room, account), Some((_, Membership::Left)));
+        if close.mode == CloseMode::Leave && stays {
+            let nick = self.nick_of(account);
+            let body = Body::Leave(Leave { nick });
+            self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;
+        } else if !open && !left {
+            return Err((Why::NotIn, format!("you are not in {name}")));
+        }
+        self.close_in_session(id, room);
+        self.answer(node, id, Item::Done(Plain { request: close.request }));
+        Ok(())
+    }
+
+    fn close_in_session(&mut self, id: SessionId, room: RoomId) {
+        if self.sessions.close(id, room).is_some() {
+            self.presence.leave(self.sessions.account(id), Some(room), None);
+        }
+    }
+}
+
+/// Merges a recent disk read with the entries delivered since, giving the last `limit` messages
+/// that a read would find now. If the room has more, messages older than all those read belong to
+/// the previous page. Returns `None` if a message moved there, because its replacement was not
+/// read.
+fn with_recent<'a>(
+    (mut lines, more): (Vec<Line>, bool),
+    since: impl Iterator<Item = &'a CachedEntry>,
+    limit: usize,
+) -> Option<Vec<Line>> {
+    let (oldest, read) = (lines.first().filter(|_| more).map(Line::key), lines.len());
+    for kept in since.filter(|kept| kept.line.identity().is_some()) {
+        if let Some(from) = kept.from {
+            lines.retain(|line| line.key() != from);
+        }
+        let key = kept.line.key();
+        if oldest.is_none_or(|oldest| oldest < key)
+            && let Err(place) = lines.binary_search_by_key(&key, Line::key)
+        {
+            lines.insert(place, kept.line.clone());
+        }
+    }
+    if lines.len() < read {
+        return None;
+    }
+    let over = lines.len().saturating_sub(limit);
+    lines.drain(..over);
+    Some(lines)
+}

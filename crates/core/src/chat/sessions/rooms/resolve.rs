@@ -1,0 +1,259 @@
+//! Resolves the room references in sessions' requests.
+//!
+//! A client refers to a room that it knows by ID ([`id_and_name`]), whatever its current name.
+//! First-release clients have only names, as do users who join a room. What a name refers to
+//! depends on when it was used.
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{self, Denied, DirectoryVisibility, Permission};
+use crate::chat::features::Refusal;
+use crate::chat::rooms::{NameResolution, Naming};
+use crate::chat::sessions::messages::recent::MidLookup;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::node::Node;
+use crate::store::Query;
+use crate::types::event::Identity;
+use crate::types::id::{Mid, RoomId, SessionId};
+use crate::types::strings::name::{check_direction, fold};
+use crate::types::time::{Hlc, Now};
+use crate::wire::session::{Item, Opened, RoomList, Target, Why, check_room, id_and_name};
+
+/// An ID that no room has.
+const NO_ROOM: RoomId = RoomId::new(0);
+
+impl Chat {
+    /// Resolves a request's room ID or name to an ID and the name given, whether or not the room
+    /// exists. An ID that is not a room's resolves to `NO_ROOM`.
+    pub(crate) fn resolve_room<'a>(
+        &mut self,
+        node: &Node,
+        id: SessionId,
+        said: &'a str,
+    ) -> Result<(RoomId, &'a str), Refusal> {
+        let (by_id, name) = id_and_name(said);
+        let room = match by_id {
+            Some(room) if self.is_room(node, (room, name)) => room,
+            Some(_) => NO_ROOM,
+            None => {
+                let room = self.room_of(node, id, name)?;
+                access::check_unambiguous(&self.rooms, self.sessions.account(id), name, room)?;
+                room
+            }
+        };
+        Ok((room, name))
+    }
+
+    /// Resolves a room for a join or message, which may create it. A room that the user must not
+    /// know of is reported as nonexistent.
+    pub(crate) fn room_to_enter<'a>(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        said: &'a str,
+    ) -> Result<(RoomId, &'a str), Refusal> {
+        let (room, name) = self.resolve_room(node, id, said)?;
+        if id_and_name(said).0.is_some() {
+            let whose = (self.sessions.account(id), room);
+            let found = self.check_access(node.clock.client_time_ms(now), whose, Permission::Find);
+            if room == NO_ROOM || found == Err(Denied::Unknown) {
+                return Err(self.unknown_room(node, now, name));
+            }
+        }
+        Ok((room, name))
+    }
+
+    /// The refusal for an unknown room, which may have been created on the other side of a
+    /// partition.
+    fn unknown_room(&self, node: &Node, now: Now, name: &str) -> Refusal {
+        if self.is_complete(node, now) {
+            return access::no_such_room_id();
+        }
+        access::room_not_replicated(name, &node.unreachable())
+    }
+
+    /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
+    /// ID counts as a room not replicated here yet if the name would yield it.
+    fn is_room(&self, node: &Node, (room, name): (RoomId, &str)) -> bool {
+        self.rooms.name(room).is_some()
+            || self.id_for_name(node, name).is_ok_and(|found| found == room)
+    }
+
+    /// Resolves a name for a session, whether or not the room exists.
+    pub(crate) fn room_of(
+        &mut self,
+        node: &Node,
+        id: SessionId,
+        name: &str,
+    ) -> Result<RoomId, Refusal> {
+        let room = self.id_for_name(node, name)?;
+        self.record_alias(id, room, name);
+        Ok(room)
+    }
+
+    fn id_for_name(&self, node: &Node, name: &str) -> Result<RoomId, Refusal> {
+        if let Some(room) = self.rooms.find(name) {
+            return Ok(room);
+        }
+        check_room(name).map_err(|why| (Why::Invalid, why))?;
+        // First-release servers know only one spelling, and must derive the same room from it.
+        let all_know = node.check_changes_supported().is_ok();
+        Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
+    }
+
+    /// The room that a session meant at the time it wrote this message.
+    pub(crate) fn resolve_message_room(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        (mid, said): (Mid, &str),
+    ) -> Result<RoomId, Refusal> {
+        let (by_id, name) = id_and_name(said);
+        if let Some(room) = by_id {
+            let found = self.room_to_enter(node, now, id, said);
+            return found.map(|(room, _)| room).or_else(|unknown| {
+                let account = self.sessions.account(id);
+                if self.was_accepted(Identity { room, account, mid }) {
+                    return Ok(room); // and stands
+                }
+                let was_in = self.rooms.membership(room, account).is_some();
+                if was_in && self.rooms.is_deleted(room) {
+                    let why = "the room this was meant for has been deleted";
+                    return Err((Why::Expired, why.into()));
+                }
+                Err(unknown)
+            });
+        }
+        let found = self.id_for_name(node, name)?;
+        let Some(room) = self.resolve_by_send_time(node, id, mid, (found, name)) else {
+            let why = "the room this was meant for has been deleted; this is a new room with the same name";
+            return Err((Why::Expired, why.into()));
+        };
+        self.record_alias(id, room, name);
+        Ok(room)
+    }
+
+    /// Picks the intended room when the name now resolves to `found`, or `None` if that room is
+    /// deleted. A retried message resolves to the room that accepted it.
+    fn resolve_by_send_time(
+        &self,
+        node: &Node,
+        id: SessionId,
+        mid: Mid,
+        (found, name): (RoomId, &str),
+    ) -> Option<RoomId> {
+        if !self.rooms.shares_a_name(found) || bug!(NameTakesLines) {
+            return Some(found);
+        }
+        let Some(session) = self.sessions.all.get(&id) else { return Some(found) };
+        let rooms = self.rooms.rooms_named(name);
+        let is_known = |(room, _): &&(RoomId, u64)| {
+            self.was_accepted(Identity { room: *room, account: session.account, mid })
+        };
+        if let Some((room, _)) = rooms.iter().find(is_known) {
+            return Some(*room);
+        }
+        let (ms, skew) = (mid.unix_ms(), node.config.timing.max_skew_ms);
+        let meant = self.rooms.resolve_historic(name, ms);
+        if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
+            return None;
+        }
+        // With clock skew it could be the name's previous or next room, so prefer the one that the
+        // session has open. For a client that does not follow renames, this also applies later.
+        let [early, late] = [ms.saturating_sub(skew), ms.saturating_add(skew)];
+        let near = [early, late].map(|ms| self.rooms.resolve_historic(name, ms));
+        let may_be = |(room, since_ms): &&(RoomId, u64)| {
+            let is_near = near.contains(&NameResolution::Room(*room));
+            session.rooms.contains_key(room) && (is_near || (!session.follows && *since_ms <= late))
+        };
+        let mut open = rooms.iter().filter(may_be);
+        if let (Some((room, _)), None) = (open.next(), open.next()) {
+            return Some(*room);
+        }
+        Some(if let NameResolution::Room(room) = meant { room } else { found })
+    }
+
+    /// Whether this message was accepted, according to the in-memory cache.
+    fn was_accepted(&self, message: Identity) -> bool {
+        matches!(self.sessions.recent.mids.lookup(&message), MidLookup::KnownMessage(_))
+    }
+
+    /// The disk query for a message. One sent to a name that several rooms have had may be in any
+    /// of them.
+    pub(crate) fn message_query(&self, message: Identity, to: &Target) -> Query {
+        let rooms = match to {
+            Target::Room(said) if self.rooms.shares_a_name(message.room) => {
+                let (by_id, name) = id_and_name(said);
+                if by_id.is_some() { Vec::new() } else { self.rooms.rooms_named(name) }
+            }
+            _ => Vec::new(),
+        };
+        if rooms.is_empty() {
+            return Query::Message(message);
+        }
+        Query::Lines(rooms.into_iter().map(|(room, _)| Identity { room, ..message }).collect())
+    }
+
+    /// The room that a client has had open under a name since this time. `all` lists its open
+    /// rooms.
+    pub(crate) fn resolve_open_room(
+        &mut self,
+        node: &Node,
+        id: SessionId,
+        (name, since): (&str, Hlc),
+        all: &[Opened],
+    ) -> Result<RoomId, Refusal> {
+        // A client that has that room open under another name already knows that this name has
+        // moved.
+        let is_named_otherwise = |room: RoomId| {
+            let is_it = |other: &Opened| self.rooms.find(&other.room) == Some(room);
+            all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
+        };
+        if let Ok(found) = self.id_for_name(node, name)
+            && self.rooms.shares_a_name(found)
+            && let NameResolution::Room(room) = self.rooms.resolve_historic(name, since.ms())
+            && !is_named_otherwise(room)
+        {
+            let account = self.sessions.account(id);
+            // Alternatively, the room was renamed to a name that another room had at that time.
+            if self.rooms.is_member(room, account) || !self.rooms.is_member(found, account) {
+                self.record_alias(id, room, name);
+                return Ok(room);
+            }
+        }
+        self.room_of(node, id, name)
+    }
+
+    /// Checks that a name has one text direction and did not belong to a room that was just
+    /// deleted.
+    pub(crate) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
+        check_direction(name).map_err(|why| (Why::Invalid, why))?;
+        let free_at = self.rooms.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
+        let now = node.clock.client_time_ms(now);
+        if free_at < now {
+            return Ok(());
+        }
+        let seconds = (free_at - now) / 1000 + 1;
+        let why = format!("{name} was just deleted; its name can be reused in {seconds} s");
+        Err((Why::Forbidden, why))
+    }
+}
+
+impl RequestContext<'_> {
+    /// Whether the user may give a room that name: it is not reserved, and passes [`Chat::check_name`].
+    pub(crate) fn check_name(&self, name: &str) -> Result<(), Refusal> {
+        self.rooms().check_unreserved(self.account(), name, Naming::Explicit)?;
+        self.chat.check_name(self.node, self.now, name)
+    }
+
+    /// Responds with one room, giving only its name if the requester cannot read it.
+    pub(crate) fn answer_with_room(&mut self, room: RoomId) {
+        let may_read = self.authorize(room, Permission::Read).is_ok();
+        let seen = if may_read { DirectoryVisibility::All } else { DirectoryVisibility::Name };
+        let info = self.room_info(room, seen, 0);
+        let (request, rooms) = (self.request, info.into_iter().collect());
+        self.answer(Item::Rooms(RoomList { request, rooms, more: false }));
+    }
+}

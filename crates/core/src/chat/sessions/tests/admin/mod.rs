@@ -1,0 +1,8 @@
+//! Tests of the cluster owner's features.
+
+pub(crate) mod census;
+pub(crate) mod cluster_roles;
+pub(crate) mod free_name;
+pub(crate) mod owner;
+pub(crate) mod revocation;
+pub(crate) mod suspension;

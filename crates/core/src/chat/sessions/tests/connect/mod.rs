@@ -1,0 +1,8 @@
+//! Tests of attaching, admission, authentication and load balancing.
+
+pub(crate) mod accounts;
+pub(crate) mod attach;
+pub(crate) mod balance;
+pub(crate) mod newcomers;
+pub(crate) mod reset;
+pub(crate) mod untrusted_claims;

@@ -1,0 +1,10 @@
+//! Tests of delivery: fan-out, subscriptions, withholding and backpressure.
+
+pub(crate) mod access_dependencies;
+pub(crate) mod backpressure;
+pub(crate) mod fanout;
+pub(crate) mod follow;
+pub(crate) mod lists;
+pub(crate) mod notification_settings;
+pub(crate) mod subscriptions;
+pub(crate) mod withheld;

@@ -1,0 +1,436 @@
+//! Subscriptions to member lists and account-wide state.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::chat::features::account::settings::{
+    ChangeSetting, SETTINGS_MAX, Setting, Settings, Switch,
+};
+use crate::chat::features::admin::servers::ServersUpdate;
+use crate::chat::features::admin::tcp_addresses::TcpAddresses;
+use crate::chat::features::members::away::SetAway;
+use crate::chat::features::members::member_list::{MembersUpdate, Person, State, WatchMembers};
+use crate::chat::features::room::policy::{RoomDetails, SetRoom, Writers};
+use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::timeline::pins::{Pin, PinCount, Place};
+use crate::chat::features::{Close, Feature, Role, Tell};
+use crate::chat::sessions::tests::transcript::NOBODY;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::Input;
+use crate::kit::Disk;
+use crate::store::LoadedState;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, LinkId, Mid, RoomId, SessionId};
+use crate::types::time::Hlc;
+use crate::wire::frame::{Frame, PresenceUpdate};
+use crate::wire::session::{
+    Attach, CloseMode, Code, FEATURES_SINCE, Item, Mode, Opened, Plain, Refused, Request,
+};
+
+const LOBBY: &str = "lobby";
+const NOTHING: [&str; 0] = [];
+
+fn lobby() -> RoomId {
+    RoomId::public(LOBBY)
+}
+
+/// Sends a request, and returns what the requester receives.
+fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> Vec<Arc<Item>> {
+    let request = world.request();
+    world.ask(id, asked(request.0, feature));
+    world.take(id)
+}
+
+/// The updates of one type among these items.
+fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+    let fact = |item: &Arc<Item>| match &**item {
+        Item::Fact(fact) => T::read(fact),
+        _ => None,
+    };
+    items.iter().filter_map(fact).collect()
+}
+
+fn name(person: &Person) -> String {
+    match &person.state {
+        State::Here => person.nick.clone(),
+        State::Away { why, .. } => format!("{} away ({why})", person.nick),
+        State::Gone { .. } => format!("{} gone", person.nick),
+    }
+}
+
+/// The member lists received, one per line.
+fn people(items: &[Arc<Item>]) -> Vec<String> {
+    let names = |told: &MembersUpdate| told.people.iter().map(name).collect::<Vec<_>>().join(", ");
+    facts::<MembersUpdate>(items).iter().map(names).collect()
+}
+
+/// Founds the lobby, and subscribes to its member list.
+fn watch(world: &mut World, nick: &str) -> SessionId {
+    let (id, _) = world.guest(nick);
+    world.open(id, LOBBY, Mode::Join);
+    assert_eq!(people(&ask(world, id, &WatchMembers { room: lobby() })), [nick]);
+    id
+}
+
+#[test]
+fn three_arrivals_in_one_second_cause_one_update() {
+    let mut world = with_disk(Limits::default(), 1);
+    let ann = watch(&mut world, "ann");
+    for nick in ["bob", "cid", "dan"] {
+        let (id, _) = world.guest(nick);
+        world.open(id, LOBBY, Mode::Watch);
+        world.pass_ms(300);
+    }
+    world.pass_ms(2000);
+    assert_eq!(people(&world.take(ann)), ["ann, bob, cid, dan"]);
+}
+
+#[test]
+fn timer_is_set_only_after_a_change() {
+    let mut world = with_disk(Limits::default(), 1);
+    watch(&mut world, "ann");
+    world.pass_ms(2000);
+    let wakes_up = |world: &World| world.replica.chat.sessions.subscriptions.next_deadline();
+    assert_eq!(wakes_up(&world), None);
+    world.guest("bob");
+    assert_eq!(wakes_up(&world), Some(world.now.time + Duration::from_secs(1)));
+}
+
+#[test]
+fn new_subscriber_gets_snapshot_and_then_own_arrival() {
+    let mut world = with_disk(Limits::default(), 1);
+    let ann = watch(&mut world, "ann");
+    let (bob, _) = world.guest("bob");
+    world.open(bob, LOBBY, Mode::Watch);
+    assert_eq!(people(&ask(&mut world, bob, &WatchMembers { room: lobby() })), ["ann"]);
+    world.pass_ms(1000);
+    assert_eq!(people(&world.take(bob)), ["ann, bob"]);
+    assert_eq!(people(&world.take(ann)), ["ann, bob"]);
+}
+
+#[test]
+fn subscription_requires_open_room() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let codes = |items: Vec<Arc<Item>>| -> Vec<Code> {
+        refused(&items).into_iter().map(|(_, code)| code).collect()
+    };
+    assert_eq!(codes(ask(&mut world, bob, &WatchMembers { room: lobby() })), [Code::Forbidden]);
+    let (request, room) = (world.request(), LOBBY.into());
+    world.ask(ann, Request::from(Close { request, room, mode: CloseMode::Keep }));
+    world.open(bob, LOBBY, Mode::Watch);
+    world.pass_ms(2000);
+    assert_eq!(people(&world.take(ann)), NOTHING);
+}
+
+#[test]
+fn unreplicated_room_keeps_name_known_to_clients() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (_, welcome) = world.guest("ann");
+    // Ann created it on another server.
+    let opened = Opened { room: LOBBY.into(), since: Hlc::default() };
+    let ann = world.again(&welcome, vec![opened]);
+    world.take(ann);
+    let names = |items: Vec<Arc<Item>>| -> Vec<String> {
+        facts::<RoomDetails>(&items).into_iter().map(|is| is.name).collect()
+    };
+    assert_eq!(names(ask(&mut world, ann, &WatchMembers { room: lobby() })), NOTHING);
+    world.say(ann, room(LOBBY), 1, "hello");
+    world.pass_ms(1000);
+    assert_eq!(names(world.take(ann)), [LOBBY], "she made it here, too");
+}
+
+#[test]
+fn backlogged_subscriber_is_updated_after_draining() {
+    let limits = Limits { session_queue_bytes: 1000, ..Limits::default() };
+    let mut world = with_disk(limits, 1);
+    let ann = watch(&mut world, "ann");
+    for _ in 0..10 {
+        let request = world.request();
+        world.ask(ann, Request::Ping(Plain { request }));
+    }
+    let (bob, _) = world.guest("bob");
+    world.open(bob, LOBBY, Mode::Watch);
+    world.pass_ms(1500);
+    assert_eq!(people(&world.take(ann)), NOTHING);
+    world.pass_ms(1000);
+    assert_eq!(people(&world.take(ann)), ["ann, bob"]);
+}
+
+/// Two linked servers, each with its own disk and TCP port.
+fn linked() -> [World; 2] {
+    [(1, 2), (2, 1)].map(|(me, other)| {
+        let mut world = world_as(me, Limits::default(), 2, &LoadedState::default());
+        world.disk = Some(Disk::default());
+        world.input(Input::TcpAddresses(vec![format!("s{me}:8443")]));
+        world.link(other);
+        world
+    })
+}
+
+/// Forwards one server's presence and ephemeral events to the other.
+fn pass_on(from: &mut World, to: &mut World, link: LinkId) {
+    for (_, frame) in std::mem::take(&mut from.sent) {
+        if matches!(*frame, Frame::Presence(_) | Frame::Words(_)) {
+            to.input(Input::Frame(link, Frame::clone(&frame)));
+        }
+    }
+}
+
+#[test]
+fn away_status_shows_on_other_server_until_return() {
+    let [mut one, mut two] = linked();
+    let ann = watch(&mut two, "ann");
+    // Both servers generate the same account IDs, so cyn uses up ann's.
+    one.guest("cyn");
+    let (bob, _) = one.guest("bob");
+    one.open(bob, LOBBY, Mode::Watch);
+    let mut say = |why: Option<&str>| {
+        ask(&mut one, bob, &SetAway { why: why.map(str::to_string) });
+        pass_on(&mut one, &mut two, LinkId(1));
+        two.pass_ms(1000);
+        people(&two.take(ann))
+    };
+    // Bob's name is in the log, which is not replicated here.
+    assert_eq!(say(Some("tea")), ["ann, guest away (tea)"]);
+    assert_eq!(say(None), ["ann, guest"]);
+}
+
+#[test]
+fn server_failure_changes_no_presence_within_grace() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let ann = watch(&mut world, "ann");
+    let here = vec![(NOBODY, None), (NOBODY, Some(lobby()))];
+    let told = PresenceUpdate { full: true, here, gone: Vec::new() };
+    world.input(Input::Frame(LinkId(2), Frame::Presence(told)));
+    world.pass_ms(1000);
+    assert_eq!(people(&world.take(ann)), ["ann, guest"]);
+    world.input(Input::LinkDown(LinkId(2)));
+    world.pass_ms(29_000);
+    assert_eq!(people(&world.take(ann)), NOTHING);
+    world.pass_ms(3000);
+    assert_eq!(people(&world.take(ann)), ["ann"]);
+}
+
+/// Puts this many users in the lobby on the other server.
+fn come_elsewhere(world: &mut World, count: u128) {
+    let accounts = (1..=count).map(AccountId::new);
+    let here = accounts.flat_map(|account| [(account, None), (account, Some(lobby()))]).collect();
+    let told = PresenceUpdate { full: true, here, gone: Vec::new() };
+    world.input(Input::Frame(LinkId(2), Frame::Presence(told)));
+}
+
+/// The number of seconds until a subscriber learns of these arrivals.
+fn told_after(world: &mut World, watcher: SessionId, come: impl FnOnce(&mut World)) -> u64 {
+    come(world);
+    let is_told = |_: &u64| {
+        world.pass_ms(1000);
+        !people(&world.take(watcher)).is_empty()
+    };
+    (1..20).find(is_told).unwrap()
+}
+
+#[test]
+fn large_room_updates_at_most_every_five_seconds() {
+    let told = [200, 201].map(|count| {
+        let mut world = with_disk(Limits::default(), 2);
+        world.link(2);
+        let ann = watch(&mut world, "ann");
+        [count - 1, count]
+            .map(|others| told_after(&mut world, ann, |world| come_elsewhere(world, others)))
+    });
+    assert_eq!(told, [[1, 1], [1, 5]]);
+}
+
+#[test]
+fn absent_members_count_toward_large_room() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    world.open(bob, LOBBY, Mode::Join);
+    let (request, room) = (world.request(), LOBBY.into());
+    world.ask(bob, Request::from(Close { request, room, mode: CloseMode::Keep }));
+    let told =
+        [199, 200].map(|others| told_after(&mut world, ann, |world| come_elsewhere(world, others)));
+    assert_eq!(told, [1, 5]);
+}
+
+#[test]
+fn unrelated_attach_does_not_delay_large_room_update() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let ann = watch(&mut world, "ann");
+    told_after(&mut world, ann, |world| come_elsewhere(world, 300));
+    world.pass_ms(5000);
+    let (bob, _) = world.guest("bob");
+    world.pass_ms(1000);
+    let told = told_after(&mut world, ann, |world| {
+        world.open(bob, LOBBY, Mode::Watch);
+    });
+    assert_eq!(told, 1);
+}
+
+#[test]
+fn room_with_many_subscribers_updates_at_most_every_five_seconds() {
+    let told = [200, 201].map(|watchers| {
+        let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
+        let (ann, welcome) = world.guest("ann");
+        let others = (1..watchers).map(|_| world.again(&welcome, Vec::new()));
+        let ids: Vec<SessionId> = others.collect();
+        for id in ids.into_iter().chain([ann]) {
+            world.open(id, LOBBY, Mode::Watch);
+            ask(&mut world, id, &WatchMembers { room: lobby() });
+        }
+        ["bob", "cid"].map(|nick| {
+            told_after(&mut world, ann, |world| {
+                let (id, _) = world.guest(nick);
+                world.open(id, LOBBY, Mode::Watch);
+            })
+        })
+    });
+    assert_eq!(told, [[1, 1], [1, 5]]);
+}
+
+#[test]
+fn subscribers_receive_only_what_changed() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let told = |world: &mut World| {
+        world.pass_ms(1000);
+        let items = world.take(ann);
+        let (pinned, is) = (facts::<PinCount>(&items), facts::<RoomDetails>(&items));
+        [people(&items).len(), pinned.len(), is.len()]
+    };
+    world.open(bob, LOBBY, Mode::Join);
+    assert_eq!(told(&mut world), [1, 0, 0]);
+    let writers = Some(Writers::Members);
+    ask(&mut world, ann, &SetRoom { room: lobby(), door: None, listing: None, writers });
+    assert_eq!(told(&mut world), [0, 0, 1]);
+}
+
+#[test]
+fn subscribers_see_new_moderator() {
+    let mut world = with_disk(Limits::default(), 1);
+    let ann = watch(&mut world, "ann");
+    for nick in ["bob", "cid"] {
+        let (id, _) = world.guest(nick);
+        world.open(id, LOBBY, Mode::Join);
+    }
+    world.pass_ms(1000);
+    assert_eq!(people(&world.take(ann)), ["ann, bob, cid"]);
+    let (request, room, nick) = (world.request(), LOBBY.into(), "cid".into());
+    world.ask(ann, Request::from(Role { request, room, nick, rank: Rank::Op }));
+    world.pass_ms(1000);
+    assert_eq!(people(&world.take(ann)), ["ann, cid, bob"]);
+}
+
+/// Ann on two devices, and bob, all following their accounts and up to date.
+fn followers(world: &mut World) -> [SessionId; 3] {
+    let (ann, welcome) = world.guest("ann");
+    let ids = [ann, world.again(&welcome, Vec::new()), world.guest("bob").0];
+    for id in ids {
+        world.take(id);
+        ask(world, id, &FollowAccount {});
+    }
+    world.pass_ms(2000);
+    for id in ids {
+        world.take(id);
+    }
+    ids
+}
+
+#[test]
+fn mute_applies_to_all_devices_of_one_account() {
+    let mut world = with_disk(Limits::default(), 1);
+    let [ann, other, bob] = followers(&mut world);
+    let mut set = |to: Switch| {
+        ask(&mut world, ann, &ChangeSetting { what: Setting::Muted(lobby()), to });
+        world.pass_ms(1000);
+        assert_eq!(facts::<Settings>(&world.take(bob)), []);
+        facts::<Settings>(&world.take(other))
+    };
+    assert_eq!(set(Switch::On), [Settings { settings: vec![Setting::Muted(lobby())] }]);
+    assert_eq!(set(Switch::On), [], "no news");
+    assert_eq!(set(Switch::Off), [Settings::default()]);
+}
+
+#[test]
+fn settings_are_bounded_and_words_are_validated() {
+    let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
+    let (ann, _) = world.guest("ann");
+    let mut set = |word: String| {
+        let told =
+            ask(&mut world, ann, &ChangeSetting { what: Setting::Word(word), to: Switch::On });
+        let refused = |item: &Arc<Item>| match &**item {
+            Item::Refused(Refused { reason, .. }) => Some(reason.clone()),
+            _ => None,
+        };
+        told.iter().find_map(refused)
+    };
+    let unseen = "a highlight word can't be empty or contain control characters";
+    assert_eq!(["", "a\nb"].map(|word| set(word.into()).unwrap()), [unseen; 2]);
+    assert_eq!(set("x".repeat(101)).unwrap(), "the word is 101 bytes long; the limit is 100");
+    assert!((0..SETTINGS_MAX).all(|n| set(n.to_string()).is_none()));
+    let full = "you have reached the limit of 1000 active settings; remove one first";
+    assert_eq!(set("one more".into()).unwrap(), full);
+    assert_eq!(set("7".into()), None, "that one is made");
+}
+
+#[test]
+fn subscriber_is_notified_of_pin() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    world.open(bob, LOBBY, Mode::Watch);
+    let pinned = |items: &[Arc<Item>]| -> Vec<u16> {
+        facts::<PinCount>(items).iter().map(|told| told.lines).collect()
+    };
+    assert_eq!(pinned(&ask(&mut world, bob, &WatchMembers { room: lobby() })), [0]);
+    world.say(ann, room(LOBBY), 1, "tea is at four");
+    let line = Mid::at(world.now.wall_ms, 1);
+    let author = world.replica.rooms().account("ann").unwrap();
+    // Bob's arrival has been sent by then, so only the pin triggers the next update.
+    world.pass_ms(1000);
+    ask(&mut world, ann, &Pin { room: lobby(), author, line, place: Place::Up });
+    world.pass_ms(1000);
+    assert_eq!(pinned(&world.take(bob)), [1]);
+}
+
+/// Which servers are up, in each update received.
+fn up(items: &[Arc<Item>]) -> Vec<Vec<bool>> {
+    let all =
+        |told: &ServersUpdate| told.servers.iter().map(|server| server.is_up).collect::<Vec<_>>();
+    facts::<ServersUpdate>(items).iter().map(all).collect()
+}
+
+#[test]
+fn follower_receives_server_list() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, _) = world.guest("ann");
+    assert_eq!(up(&ask(&mut world, ann, &FollowAccount {})), [[true, true]]);
+}
+
+#[test]
+fn follower_is_notified_of_server_failure() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let [ann, ..] = followers(&mut world);
+    world.input(Input::LinkDown(LinkId(2)));
+    world.pass_ms(1000);
+    assert_eq!(up(&world.take(ann)), [[true, false]]);
+}
+
+#[test]
+fn attach_sends_tcp_addresses_to_capable_clients() {
+    let [mut one, mut two] = linked();
+    pass_on(&mut one, &mut two, LinkId(1));
+    let mut told = |minor| {
+        let id = two.attach(Attach { minor, ..guest("ann") });
+        facts::<TcpAddresses>(&two.take(id))
+    };
+    let servers = ["s1", "s2"].map(|name| (format!("{name}:1"), vec![format!("{name}:8443")]));
+    assert_eq!(told(FEATURES_SINCE), [TcpAddresses { servers: servers.into() }]);
+    assert_eq!(told(FEATURES_SINCE - 1), []);
+}

@@ -1,0 +1,327 @@
+//! Messages of a private room that arrive before the removal of one of its members.
+
+use std::sync::Arc;
+
+use crate::chat::accounts;
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::{History, Open, admin::suspend, moderation::admit, moderation::ban};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::Input;
+use crate::types::event::{Besides, Body, CHAIN_START, Change, Direct, Event, Join, Merge, Msg};
+use crate::types::id::{
+    AccountId, EventId, LinkId, Log, Mid, Origin, RequestId, RoomId, SessionId,
+};
+use crate::types::time::Hlc;
+use crate::wire::frame::{Events, Frame, Have, Haves};
+use crate::wire::session::{Level, Mode, Request, Send, Welcome};
+
+const NOTHING: [&str; 0] = [];
+
+fn tea() -> RoomId {
+    RoomId::public("tea")
+}
+
+/// Another server, whose events arrive when the test delivers them.
+pub(crate) struct RemoteWriter {
+    log: Log,
+    seq: u64,
+    chain: u64,
+}
+
+impl RemoteWriter {
+    pub(crate) const fn new(n: u128) -> Self {
+        Self { log: Log::of(Origin::at(WALL_MS, n)), seq: 0, chain: CHAIN_START }
+    }
+
+    pub(crate) const fn last(&self) -> EventId {
+        EventId { log: self.log, seq: self.seq }
+    }
+
+    /// The claim of a server that has this whole log on disk.
+    pub(crate) const fn have(&self) -> Have {
+        Have { log: self.log, upto: self.seq, chain: self.chain }
+    }
+
+    pub(crate) fn writes(&mut self, what: (u16, Vec<u8>)) -> Frame {
+        self.writes_in(tea(), what)
+    }
+
+    fn writes_in(&mut self, room: RoomId, what: (u16, Vec<u8>)) -> Frame {
+        self.writes_as(AccountId::new(5), room, what)
+    }
+
+    fn writes_as(&mut self, actor: AccountId, room: RoomId, (kind, body): (u16, Vec<u8>)) -> Frame {
+        self.seq += 1;
+        let ms = WALL_MS + 1000 + self.seq;
+        let (hlc, mid) = (Hlc::at_ms(ms), Mid::at(ms, 1));
+        let event = Event { seq: self.seq, hlc, wall_ms: ms, room, actor, mid, kind, body };
+        self.chain = event.chain(self.chain);
+        let (log, base, chain) = (self.log, self.seq, self.chain);
+        Frame::Events(Events { log, base, hops: 0, events: vec![Arc::new(event)], chain })
+    }
+
+    fn changes(
+        &mut self,
+        (feature, room): (u16, RoomId),
+        account: AccountId,
+        value: Vec<u8>,
+    ) -> Frame {
+        let (nick, about) = ("cid".into(), account.bits());
+        let change = Change { nick, feature, about, merge: Merge::Last, value };
+        self.writes_in(room, (Change::KIND, change.encode()))
+    }
+
+    pub(crate) fn bans(&mut self, account: AccountId) -> Frame {
+        let value = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
+        self.changes((ban::FEATURE_ID, tea()), account, value)
+    }
+
+    pub(crate) fn suspends(&mut self, account: AccountId) -> Frame {
+        let value = postcard::to_allocvec(&(suspend::Term::ForGood, "spam")).unwrap();
+        self.changes((suspend::FEATURE_ID, RoomId::cluster()), account, value)
+    }
+
+    fn lets_in(&mut self, account: AccountId) -> Frame {
+        self.changes((admit::FEATURE_ID, tea()), account, Vec::new())
+    }
+
+    pub(crate) fn says(&mut self, text: &str, access: Vec<EventId>) -> Frame {
+        let body = Body::Msg(Msg { nick: "zoe".into(), text: text.into() });
+        let besides = Besides { access, ..Besides::default() };
+        self.writes((body.kind(), [body.encode(), besides.encode()].concat()))
+    }
+}
+
+/// s1 of three linked servers, with ann and bob in a private room.
+pub(crate) fn closed() -> (World, [(SessionId, Welcome); 2]) {
+    let mut world = with_disk(Limits::default(), 3);
+    [2, 3].into_iter().for_each(|n| world.link(n));
+    let people = ["ann", "bob"].map(|nick| world.guest(nick));
+    people.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
+    let set = SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None };
+    world.asks(people[0].0, |n| asked(n, &set));
+    people.iter().for_each(|(id, _)| drop(world.take(*id)));
+    (world, people)
+}
+
+#[test]
+fn message_sent_after_ban_is_shown_after_it() {
+    let (mut world, [(ann, _), (bob, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let ban = three.bans(of_bob.account);
+    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.says("at last", Vec::new())));
+    assert_eq!([ann, bob].map(|id| world.heard(id)), [NOTHING; 2]);
+    world.input(Input::Frame(LinkId(3), ban));
+    assert_eq!(world.heard(bob), ["out of tea: cid, spam"]);
+    assert_eq!(world.heard(ann), ["zoe: he is gone", "zoe: at last"]);
+}
+
+#[test]
+fn suspension_applies_before_later_message_is_shown() {
+    let (mut world, [(ann, _), (bob, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let suspension = three.suspends(of_bob.account);
+    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    assert_eq!([ann, bob].map(|id| world.heard(id)), [NOTHING; 2]);
+    world.input(Input::Frame(LinkId(3), suspension));
+    assert_eq!(world.heard(bob), ["Forbidden: your account is suspended: spam"]);
+    assert_eq!(world.heard(ann), ["zoe: he is gone"]);
+}
+
+#[test]
+fn join_on_server_unaware_of_privacy_is_applied_and_announced() {
+    let (mut world, [(ann, _), _]) = closed();
+    let join = Body::Join(Join { nick: "eve".into() });
+    let joins = RemoteWriter::new(2).writes((join.kind(), join.encode()));
+    world.input(Input::Frame(LinkId(2), joins));
+    assert_eq!(world.heard(ann), ["eve joins"]);
+    assert!(world.replica.rooms().is_member(tea(), AccountId::new(5)));
+}
+
+#[test]
+fn ban_and_message_in_one_batch_apply_in_that_order() {
+    let (mut world, [(ann, _), (bob, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let ban = three.bans(of_bob.account);
+    world.fsync = Fsync::Manual;
+    // The others queue up behind this write.
+    world.say(ann, room("lobby"), 1, "wait");
+    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(3), ban));
+    world.persist_all();
+    assert_eq!(world.heard(bob), ["out of tea: cid, spam"]);
+    assert_eq!(world.heard(ann).last().map(String::as_str), Some("zoe: he is gone"));
+}
+
+#[test]
+fn user_removed_during_read_gets_no_page() {
+    let (mut world, [_, (bob, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let ban = three.bans(of_bob.account);
+    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    let disk = world.disk.take().unwrap();
+    let (request, of) = (world.request(), room("tea"));
+    world.ask(bob, Request::from(History { request, of, before: None, limit: 9 }));
+    world.input(Input::Frame(LinkId(3), ban));
+    let rows = disk.read(&world.reads[0].1);
+    world.read_done(rows);
+    let refused =
+        format!("#{} Kicked: a moderator banned you from the room permanently (spam)", request.0);
+    assert_eq!(world.heard(bob), ["out of tea: cid, spam".to_string(), refused]);
+}
+
+#[test]
+fn stale_admission_reveals_nothing_to_banned_user() {
+    let (mut world, [_, (bob, of_bob)]) = closed();
+    world.asks(bob, |n| asked(n, &FollowAccount {}));
+    let mut three = RemoteWriter::new(3);
+    let mut is_told_of_the_room = |news: Frame| {
+        world.input(Input::Frame(LinkId(3), news));
+        world.heard(bob).iter().any(|told| told == "fact 9")
+    };
+    assert!(is_told_of_the_room(three.lets_in(of_bob.account)));
+    assert!(!is_told_of_the_room(three.bans(of_bob.account)));
+    assert!(!is_told_of_the_room(three.lets_in(of_bob.account)));
+}
+
+#[test]
+fn message_read_from_disk_after_restart_is_still_withheld() {
+    let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let ban = three.bans(of_bob.account);
+    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    let mut again = restarted(&world);
+    let ids = [of_ann, of_bob].map(|welcome| again.again(&welcome, Vec::new()));
+    for id in ids {
+        again.take(id);
+        let open =
+            |n| Open { request: RequestId(n), room: "tea".into(), last: 9, mode: Mode::Watch };
+        let told = again.asks(id, |n| Request::from(open(n))).concat();
+        assert!(told.contains("open tea: , not complete"), "{told}");
+    }
+    again.input(Input::Frame(LinkId(3), ban));
+    let heard = ids.map(|id| again.heard(id).concat());
+    assert!(heard[0].contains("zoe: he is gone"), "{heard:?}");
+    assert!(!heard[1].contains("zoe: he is gone"), "{heard:?}");
+}
+
+#[test]
+fn message_with_lost_dependency_is_eventually_shown() {
+    let (mut world, [(ann, _), _]) = closed();
+    let lost = RemoteWriter { seq: 7, ..RemoteWriter::new(9) };
+    world.input(Input::Frame(LinkId(2), RemoteWriter::new(2).says("hello", vec![lost.last()])));
+    let mut heard = Vec::new();
+    for _ in 0..15 {
+        world.pass_ms(1000);
+        for n in [2, 3] {
+            world.input(Input::Frame(LinkId(n), Frame::Have(Haves { haves: Vec::new() })));
+        }
+        heard.push(world.heard(ann).iter().any(|told| told.ends_with("zoe: hello")));
+    }
+    assert!(!heard[..9].contains(&true), "{heard:?}");
+    assert!(heard.contains(&true), "{heard:?}");
+}
+
+#[test]
+fn private_message_names_last_removal_and_replicates_with_it() {
+    let (mut world, [(ann, _), (_, of_bob)]) = closed();
+    let mut three = RemoteWriter::new(3);
+    let ban = three.bans(of_bob.account);
+    world.input(Input::Frame(LinkId(3), ban));
+    world.take(ann);
+    let (request, to, mid) = (world.request(), room("tea"), Mid::at(world.now.wall_ms, 1));
+    let (text, level) = ("he is gone".into(), Level::Replicated);
+    world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
+    let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    assert_eq!(line.besides().access, [three.last()]);
+    world.has(2, 0);
+    assert!(!world.heard(ann).concat().contains("replicated"), "the ban is on one disk");
+    let have = Have { log: three.log, upto: 1, chain: three.chain };
+    world.input(Input::Frame(LinkId(3), Frame::Have(Haves { haves: vec![have] })));
+    assert!(world.heard(ann).concat().contains("replicated on 2"));
+}
+
+#[test]
+fn withheld_moved_message_is_shown_as_moved() {
+    let (mut world, [(ann, _), (_, of_bob)]) = closed();
+    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    world.input(Input::Frame(LinkId(3), three.says("hello", Vec::new())));
+    assert_eq!(world.heard(ann), ["zoe: hello"]);
+    let ban = three.bans(of_bob.account);
+    // The same message, which server 2 accepted earlier.
+    world.input(Input::Frame(LinkId(2), two.says("hello", vec![three.last()])));
+    assert_eq!(world.heard(ann), NOTHING);
+    world.input(Input::Frame(LinkId(3), ban));
+    assert_eq!(world.heard(ann), ["moved zoe: hello"]);
+}
+
+/// An account's password is set on another server.
+fn sets_password(three: &mut RemoteWriter, account: AccountId) -> Frame {
+    let value = postcard::to_allocvec(&(Mid::new(9), "hash")).unwrap();
+    let (nick, feature) = ("ann".into(), accounts::ACCOUNT);
+    let change = Change { nick, feature, about: accounts::PASSWORD, merge: Merge::Last, value };
+    three.writes_as(account, RoomId::own(account), (Change::KIND, change.encode()))
+}
+
+/// A direct message from an account on another server.
+fn sends_direct(two: &mut RemoteWriter, to: AccountId, access: Vec<EventId>) -> Frame {
+    let (nick, to_nick, text) = ("zoe".into(), "you".into(), "secret".into());
+    let body = Body::Direct(Direct { nick, to, to_nick, text });
+    let bytes = [body.encode(), Besides { access, ..Besides::default() }.encode()].concat();
+    two.writes_in(RoomId::direct(AccountId::new(5), to), (body.kind(), bytes))
+}
+
+fn restarted(world: &World) -> World {
+    let disk = world.disk.clone().unwrap();
+    let mut again = world_of(Limits::default(), 3, &disk.load());
+    (again.disk, again.now) = (Some(disk), world.now);
+    [2, 3].into_iter().for_each(|n| again.link(n));
+    again
+}
+
+#[test]
+fn a_revoked_token_is_not_shown_a_later_direct_message_even_after_a_restart() {
+    for restarts in [false, true] {
+        let (mut world, [(mut ann, of_ann), (mut bob, of_bob)]) = closed();
+        let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+        let password = sets_password(&mut three, of_ann.account);
+        for to in [of_ann.account, of_bob.account] {
+            world.input(Input::Frame(LinkId(2), sends_direct(&mut two, to, vec![three.last()])));
+        }
+        if restarts {
+            world = restarted(&world);
+            [ann, bob] = [&of_ann, &of_bob].map(|welcome| world.again(welcome, Vec::new()));
+        }
+        let early = [ann, bob].map(|id| world.heard(id).concat());
+        assert!(!early.concat().contains("secret"), "{early:?}");
+        world.input(Input::Frame(LinkId(3), password));
+        let revoked = world.heard(ann).concat();
+        assert!(revoked.starts_with("BadToken") && !revoked.contains("secret"), "{revoked}");
+        assert_eq!(world.heard(bob), ["zoe to you: secret"], "it was only delayed");
+    }
+}
+
+#[test]
+fn private_messages_name_a_revocation_until_every_server_has_it() {
+    let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
+    let mut three = RemoteWriter::new(3);
+    world.input(Input::Frame(LinkId(3), sets_password(&mut three, of_ann.account)));
+    for mut world in [restarted(&world), world] {
+        let bob = world.again(&of_bob, Vec::new());
+        let named = |world: &mut World, mid: u128| {
+            [room("tea"), account(of_ann.account), room("lobby")].map(|to| {
+                world.say(bob, to, mid, "hello");
+                let sent = world.written.iter().rfind(|event| event.identity().is_some());
+                sent.unwrap().besides().access.contains(&three.last())
+            })
+        };
+        assert_eq!(named(&mut world, 1), [true, true, false]);
+        for n in [2, 3] {
+            world.input(Input::Frame(LinkId(n), Frame::Have(Haves { haves: vec![three.have()] })));
+        }
+        assert_eq!(named(&mut world, 2), [false; 3]);
+    }
+}

@@ -1,0 +1,8 @@
+//! Tests of sending messages, history, pins and read markers.
+
+pub(crate) mod long_term_reads;
+pub(crate) mod pages;
+pub(crate) mod pins;
+pub(crate) mod read_markers;
+pub(crate) mod send;
+pub(crate) mod unattended;

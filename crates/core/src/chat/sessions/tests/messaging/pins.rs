@@ -1,0 +1,195 @@
+//! Pinned messages, checked by the responses to requests.
+
+use crate::chat::features::Role;
+use crate::chat::features::timeline::pins::{
+    FEATURE_ID, ListPins, PINS_MAX, PINS_STORED_MAX, Pin, Place,
+};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::store::register::{Register, RegisterKey};
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::Key;
+use crate::wire::session::{Asked, Level, Mode, Request, Send};
+
+const LOBBY: &str = "lobby";
+/// The time of the messages, by their sender's clock.
+const SAID_MS: u64 = WALL_MS;
+
+fn pin(author: AccountId, line: u128, place: Place) -> impl FnOnce(u64) -> Request {
+    let pin = Pin { room: RoomId::public(LOBBY), author, line: Mid::at(SAID_MS, line), place };
+    move |n| asked(n, &pin)
+}
+
+fn pins() -> impl FnOnce(u64) -> Request {
+    |n| asked(n, &ListPins { room: RoomId::public(LOBBY) })
+}
+
+/// The first item received other than a token.
+fn answer(told: &[String]) -> Option<&str> {
+    told.iter().map(String::as_str).find(|line| *line != "token")
+}
+
+/// Ann founded the lobby and sent some messages, and bob joined it.
+fn lobby(lines: u128) -> (World, (SessionId, AccountId), SessionId) {
+    lobby_with(Limits::default(), lines)
+}
+
+fn lobby_with(limits: Limits, lines: u128) -> (World, (SessionId, AccountId), SessionId) {
+    let mut world = with_disk(limits, 1);
+    let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    world.open(ann, LOBBY, Mode::Join);
+    for n in 1..=lines {
+        let (request, mid) = (world.request(), Mid::at(SAID_MS, n));
+        let (to, text, level) = (room(LOBBY), format!("line {n}"), Level::Stored);
+        world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
+    }
+    world.open(bob, LOBBY, Mode::Join);
+    world.take(ann);
+    (world, (ann, welcome.account), bob)
+}
+
+#[test]
+fn pinned_message_is_listed_until_unpinned() {
+    let (mut world, (ann, author), bob) = lobby(3);
+    assert_eq!(answer(&world.asks(ann, pin(author, 2, Place::Up))), Some("#6 done"));
+    assert_eq!(answer(&world.asks(bob, pins())), Some("#7 page ann: line 2"));
+    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Up))), Some("#8 done"));
+    assert_eq!(answer(&world.asks(bob, pins())), Some("#9 page ann: line 1 | ann: line 2"));
+    assert_eq!(answer(&world.asks(ann, pin(author, 2, Place::Down))), Some("#10 done"));
+    assert_eq!(answer(&world.asks(bob, pins())), Some("#11 page ann: line 1"));
+}
+
+#[test]
+fn pinning_again_writes_nothing() {
+    let (mut world, (ann, author), _) = lobby(1);
+    world.asks(ann, pin(author, 1, Place::Up));
+    let written = world.written.len();
+    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Up))), Some("#5 done"));
+    assert_eq!(world.written.len(), written);
+}
+
+#[test]
+fn missing_message_cannot_be_pinned() {
+    let (mut world, (ann, author), _) = lobby(1);
+    let written = world.written.len();
+    let why = "Unknown: that message is not in lobby, or has expired; pin one from its history";
+    let refused = [(author, 2), (AccountId::new(77), 1)]
+        .map(|(author, line)| world.asks(ann, pin(author, line, Place::Up)).join(""));
+    assert_eq!(refused, [format!("#4 {why}"), format!("#5 {why}")]);
+    assert_eq!(world.written.len(), written);
+}
+
+#[test]
+fn pin_with_wrong_author_can_be_unpinned() {
+    let (mut world, (ann, author), _) = lobby(1);
+    let (room, line) = (RoomId::public(LOBBY), Mid::at(SAID_MS, 1).bits());
+    // As written by an older server, which does not look up the message.
+    let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
+    let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
+    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(FEATURE_ID, room, line), up);
+    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Down))), Some("#4 done"));
+    let (value, _) = world.replica.rooms().feature(FEATURE_ID, room, line).unwrap();
+    let down: (AccountId, Place) = postcard::from_bytes(value).unwrap();
+    assert_eq!(down, (author, Place::Down));
+}
+
+#[test]
+fn same_change_from_two_devices_during_lookup_is_written_once() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (ann, welcome) = world.guest("ann");
+    world.open(ann, LOBBY, Mode::Join);
+    world.say(ann, room(LOBBY), 1, "tea");
+    let other = world.again(&welcome, Vec::new());
+    let written = world.written.len();
+    let disk = world.disk.take();
+    for id in [ann, other] {
+        world.ask(id, pin(welcome.account, 1, Place::Up)(50));
+        world.take(id);
+    }
+    assert_eq!(world.reads.len(), 2, "both look for the line");
+    world.disk = disk;
+    world.run_until_idle();
+    let told = [ann, other].map(|id| world.heard(id).iter().any(|told| told == "#50 done"));
+    assert_eq!((told, world.written.len()), ([true; 2], written + 1));
+}
+
+#[test]
+fn retried_pin_undoes_nothing() {
+    let (mut world, (ann, author), bob) = lobby(1);
+    let op =
+        Role { request: world.request(), room: LOBBY.into(), nick: "bob".into(), rank: Rank::Op };
+    world.ask(ann, Request::from(op));
+    let Request::Feature(up) = pin(author, 1, Place::Up)(50) else { panic!() };
+    world.ask(ann, Request::Feature(up.clone()));
+    world.asks(bob, pin(author, 1, Place::Down));
+    world.take(ann);
+    world.ask(ann, Request::Feature(Asked { request: RequestId(60), ..up }));
+    assert_eq!(world.heard(ann), ["#60 done"]);
+    world.take(bob);
+    assert_eq!(answer(&world.asks(bob, pins())), Some("#6 page "), "it stays down");
+}
+
+#[test]
+fn only_moderators_pin_and_pins_are_bounded() {
+    let (mut world, (ann, author), bob) = lobby(PINS_MAX as u128);
+    let refused = world.asks(bob, pin(author, 1, Place::Up));
+    assert_eq!(refused, ["#28 Forbidden: only moderators of lobby can do that"]);
+    for line in 1..=PINS_MAX {
+        world.asks(ann, pin(author, line as u128, Place::Up));
+        world.pass_ms(100);
+    }
+    let refused = world.asks(ann, pin(author, 99, Place::Up)).join("");
+    assert!(
+        refused.ends_with("lobby has reached the limit of 25 pins; unpin a message first"),
+        "{refused}"
+    );
+    world.pass_ms(1000);
+    let again = world.asks(ann, pin(author, 1, Place::Up));
+    assert!(again.iter().any(|told| told.ends_with("done")), "it is up already: {again:?}");
+}
+
+#[test]
+fn stored_pins_per_room_are_bounded() {
+    let (mut world, (ann, author), _) = lobby(2);
+    let value = postcard::to_allocvec(&(author, Place::Down)).unwrap();
+    let down = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
+    for line in 1..PINS_STORED_MAX {
+        let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), line as u128);
+        world.replica.chat.rooms.write_for_tests(name, down.clone());
+    }
+    let told = world.asks(ann, pin(author, 1, Place::Up));
+    assert!(told.iter().any(|told| told.ends_with("done")), "{told:?}");
+    let refused = world.asks(ann, pin(author, 2, Place::Up)).join("");
+    let why = "lobby has reached the limit of 1000 messages ever pinned; you can still pin one of those again";
+    assert!(refused.ends_with(why), "{refused}");
+    let again = world.asks(ann, pin(author, 1, Place::Down));
+    assert!(again.iter().any(|told| told.ends_with("done")), "{again:?}");
+}
+
+#[test]
+fn listing_pins_costs_all_stored_entries() {
+    // Ten entries a second, plus one of slack.
+    let limits = Limits { list_rate: 10, ..Limits::default() };
+    let (mut world, (ann, author), bob) = lobby_with(limits, 4);
+    for line in 1..=4 {
+        world.asks(ann, pin(author, line, Place::Up));
+        world.asks(ann, pin(author, line, Place::Down));
+    }
+    let mut told = || world.asks(bob, pins()).join("");
+    let told = [told(), told(), told()];
+    assert!(told[..2].iter().all(|told| told.contains("page")), "{told:?}");
+    assert!(told[2].contains("too many list requests"), "{told:?}");
+}
+
+#[test]
+fn unknown_request_is_refused_and_session_continues() {
+    let (mut world, (ann, _), _) = lobby(0);
+    let newer = |n| {
+        let (request, mid) = (RequestId(n), Mid::at(WALL_MS, n.into()));
+        Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
+    };
+    let refused = world.asks(ann, newer).join("");
+    assert!(refused.contains("this server does not support that request"), "{refused}");
+    assert_eq!(world.asks(ann, pins()), ["#4 page "]);
+}

@@ -1,0 +1,92 @@
+//! The cost and validated text fields of every request. Requests are listed by their numbers in
+//! `features!`; add a new one to the matching list.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::members::away::SetAway;
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{FeatureHandler, ListRooms, Mark, feature};
+use crate::chat::sessions::tests::room::leaks::all_tries;
+use crate::chat::sessions::tests::world::asked;
+use crate::types::id::{RequestId, RoomId};
+use crate::wire::session::Request;
+
+/// Groups the request numbers by a property.
+fn by<T: Ord>(
+    asks: &[Request],
+    what: impl Fn(&dyn FeatureHandler) -> T,
+) -> BTreeMap<T, BTreeSet<u16>> {
+    let mut by: BTreeMap<T, BTreeSet<u16>> = BTreeMap::new();
+    for request in asks {
+        if let (Request::Feature(asked), Some(ask)) = (request, feature(request)) {
+            by.entry(what(&*ask)).or_default().insert(asked.number);
+        }
+    }
+    by
+}
+
+#[test]
+fn requests_cost_a_lookup_a_page_or_each_write() {
+    let costs = by(&all_tries(), |ask| ask.cost());
+    let changes = [
+        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
+    ];
+    let expected = [
+        (1, BTreeSet::from([26, 27, 33, 43, 102])),
+        (5, BTreeSet::from([109])),
+        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 105, 106, 108])),
+        (20, BTreeSet::from(changes)),
+        (40, BTreeSet::from([7, 10, 15])),
+        (80, BTreeSet::from([13, 22, 41])),
+    ];
+    assert_eq!(costs, BTreeMap::from(expected));
+}
+
+#[test]
+fn long_responses_are_declared() {
+    let long = by(&all_tries(), |ask| ask.has_long_response());
+    assert_eq!(long[&true], BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 105, 106, 108]));
+}
+
+/// These two have no number, so the lists above leave them out.
+#[test]
+fn room_list_costs_two_pages_and_mark_half_a_page() {
+    let request = RequestId(1);
+    let (rooms, mark) = (ListRooms { request }, Mark { request, shown: Vec::new() });
+    assert!(rooms.has_long_response());
+    assert_eq!((rooms.cost(), mark.cost()), (20, 5));
+}
+
+#[test]
+fn every_text_field_has_a_length_limit() {
+    let (room, whom) = (RoomId::public("tea"), UserRef::Nick("ann".into()));
+    let mut asks = all_tries();
+    asks.push(asked(1, &SetAway { why: Some("tea".into()) }));
+    asks.push(asked(1, &AdmitUser { room, whom }));
+    asks.push(asked(1, &ChangeSetting { what: Setting::Word("tea".into()), to: Switch::On }));
+    let mut texts = by(&asks, |ask| {
+        let texts = ask.texts();
+        texts.iter().map(|text| text.what).collect::<Vec<_>>().join(", ")
+    });
+    texts.remove("");
+    let expected = [
+        ("link", BTreeSet::from([18, 20, 31])),
+        ("link, password, device name", BTreeSet::from([41])),
+        (
+            "name",
+            BTreeSet::from([8, 10, 12, 23, 26, 27, 32, 42, 101, 102, 105, 106, 107, 108, 109]),
+        ),
+        ("name, name", BTreeSet::from([22, 104])),
+        ("name, name, reason", BTreeSet::from([103])),
+        ("name, password, device name", BTreeSet::from([13, 14])),
+        ("name, reason", BTreeSet::from([7])),
+        ("password, password", BTreeSet::from([15])),
+        ("reason", BTreeSet::from([5, 21])),
+        ("topic, name", BTreeSet::from([102])),
+        ("word", BTreeSet::from([6])),
+    ];
+    let expected = expected.map(|(texts, asks)| (texts.to_string(), asks));
+    assert_eq!(texts, BTreeMap::from(expected));
+}

@@ -1,0 +1,163 @@
+//! The machine-readable reasons for refusals.
+
+use std::sync::Arc;
+
+use crate::chat::features::account::login::Login;
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::invite::UseInvitation;
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::quiet::SetReadOnly;
+use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::refusal_detail::RefusalDetail;
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{Close, Feature, Kick, Nick, Open, Tell, Topic, Who};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::{ClientSource, Input};
+use crate::types::id::{Mid, RequestId, RoomId, SessionId};
+use crate::types::secret::Secret;
+use crate::wire::session::{
+    Asked, Attach, CLIENT_MINOR, CloseMode, Code, Item, Level, Mode, Request, Send, Why,
+};
+
+/// The ID of every refused request here.
+const ASKED: RequestId = RequestId(999);
+
+/// Attaches a client of this minor version from this address.
+fn come(world: &mut World, minor: u16, (nick, address): (&str, u8)) -> SessionId {
+    let id = world.session();
+    let from = Some([10, 0, 0, address].into());
+    world.input(Input::ClientSource(id, ClientSource { from, ..ClientSource::default() }));
+    world.ask(id, Request::Attach(Attach { minor, ..guest(nick) }));
+    world.take(id);
+    id
+}
+
+fn does<F: Feature>(world: &mut World, id: SessionId, feature: &F) {
+    let request = world.request();
+    world.ask(id, asked(request.0, feature));
+    let told = world.take(id);
+    assert!(told.iter().any(|item| matches!(**item, Item::Done(_))), "{told:?}");
+}
+
+fn whom(nick: &str) -> UserRef {
+    UserRef::Nick(nick.into())
+}
+
+/// Ann has a room `tea`, where bob is read-only and eve is banned, and a room `den`, to which she
+/// admits bob. Eva has eve's address, and another session has not attached.
+fn people(minor: u16) -> (World, [SessionId; 5]) {
+    let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
+    let [ann, bob, eve] =
+        [("ann", 1), ("bob", 2), ("eve", 3)].map(|who| come(&mut world, minor, who));
+    for (id, room) in [(ann, "tea"), (bob, "tea"), (ann, "den")] {
+        world.open(id, room, Mode::Join);
+    }
+    let [tea, den] = ["tea", "den"].map(RoomId::public);
+    let (door, sentence) =
+        (Some(Door::Invited), BanAction::Banned { for_ms: 0, reason: "spam".into() });
+    does(&mut world, ann, &SetReadOnly { room: tea, whom: whom("bob"), to: Switch::On });
+    does(&mut world, ann, &Ban { room: tea, whom: whom("eve"), sentence });
+    does(&mut world, ann, &SetRoom { room: den, door, listing: None, writers: None });
+    does(&mut world, ann, &AdmitUser { room: den, whom: whom("bob") });
+    let eva = come(&mut world, minor, ("eva", 3));
+    let people = [ann, bob, eve, eva, world.session()];
+    people.into_iter().for_each(|id| drop(world.take(id)));
+    (world, people)
+}
+
+/// Each reason that is more specific than its code, with a session and request that trigger it.
+fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId, Request)> {
+    fn asks<F: Feature>(feature: &F) -> Request {
+        asked(ASKED.0, feature)
+    }
+    let (request, mid, tea) = (ASKED, Mid::at(WALL_MS, 999), RoomId::public("tea"));
+    let opens =
+        |room: &str, mode| Request::from(Open { request, room: room.into(), last: 0, mode });
+    let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: Vec::new() });
+    let leaves = Close { request, room: "soup".into(), mode: CloseMode::Leave };
+    let (to, text) = (room("tea"), "hello".into());
+    let says = Send { request, to, mid, text, level: Level::Stored };
+    let link = UseInvitation { secret: Secret::new("tea") };
+    let kicks = Kick { request, room: "tea".into(), nick: "ann".into(), reason: String::new() };
+    let (name, password, device) = ("ann".into(), Secret::new("wrong horse"), "phone".into());
+    vec![
+        (Why::UnknownRequest, ann, newer),
+        (Why::NoSuchRoom, ann, Topic { request, room: "soup".into(), text: None }.into()),
+        (Why::NoSuchPerson, ann, Who { request, room: "@cook".into() }.into()),
+        (Why::NotIn, ann, Request::from(leaves)),
+        (Why::JoinFirst, bob, opens("den", Mode::Watch)),
+        (Why::PersonNotIn, ann, asks(&TransferRoom { room: tea, to: whom("eve") })),
+        (Why::PersonIn, ann, asks(&AdmitUser { room: tea, whom: whom("bob") })),
+        (Why::CannotWrite, bob, Request::Send(says)),
+        (Why::ByInvitation, eve, opens("den", Mode::Join)),
+        (Why::Banned, eve, opens("tea", Mode::Join)),
+        (Why::AddressBanned, eva, opens("tea", Mode::Join)),
+        (Why::BadLink, eve, asks(&link)),
+        (Why::OpsOnly, bob, kicks.into()),
+        (Why::Full, ann, opens("soup", Mode::Join)),
+        (Why::NameTaken, eve, Nick { request, nick: "bob".into() }.into()),
+        (Why::WrongPassword, stranger, asks(&Login { name, password, device })),
+    ]
+}
+
+/// The detailed reason, if it came right before the refusal of the same request.
+fn why(told: &[Arc<Item>]) -> Option<Why> {
+    let [fact, refused] = told else { return None };
+    let Item::Fact(fact) = &**fact else { return None };
+    let RefusalDetail { request, why } = RefusalDetail::read(fact)?;
+    (refused_as(refused) == Some((request, Code::from(why)))).then_some(why)
+}
+
+fn refused_as(item: &Arc<Item>) -> Option<(RequestId, Code)> {
+    refused(std::slice::from_ref(item)).pop()
+}
+
+#[test]
+fn detailed_reason_precedes_refusal() {
+    let (mut world, people) = people(CLIENT_MINOR);
+    let mut listed = Vec::new();
+    for (expected, who, request) in table(people) {
+        world.ask(who, request);
+        let told = world.take(who);
+        assert_eq!(why(&told), Some(expected), "{told:?}");
+        listed.push(expected);
+    }
+    // Only a server that lacks events gives `NotHere`.
+    let is_earned = |why: &Why| why.is_finer() && *why != Why::NotHere;
+    let finer = Why::ALL.iter().copied().filter(is_earned);
+    assert_eq!(listed, finer.collect::<Vec<_>>(), "the table has each");
+}
+
+#[test]
+fn legacy_client_gets_only_closest_code() {
+    let (mut world, people) = people(0);
+    // It cannot log in.
+    let table = table(people).into_iter().filter(|(why, ..)| *why != Why::WrongPassword);
+    for (why, who, request) in table {
+        world.ask(who, request);
+        let told = world.take(who);
+        assert_eq!((told.len(), refused(&told)), (1, vec![(ASKED, Code::from(why))]), "{told:?}");
+    }
+}
+
+#[test]
+fn no_detail_is_sent_when_code_suffices() {
+    let (mut world, [ann, ..]) = people(CLIENT_MINOR);
+    world.ask(ann, Nick { request: ASKED, nick: String::new() }.into());
+    let told = world.take(ann);
+    assert_eq!((told.len(), refused(&told)), (1, vec![(ASKED, Code::Invalid)]), "{told:?}");
+}
+
+#[test]
+fn rejected_attach_gives_reason_to_capable_clients() {
+    for (minor, items) in [(0, 1), (CLIENT_MINOR, 2)] {
+        let mut world = with_disk(Limits { accounts: 0, ..Limits::default() }, 1);
+        let id = world.attach(Attach { minor, ..guest("ann") });
+        let told = world.take(id);
+        assert_eq!((told.len(), world.closed.last()), (items, Some(&id)), "{told:?}");
+        assert_eq!(why(&told), (items > 1).then_some(Why::Full));
+    }
+}

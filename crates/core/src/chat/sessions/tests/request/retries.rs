@@ -1,0 +1,425 @@
+//! Retried changes: no state is written twice, and later changes are not undone.
+
+use crate::chat::features::account::devices::{RevokeDevice, Whose};
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::invite::UseInvitation;
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::quiet::SetReadOnly;
+use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::naming::{MakeRoom, RenameRoom};
+use crate::chat::features::room::policy::{Door, Listing, RoomRules, SetRoom, Writers};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    Close, History, Keep, Kick, LegacyRequest, Nick, Open, Role, Topic, TopicLine,
+};
+use crate::chat::sessions::tests::admin::owner::owned;
+use crate::chat::sessions::tests::connect::accounts::{
+    PASSWORD, come_in, devices, log_in, registered,
+};
+use crate::chat::sessions::tests::delivery::follow::with_disk_of;
+use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
+use crate::chat::sessions::tests::room::invitations::invite;
+use crate::chat::sessions::tests::transcript::show;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::Input;
+use crate::kit::feature_request;
+use crate::store::Entry;
+use crate::store::register::Membership;
+use crate::types::event::{Body, Join, Rank, Retention, RoomCreate};
+use crate::types::id::{LinkId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::Hlc;
+use crate::wire::frame::{Events, Frame};
+use crate::wire::session::{Asked, CloseMode, Mode, Request, Welcome};
+
+/// Ann founded the room `tea` and bob joined it. Eve and dan did not.
+pub(crate) fn tea() -> (World, SessionId, SessionId) {
+    let mut world = with_disk(Limits::default(), 1);
+    let [ann, bob, ..] = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick).0);
+    [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
+    (world, ann, bob)
+}
+
+pub(crate) fn whom(nick: &str) -> UserRef {
+    UserRef::Nick(nick.into())
+}
+
+/// The changes that ann can make to her room, in order.
+fn changes() -> Vec<Request> {
+    let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
+    let (tea, bob) = (|| "tea".to_string(), || "bob".to_string());
+    let (text, keep) = (Some("milk".to_string()), Retention { age_ms: 0, messages: 50 });
+    let (door, listing, writers) =
+        (Some(Door::Invited), Some(Listing::Listed), Some(Writers::Members));
+    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    vec![
+        Topic { request, room: tea(), text }.with_mid(request, mid),
+        Role { request, room: tea(), nick: bob(), rank: Rank::Op }.with_mid(request, mid),
+        Keep { request, room: tea(), keep }.with_mid(request, mid),
+        feature_request(request, mid, &SetRoom { room, door, listing, writers }),
+        feature_request(request, mid, &SetReadOnly { room, whom: whom("bob"), to: Switch::On }),
+        feature_request(request, mid, &AdmitUser { room, whom: whom("eve") }),
+        feature_request(
+            request,
+            mid,
+            &ChangeSetting { what: Setting::Muted(room), to: Switch::On },
+        ),
+        feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence }),
+        Kick { request, room: tea(), nick: bob(), reason: String::new() }.with_mid(request, mid),
+        feature_request(request, mid, &RenameRoom { room, name: "cup".into() }),
+    ]
+}
+
+/// Sends a request with a new change ID, and returns how many events it writes.
+pub(crate) fn written(world: &mut World, id: SessionId, ask: &Request) -> usize {
+    let Request::Feature(ask) = ask else { panic!("{ask:?}") };
+    let (before, request) = (world.written.len(), world.request());
+    let mid = Mid::at(WALL_MS, request.0.into());
+    world.ask(id, Request::Feature(Asked { request, mid, ..ask.clone() }));
+    assert_eq!(refused(&world.take(id)), [], "{ask:?}");
+    world.written.len() - before
+}
+
+#[test]
+fn redundant_change_succeeds_without_writing() {
+    let (mut world, ann, _) = tea();
+    for ask in changes() {
+        let first = written(&mut world, ann, &ask);
+        let again = written(&mut world, ann, &ask);
+        assert!(first > 0 && again == 0, "{ask:?} writes {first}, and then {again}");
+    }
+}
+
+#[test]
+fn transfer_to_self_writes_nothing() {
+    let (mut world, ann, _) = tea();
+    let to_himself = TransferRoom { room: RoomId::public("tea"), to: whom("ann") };
+    let ask = feature_request(RequestId(0), Mid::default(), &to_himself);
+    assert_eq!(written(&mut world, ann, &ask), 0);
+}
+
+#[test]
+fn revoked_device_is_not_written_again() {
+    let (mut world, ann, _) = registered();
+    let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
+    come_in(&mut world, &phone);
+    let listed = devices(&mut world, ann);
+    let device = listed.iter().find(|device| device.whose == Whose::Other).unwrap().id;
+    let ask = feature_request(RequestId(0), Mid::default(), &RevokeDevice { device });
+    let [first, again] = [(); 2].map(|()| written(&mut world, ann, &ask));
+    assert!(first > 0 && again == 0, "it writes {first}, and then {again}");
+}
+
+/// Ann requests a change of this many events. Her server dies after another has received the first,
+/// and she retries there. Returns that server and the welcomes of ann and bob, who are in the room
+/// `tea`.
+fn again_after_a_part(
+    ask: impl FnOnce(RequestId, Mid) -> Request,
+    events: usize,
+) -> (World, [Welcome; 2]) {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let people = ["ann", "bob"].map(|nick| world.guest(nick));
+    people.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
+    let mut other = with_disk_of(2, &world);
+    let ask = ask(RequestId(50), Mid::at(WALL_MS, 50));
+    world.ask(people[0].0, ask.clone());
+    let log = Log::of(peer(1).origin);
+    let Entry { event, chain, .. } =
+        world.disk.unwrap().logs[&log].iter().nth_back(events - 1).unwrap().clone();
+    let part = Events { log, base: event.seq, hops: 0, events: vec![event], chain };
+    other.input(Input::Frame(LinkId(1), Frame::Events(part)));
+    let people = people.map(|(_, welcome)| welcome);
+    let ann = other.again(&people[0], Vec::new());
+    other.ask(ann, ask);
+    (other, people)
+}
+
+#[test]
+fn partly_replicated_change_is_completed_by_next_server() {
+    let (room, door) = (RoomId::public("tea"), Door::Invited);
+    let (listing, writers) = (Listing::Listed, Writers::Members);
+    let all = SetRoom { room, door: Some(door), listing: Some(listing), writers: Some(writers) };
+    let (world, _) = again_after_a_part(|request, mid| feature_request(request, mid, &all), 3);
+    assert_eq!(RoomRules::of(world.replica.rooms(), room), RoomRules { door, listing, writers });
+}
+
+#[test]
+fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
+    let room = RoomId::public("tea");
+    let to_bob = TransferRoom { room, to: whom("bob") };
+    let (mut world, people) =
+        again_after_a_part(|request, mid| feature_request(request, mid, &to_bob), 2);
+    let bob = world.again(&people[1], Vec::new());
+    let back = TransferRoom { room, to: whom("ann") };
+    world.ask(bob, feature_request(RequestId(51), Mid::at(WALL_MS, 51), &back));
+    assert_eq!(refused(&world.take(bob)), [], "it was his");
+    let ranks = people.map(|who| world.replica.rooms().rank(room, who.account));
+    assert_eq!(ranks, [Rank::Founder, Rank::Op]);
+}
+
+#[test]
+fn interrupted_ban_is_still_shown_to_room() {
+    let (room, by, reason) = (RoomId::public("tea"), "ann".to_string(), "spam".to_string());
+    let sentence = BanAction::Banned { for_ms: 0, reason: reason.clone() };
+    let ban = Ban { room, whom: whom("bob"), sentence };
+    let (world, [_, bob]) =
+        again_after_a_part(|request, mid| feature_request(request, mid, &ban), 2);
+    let membership = world.replica.rooms().membership(room, bob.account);
+    let membership = membership.map(|(_, membership)| membership);
+    assert_eq!(membership, Some(&Membership::Kicked { by, reason }));
+}
+
+#[test]
+fn interrupted_create_and_join_still_joins() {
+    let joins = |request, mid| {
+        let open = Open { request, room: "cup".into(), last: 0, mode: Mode::Join };
+        open.with_mid(request, mid)
+    };
+    let (world, [ann, _]) = again_after_a_part(joins, 2);
+    assert!(world.replica.rooms().is_member(RoomId::public("cup"), ann.account));
+}
+
+#[test]
+fn fake_retry_cannot_kick_user() {
+    let (mut world, ann, bob) = tea();
+    let (room, bob) = (RoomId::public("tea"), world.replica.chat.sessions.account(bob));
+    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    let ban = Ban { room, whom: whom("bob"), sentence };
+    written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &ban));
+    // Bob joined concurrently on another server.
+    let (join, about) = (Body::Join(Join { nick: "bob".into() }), (room, bob, Mid::new(1)));
+    world.replica.node.append(world.now, Hlc::default(), about, &join).unwrap();
+    world.run_until_idle();
+    let (zoe, mid) = (world.guest("zoe").0, Mid::at(WALL_MS, 60));
+    let topic = Topic { request: RequestId(60), room: "tea".into(), text: Some("milk".into()) };
+    world.ask(zoe, topic.with_mid(RequestId(60), mid));
+    let written = world.written.len();
+    world.ask(zoe, feature_request(RequestId(61), mid, &ban));
+    assert_eq!(world.written.len(), written);
+}
+
+#[test]
+fn repeated_ban_updates_reason() {
+    let (mut world, ann, bob) = tea();
+    for reason in ["spam", "rude"] {
+        let sentence = BanAction::Banned { for_ms: 0, reason: reason.into() };
+        let ban = Ban { room: RoomId::public("tea"), whom: whom("bob"), sentence };
+        written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &ban));
+    }
+    world.take(bob);
+    let told: String = world.open(bob, "tea", Mode::Join).iter().map(show).collect();
+    assert!(told.ends_with("Kicked: ann banned you from tea permanently (rude)"), "{told}");
+}
+
+#[test]
+fn retried_topic_or_nick_undoes_nothing() {
+    let (mut world, ann, bob) = tea();
+    let topic = |request: u64, text: &str, mid: u128| {
+        let (request, text) = (RequestId(request), Some(text.to_string()));
+        Topic { request, room: "tea".into(), text }.with_mid(request, Mid::at(WALL_MS, mid))
+    };
+    let nick = |request: u64| {
+        let request = RequestId(request);
+        Nick { request, nick: "anna".into() }.with_mid(request, Mid::at(WALL_MS, 90))
+    };
+    world.ask(ann, topic(91, "milk", 80));
+    world.ask(bob, topic(92, "soup", 81));
+    world.ask(ann, nick(93));
+    world.take(ann);
+    let written = world.written.len();
+    world.ask(ann, topic(94, "milk", 80));
+    world.ask(ann, nick(95));
+    let told: Vec<String> = world.heard(ann).into_iter().filter(|told| told != "token").collect();
+    assert_eq!(told, ["#94 topic of tea: soup", "#95 named anna"]);
+    assert_eq!(world.written.len(), written);
+}
+
+/// A request about the room `tea`, with a stable change ID if the client is a current one.
+fn again<A: LegacyRequest>(
+    is_named: bool,
+    ask: impl Fn(RequestId) -> A,
+) -> impl Fn(u64) -> Request {
+    move |n| {
+        let ask = ask(RequestId(n));
+        if is_named { ask.with_mid(RequestId(n), Mid::at(WALL_MS, 80)) } else { ask.into() }
+    }
+}
+
+fn joins(request: RequestId) -> Open {
+    Open { request, room: "tea".into(), last: 0, mode: Mode::Join }
+}
+
+fn leaves(request: RequestId) -> Close {
+    Close { request, room: "tea".into(), mode: CloseMode::Leave }
+}
+
+fn kicks(nick: &str) -> impl FnOnce(u64) -> Request {
+    let (room, nick, reason) = ("tea".into(), nick.to_string(), "spam".into());
+    move |n| Kick { request: RequestId(n), room, nick, reason }.into()
+}
+
+#[test]
+fn retried_join_does_not_undo_kick() {
+    for is_named in [true, false] {
+        let (mut world, ann, _) = tea();
+        let (zoe, welcome) = world.guest("zoe");
+        let joins = again(is_named, joins);
+        world.asks(zoe, &joins);
+        world.asks(ann, kicks("zoe"));
+        let zoe = world.again(&welcome, Vec::new());
+        world.take(zoe);
+        let told = world.asks(zoe, &joins).concat();
+        let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
+        assert_eq!((is_in, told.contains("ann removed you from tea")), (!is_named, is_named));
+    }
+}
+
+#[test]
+fn members_redundant_join_retry_does_not_undo_kick() {
+    let (mut world, ann, _) = tea();
+    let (zoe, welcome) = world.guest("zoe");
+    world.open(zoe, "tea", Mode::Join);
+    let joins = again(true, joins);
+    world.asks(zoe, &joins);
+    world.pass_ms(1);
+    world.asks(ann, kicks("zoe"));
+    let zoe = world.again(&welcome, Vec::new());
+    world.take(zoe);
+    let told = world.asks(zoe, &joins).concat();
+    assert!(told.contains("ann removed you from tea"), "{told}");
+    let told: String = world.open(zoe, "tea", Mode::Join).iter().map(show).collect();
+    assert!(told.contains("open tea"), "he asks anew: {told}");
+}
+
+#[test]
+fn retried_leave_does_not_undo_rejoin() {
+    for is_named in [true, false] {
+        let (mut world, ..) = tea();
+        let (zoe, welcome) = world.guest("zoe");
+        let leaves = again(is_named, leaves);
+        world.open(zoe, "tea", Mode::Join);
+        world.asks(zoe, &leaves);
+        let [phone, zoe] = [(); 2].map(|()| world.again(&welcome, Vec::new()));
+        world.open(phone, "tea", Mode::Join);
+        world.take(zoe);
+        let told = world.asks(zoe, &leaves).concat();
+        assert!(told.contains("done"), "{told}");
+        let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
+        assert_eq!(is_in, is_named);
+    }
+}
+
+#[test]
+fn retried_leave_still_closes_room() {
+    let (mut world, ann, _) = tea();
+    let (zoe, _) = world.guest("zoe");
+    let leaves = again(true, leaves);
+    world.open(zoe, "tea", Mode::Join);
+    world.asks(zoe, &leaves);
+    world.open(zoe, "tea", Mode::Watch);
+    world.asks(zoe, &leaves);
+    world.say(ann, room("tea"), 1, "hello");
+    assert_eq!(world.heard(zoe), [] as [&str; 0]);
+}
+
+#[test]
+fn change_retried_after_restart_is_applied_once() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let [(ann, welcome), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
+    [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
+    let topic = |text: &'static str, mid| {
+        move |n| {
+            let (request, text) = (RequestId(n), Some(text.to_string()));
+            Topic { request, room: "tea".into(), text }.with_mid(request, Mid::at(WALL_MS, mid))
+        }
+    };
+    world.asks(ann, topic("milk", 80));
+    world.asks(bob, topic("soup", 81));
+    let mut world = with_disk_of(2, &world);
+    let ann = world.again(&welcome, Vec::new());
+    world.take(ann);
+    let told = world.asks(ann, topic("milk", 80)).concat();
+    assert!(told.contains("topic of tea: soup") && world.written.is_empty(), "{told}");
+    let told = world.asks(ann, topic("cocoa", 82)).concat();
+    assert!(told.contains("topic of tea: cocoa"), "it is asked for the first time: {told}");
+}
+
+#[test]
+fn retried_creation_does_not_recreate_renamed_room() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (ann, welcome) = world.guest("ann");
+    let makes =
+        |n| feature_request(RequestId(n), Mid::at(WALL_MS, 80), &MakeRoom { name: "cup".into() });
+    world.asks(ann, makes);
+    let renames = RenameRoom { room: RoomId::public("cup"), name: "mug".into() };
+    assert!(written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &renames)) > 0);
+    let after_a_restart = with_disk_of(2, &world);
+    for mut world in [world, after_a_restart] {
+        let ann = world.again(&welcome, Vec::new());
+        world.take(ann);
+        let told = world.asks(ann, makes).concat();
+        assert!(told.contains("done") && world.replica.rooms().count() == 1, "{told}");
+    }
+}
+
+#[test]
+fn retried_creation_reports_earlier_creator() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, _) = world.guest("ann");
+    // The other server's first event is older than this.
+    world.pass_ms(1500);
+    let makes =
+        |n| feature_request(RequestId(n), Mid::at(WALL_MS, 80), &MakeRoom { name: "tea".into() });
+    assert!(world.asks(ann, makes).concat().contains("done"));
+    let earlier = Body::RoomCreate(RoomCreate { name: "tea".into() });
+    let earlier = RemoteWriter::new(2).writes((earlier.kind(), earlier.encode()));
+    world.input(Input::Frame(LinkId(2), earlier));
+    let told = world.asks(ann, makes).concat();
+    assert!(told.contains("a room named tea already exists"), "{told}");
+}
+
+#[test]
+fn read_request_is_answered_despite_reused_change_id() {
+    let (mut world, ann, _) = tea();
+    let mid = Mid::at(WALL_MS, 80);
+    let sets = |n| {
+        let (request, text) = (RequestId(n), Some("milk".to_string()));
+        Topic { request, room: "tea".into(), text }.with_mid(request, mid)
+    };
+    let reads = |n| {
+        let (request, of) = (RequestId(n), room("tea"));
+        History { request, of, before: None, limit: 1 }.with_mid(request, mid)
+    };
+    let who_set_it = TopicLine { room: RoomId::public("tea") };
+    world.asks(ann, sets);
+    let told = [
+        world.asks(ann, reads),
+        world.asks(ann, |n| feature_request(RequestId(n), mid, &who_set_it)),
+    ];
+    assert!(told.iter().all(|told| told.concat().contains("page")), "{told:?}");
+}
+
+#[test]
+fn kicked_user_cannot_return_by_original_link() {
+    let (mut world, (ann, _), _) = owned();
+    world.open(ann, "tea", Mode::Join);
+    let link = &UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 5) };
+    let comes = |mid| move |n| feature_request(RequestId(n), Mid::at(WALL_MS, mid), link);
+    let (zoe, welcome) = world.guest("zoe");
+    // The second time, the user is already a member.
+    for mid in [80, 81] {
+        assert!(world.asks(zoe, comes(mid)).concat().contains("open tea"));
+    }
+    world.pass_ms(1);
+    world.asks(ann, kicks("zoe"));
+    let zoe = world.again(&welcome, Vec::new());
+    world.take(zoe);
+    for mid in [80, 81] {
+        let told = world.asks(zoe, comes(mid)).concat();
+        assert!(told.contains("ann removed you from tea"), "{told}");
+    }
+}

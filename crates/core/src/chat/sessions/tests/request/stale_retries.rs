@@ -1,0 +1,103 @@
+//! Changes that reach a server late do not undo what someone else did since.
+
+use super::retries::{tea, whom, written};
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::policy::{SetRoom, Writers};
+use crate::chat::features::{Keep, LegacyRequest, Role, Topic};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::kit::feature_request;
+use crate::types::event::{Rank, Retention};
+use crate::types::id::{Mid, RequestId, RoomId};
+use crate::wire::session::{Asked, Mode, Request};
+
+/// Pairs of a redundant change by ann and the change with which bob undoes it.
+fn undone() -> [[Request; 2]; 5] {
+    let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
+    let topic = |text: &str| {
+        let text = Some(text.to_string());
+        Topic { request, room: "tea".into(), text }.with_mid(request, mid)
+    };
+    let role = |rank| {
+        let (room, nick) = ("tea".into(), "eve".into());
+        Role { request, room, nick, rank }.with_mid(request, mid)
+    };
+    let keep = |messages| {
+        let keep = Retention { age_ms: 0, messages };
+        Keep { request, room: "tea".into(), keep }.with_mid(request, mid)
+    };
+    let writers = |writers| {
+        let set = SetRoom { room, door: None, listing: None, writers: Some(writers) };
+        feature_request(request, mid, &set)
+    };
+    let ban = |sentence| feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence });
+    let banned = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    [
+        ["milk", "soup"].map(topic),
+        [Rank::Op, Rank::Member].map(role),
+        [50, 500].map(keep),
+        [Writers::Members, Writers::All].map(writers),
+        [banned, BanAction::Lifted].map(ban),
+    ]
+}
+
+#[test]
+fn stale_retry_does_not_override_another_users_change() {
+    let mut world = with_disk(Limits::default(), 1);
+    let people = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick));
+    let [(ann, welcome), (bob, _), ..] = people;
+    [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
+    let (request, room, nick) = (RequestId(0), "tea".to_string(), "bob".to_string());
+    let op = Role { request, room, nick, rank: Rank::Op }.with_mid(request, Mid::default());
+    written(&mut world, ann, &op);
+    for [asks, undoes] in undone() {
+        written(&mut world, ann, &asks);
+        let Request::Feature(ask) = &asks else { panic!("{asks:?}") };
+        let again = |n| {
+            let (request, mid) = (RequestId(n), Mid::at(WALL_MS, 80));
+            Request::Feature(Asked { request, mid, ..ask.clone() })
+        };
+        world.take(ann);
+        world.asks(ann, again);
+        world.pass_ms(1);
+        written(&mut world, bob, &undoes);
+        let next = world.again(&welcome, Vec::new());
+        world.take(next);
+        let before = world.written.len();
+        let told = world.asks(next, again).concat();
+        assert!(told.contains("someone else changed that in the meantime"), "{told}");
+        assert_eq!(world.written.len(), before, "{asks:?}");
+        assert!(written(&mut world, ann, &asks) > 0, "she asks anew");
+    }
+}
+
+/// Sets the topic of the room `tea` with this change ID.
+fn sets_topic(text: &'static str, mid: Mid) -> impl Fn(u64) -> Request {
+    move |n| {
+        let (request, text) = (RequestId(n), Some(text.to_string()));
+        Topic { request, room: "tea".into(), text }.with_mid(request, mid)
+    }
+}
+
+#[test]
+fn users_own_latest_change_wins_even_if_late() {
+    let (mut world, ..) = tea();
+    let (zoe, welcome) = world.guest("zoe");
+    world.pass_ms(1);
+    world.asks(zoe, sets_topic("milk", Mid::at(WALL_MS, 80)));
+    let zoe = world.again(&welcome, Vec::new());
+    world.take(zoe);
+    let told = world.asks(zoe, sets_topic("soup", Mid::at(WALL_MS, 81))).concat();
+    assert!(told.contains("topic of tea: soup"), "{told}");
+}
+
+#[test]
+fn clock_minutes_behind_does_not_make_change_stale() {
+    let (mut world, _, bob) = tea();
+    world.pass_ms(1);
+    world.asks(bob, sets_topic("milk", Mid::at(WALL_MS, 80)));
+    let (zoe, _) = world.guest("zoe");
+    let behind = Mid::at(WALL_MS - 2 * 60_000, 81);
+    let told = world.asks(zoe, sets_topic("soup", behind)).concat();
+    assert!(told.contains("topic of tea: soup"), "{told}");
+}

@@ -1,0 +1,35 @@
+//! What is written for clients, and what has to wait.
+
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::sessions::tests::admin::owner::{ask, owned};
+use crate::chat::sessions::tests::connect::accounts::{PASSWORD, log_in, register};
+use crate::chat::sessions::tests::connect::newcomers::at_closed_door;
+use crate::chat::sessions::tests::room::invitations::invite;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::types::event::Change;
+use crate::types::id::RoomId;
+use crate::wire::session::Mode;
+
+#[test]
+fn no_change_is_written_before_all_servers_support_it() {
+    let (mut world, (ann, _), (bob, _)) = owned();
+    let link = invite(&mut world, ann, None, 5);
+    world.asks(bob, register("bob"));
+    // The same users attach to a server that has never seen its peer and has stopped waiting for
+    // it.
+    let mut other = with_disk(Limits::default(), 2);
+    other.pass_ms(1600);
+    other.replica.chat.rooms = world.replica.chat.rooms.clone();
+    let (cid, _) = other.guest("cid");
+    other.open(cid, "den", Mode::Join);
+    let (room, door) = (RoomId::public("den"), Some(Door::Invited));
+    let told = [
+        ask(&mut other, cid, &SetRoom { room, door, listing: None, writers: None }),
+        at_closed_door(&mut other, "dan", Some(&link)),
+        log_in(&mut other, 2, "bob", PASSWORD).unwrap_err(),
+    ];
+    let why = "s2 has not been seen yet; start it";
+    assert!(told.iter().all(|told| told.ends_with(why)), "{told:?}");
+    assert!(other.written.iter().all(|event| event.kind != Change::KIND));
+}

@@ -1,0 +1,61 @@
+//! Room creation and its limits.
+
+use super::basics::open;
+use crate::chat::features::room::naming::MakeRoom;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::wire::session::Mode;
+
+#[test]
+fn rooms_are_bounded_in_total_and_per_founder() {
+    let limits = Limits { rooms: 3, rooms_founded: 2, ..Limits::default() };
+    let mut world = with_disk(limits, 1);
+    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    for name in ["one", "two"] {
+        world.open(ann, name, Mode::Join);
+    }
+    let said = world.asks(ann, open("three", 0, Mode::Join));
+    let why = "you have reached the limit of 2 rooms; ask someone else to create it";
+    assert_eq!(said, [format!("#3 Forbidden: can't create three: {why}")]);
+    world.say(ann, room("three"), 1, "hello");
+    assert_eq!(world.heard(ann).len(), 1);
+    assert_eq!(world.asks(bob, open("three", 0, Mode::Join)), ["#5 open three: "]);
+    let said = world.asks(bob, open("four", 0, Mode::Join));
+    let why =
+        "the cluster has reached the limit of 3 rooms; the server operator can raise the limit";
+    assert_eq!(said, [format!("#6 Forbidden: can't create four: {why}")]);
+    assert_eq!(world.asks(bob, open("two", 0, Mode::Join)), ["#7 open two: "]);
+}
+
+#[test]
+fn uncommitted_rooms_count_toward_limit() {
+    let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
+    let (ann, _) = world.guest("ann");
+    world.fsync = Fsync::Manual;
+    for (n, name) in ["one", "two", "three"].into_iter().enumerate() {
+        world.say(ann, room(name), n as u128, "hello");
+    }
+    world.persist_all();
+    let said = world.heard(ann);
+    let refused: Vec<&String> = said.iter().filter(|line| line.contains("can't create")).collect();
+    let why =
+        "the cluster has reached the limit of 2 rooms; the server operator can raise the limit";
+    assert_eq!(refused, [&format!("#3 Forbidden: can't create three: {why}")]);
+}
+
+#[test]
+fn second_of_concurrent_creations_is_refused() {
+    let mut world = with_disk(Limits::default(), 1);
+    let people = ["ann", "bob"].map(|nick| world.guest(nick).0);
+    world.fsync = Fsync::Manual;
+    for id in people {
+        let request = world.request();
+        world.ask(id, asked(request.0, &MakeRoom { name: "tea".into() }));
+    }
+    world.persist_all();
+    let told = people.map(|id| world.heard(id).concat());
+    assert!(
+        told[0].contains("done") && told[1].contains("a room named tea already exists"),
+        "{told:?}"
+    );
+}

@@ -1,0 +1,258 @@
+//! Checks that no request reveals anything about a private room to an outsider.
+
+use std::collections::BTreeSet;
+
+use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
+use crate::chat::features::account::login::Login;
+use crate::chat::features::account::password::ChangePassword;
+use crate::chat::features::account::register::RegisterAccount;
+use crate::chat::features::account::reset::{MakeResetLink, ResetPassword};
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::admin::appoint::Appoint;
+use crate::chat::features::admin::census::GetCensus;
+use crate::chat::features::admin::chat_name::{GetChatInfo, SetChatName};
+use crate::chat::features::admin::free_name::FreeName;
+use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
+use crate::chat::features::members::away::SetAway;
+use crate::chat::features::members::member_list::WatchMembers;
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
+use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::group::CreateGroup;
+use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
+use crate::chat::features::room::policy::{Door, Listing, SetRoom};
+use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, NUMBERS, Nick, Open, Role,
+    Topic, TopicLine, Who,
+};
+use crate::chat::sessions::tests::transcript::show;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::types::event::{Rank, Retention};
+use crate::types::id::{DeviceId, Mid, RequestId, RoomId, SessionId};
+use crate::types::secret::Secret;
+use crate::types::time::{Hlc, Key};
+use crate::wire::Wire as _;
+use crate::wire::session::{
+    Attach, CloseMode, Level, Mode, Opened, Plain, Request, Send, Target, Welcome,
+};
+
+/// The founder's spelling. Eve types lowercase, so seeing this spelling is a leak.
+const DEN: &str = "Secret-Den";
+
+fn named(request: u64) -> (RequestId, Mid) {
+    (RequestId(request), Mid::at(WALL_MS, u128::from(request)))
+}
+
+/// A request in both its first-release and its current form.
+fn both<A: LegacyRequest>(n: u64, ask: A) -> [Request; 2] {
+    let (request, mid) = named(n);
+    let named = ask.with_mid(request, mid);
+    [ask.into(), named]
+}
+
+/// Every request that can be made about a guessed room name. A new request must be added here.
+fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
+    let (request, room) = (RequestId(n), RoomId::public(name));
+    let (plain, name, ann) = (Plain { request }, || name.to_string(), || "ann".to_string());
+    let (line, whom) = (Mid::at(WALL_MS, 1), || UserRef::Nick("ann".into()));
+    let opened = vec![Opened { room: name(), since: Hlc::default() }];
+    let (to, text, level) = (Target::Room(name()), "hello".to_string(), Level::Stored);
+    let banned = BanAction::Banned { for_ms: 0, reason: String::new() };
+    let (hidden, password) = (Some(Listing::Hidden), || Secret::new("correct horse"));
+    let mut tries = vec![
+        Request::Attach(Attach {
+            token: eve.token.clone(),
+            nick: None,
+            rooms: opened,
+            ..guest("eve")
+        }),
+        Request::from(Open { request, room: name(), last: 50, mode: Mode::Watch }),
+        Request::Send(Send { request, to, mid: Mid::at(WALL_MS, 99), text, level }),
+        Request::from(Mark { request, shown: vec![(room, Key::MAX)] }),
+        Request::from(ListRooms { request }),
+        Request::Status(plain),
+        Request::Ping(plain),
+        Request::Detach(plain),
+        Request::Verify(plain),
+        Request::Unattended(plain),
+        asked(n, &Pin { room, author: eve.account, line, place: Place::Up }),
+        asked(n, &ListPins { room }),
+        asked(n, &FollowAccount {}),
+        asked(n, &WatchMembers { room }),
+        asked(n, &SetAway { why: None }),
+        asked(n, &ChangeSetting { what: Setting::Muted(room), to: Switch::On }),
+        asked(n, &Ban { room, whom: whom(), sentence: banned }),
+        asked(n, &SetReadOnly { room, whom: whom(), to: Switch::On }),
+        asked(n, &GetReadOnly { room, account: eve.account }),
+        asked(n, &SetRoom { room, door: None, listing: hidden, writers: None }),
+        asked(n, &TransferRoom { room, to: whom() }),
+        asked(n, &AdmitUser { room, whom: UserRef::Account(eve.account) }),
+        asked(n, &CreateGroup { name: Some(name()), people: vec![whom()] }),
+        asked(n, &RegisterAccount { name: ann(), password: password(), device: name() }),
+        asked(n, &Login { name: ann(), password: password(), device: name() }),
+        asked(n, &ChangePassword { old: password(), new: password() }),
+        asked(n, &ListDevices {}),
+        asked(n, &RevokeDevice { device: DeviceId::new(1) }),
+        asked(n, &ClaimOwnership { secret: password() }),
+        asked(n, &Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 }),
+        asked(n, &UseInvitation { secret: password() }),
+        asked(n, &Suspend { account: eve.account, term: Term::ForGood, reason: name() }),
+        asked(n, &GetCensus::Rooms(RoomId::new(0))),
+        asked(n, &Appoint { room, account: eve.account, rank: Rank::Op }),
+        asked(n, &DeleteRoom { room }),
+        asked(n, &RenameRoom { room, name: "soup".into() }),
+        asked(n, &MakeRoom { name: name() }),
+        asked(n, &FindRoom { name: name() }),
+        asked(n, &FreeName { account: eve.account }),
+        asked(n, &TopicLine { room }),
+        asked(n, &ListInvitations {}),
+        asked(n, &RevokeInvitations::Link(password())),
+        asked(n, &SetChatName { name: name() }),
+        asked(n, &GetChatInfo {}),
+        asked(n, &MakeResetLink { account: eve.account }),
+        asked(n, &ResetPassword { secret: password(), password: password(), device: name() }),
+        asked(n, &CheckName { name: name() }),
+    ];
+    tries.extend(both(n, Open { request, room: name(), last: 50, mode: Mode::Join }));
+    tries.extend(both(n, Close { request, room: name(), mode: CloseMode::Leave }));
+    tries.extend(both(n, Nick { request, nick: "eva".into() }));
+    tries.extend(both(n, Topic { request, room: name(), text: None }));
+    tries.extend(both(n, Topic { request, room: name(), text: Some("tea".into()) }));
+    tries.extend(both(n, Kick { request, room: name(), nick: ann(), reason: String::new() }));
+    tries.extend(both(n, Role { request, room: name(), nick: ann(), rank: Rank::Op }));
+    tries.extend(both(n, History { request, of: Target::Room(name()), before: None, limit: 50 }));
+    tries.extend(both(n, Who { request, room: name() }));
+    tries.extend(both(n, Keep { request, room: name(), keep: Retention::default() }));
+    tries
+}
+
+/// A server with a private room in which ann mentions eve, who was never a member.
+fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
+    let mut world = with_disk(Limits::default(), 1);
+    let ((ann, of_ann), eve) = (world.guest("ann"), world.guest("eve"));
+    world.open(ann, DEN, Mode::Join);
+    let room = RoomId::public(DEN);
+    let author = of_ann.account;
+    world.asks(ann, |n| {
+        asked(n, &SetRoom { room, door: Some(Door::Invited), listing, writers: None })
+    });
+    let topic =
+        |n| Topic { request: RequestId(n), room: DEN.into(), text: Some("Secret plan".into()) };
+    world.asks(ann, |n| topic(n).into());
+    world.say(ann, Target::Room(DEN.into()), 1, "Secret words about @eve");
+    let line = Mid::at(world.now.wall_ms, 1);
+    world.asks(ann, |n| asked(n, &Pin { room, author, line, place: Place::Up }));
+    let invite = Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 };
+    world.asks(ann, |n| asked(n, &invite));
+    world.take(eve.0);
+    (world, ann, eve)
+}
+
+/// What eve receives for the `nth` request about a room of this name and for ann's next message, as
+/// text and as bytes.
+fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
+    let (mut world, ann, (eve, welcome)) = den(None);
+    let request = world.request();
+    let ask = tries(request.0, name, &welcome).swap_remove(nth);
+    let eve = match ask {
+        Request::Attach(_) | Request::Unattended(_) => world.session(),
+        _ => eve,
+    };
+    world.ask(eve, ask);
+    world.say(ann, Target::Room(DEN.into()), 50, "Secret words, too");
+    world.pass_ms(1500);
+    let items = world.take(eve);
+    let mut bytes = Vec::new();
+    items.iter().for_each(|item| item.encode_body(&mut bytes));
+    (items.iter().map(show).collect(), bytes)
+}
+
+/// Whether a request creates a missing room, and so must be refused if the room exists.
+fn makes_room(ask: &Request) -> bool {
+    match ask {
+        Request::Open(_) | Request::Send(_) => true,
+        Request::Feature(asked) => {
+            [CreateGroup::NUMBER, MakeRoom::NUMBER, Open::NUMBER].contains(&asked.number)
+        }
+        _ => false,
+    }
+}
+
+pub(crate) fn all_tries() -> Vec<Request> {
+    let (_, _, (_, eve)) = den(None);
+    tries(1, "secret-den", &eve)
+}
+
+#[test]
+fn every_request_kind_is_covered() {
+    let all = all_tries();
+    let kinds: BTreeSet<u8> = all.iter().map(Request::kind).collect();
+    let known: BTreeSet<u8> = Request::KINDS.iter().map(|(kind, _)| *kind).collect();
+    assert_eq!(kinds, known);
+    let number = |ask: &Request| match ask {
+        Request::Feature(asked) => Some(asked.number),
+        _ => None,
+    };
+    let numbers: BTreeSet<u16> = all.iter().filter_map(number).collect();
+    let known: BTreeSet<u16> = NUMBERS.iter().copied().collect();
+    assert_eq!(numbers, known, "what is new in `features!` has to be in `tries`");
+}
+
+#[test]
+fn no_request_leaks_private_room_to_outsider() {
+    for (nth, ask) in all_tries().iter().enumerate() {
+        let (words, bytes) = told(nth, "secret-den");
+        let is_told = bytes.windows(6).any(|part| part == b"Secret");
+        assert!(!is_told, "{ask:?} is answered with {words:?}");
+    }
+}
+
+#[test]
+fn hidden_room_is_indistinguishable_from_nonexistent() {
+    for (nth, ask) in all_tries().iter().enumerate().filter(|(_, ask)| !makes_room(ask)) {
+        let [hidden, none] = ["secret-den", "nothing-den"].map(|name| {
+            let (words, _) = told(nth, name);
+            words.into_iter().map(|line| line.replace(name, "it")).collect::<Vec<_>>()
+        });
+        assert_eq!(hidden, none, "{ask:?}");
+    }
+}
+
+#[test]
+fn listed_private_room_shows_only_its_name() {
+    let (mut world, ann, (eve, _)) = den(Some(Listing::Listed));
+    let rooms = |n| Request::from(ListRooms { request: RequestId(n) });
+    let seen = [eve, ann].map(|id| world.asks(id, rooms).pop().unwrap());
+    assert!(seen[0].ends_with("rooms Secret-Den () 0 people 0 messages"), "{seen:?}");
+    assert!(seen[1].ends_with("rooms Secret-Den (Secret plan) 1 people 1 messages"), "{seen:?}");
+}
+
+#[test]
+fn status_combines_private_rooms_and_direct_messages() {
+    let (mut world, ann, (_, eve)) = den(None);
+    world.say(ann, room("lobby"), 2, "hello");
+    world.say(ann, account(eve.account), 3, "psst");
+    let nobody = world.session();
+    let rooms = world.status(nobody).rooms;
+    let rooms: Vec<_> = rooms.iter().map(|room| (room.room.as_str(), room.messages)).collect();
+    assert_eq!(rooms, [("lobby", 1), ("direct messages", 2)]);
+}
+
+#[test]
+fn outsider_does_not_learn_retention_cutoff() {
+    let (mut world, _, (eve, _)) = den(None);
+    let floor = crate::store::register::Register::Floor { ms: WALL_MS + 1000, key: Key::MIN };
+    let name = crate::store::register::RegisterKey::Floor(RoomId::public(DEN));
+    world.replica.chat.rooms.write_for_tests(name, floor);
+    world.say(eve, room("secret-den"), 1, "old");
+    let told = world.heard(eve).concat();
+    assert!(told.contains("you may not go to secret-den"), "{told}");
+}

@@ -1,0 +1,8 @@
+//! Tests of rooms: creation, naming, access control and invitations.
+
+pub(crate) mod access;
+pub(crate) mod basics;
+pub(crate) mod creation;
+pub(crate) mod invitations;
+pub(crate) mod leaks;
+pub(crate) mod naming;

@@ -1,0 +1,146 @@
+//! How a server uses state from other servers, and what it remembers of users who disconnected.
+
+use crate::chat::address_bans;
+use crate::chat::features::Close;
+use crate::chat::features::account::devices::Whose;
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::members::away::SetAway;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::sessions::tests::admin::owner::{ask, owned};
+use crate::chat::sessions::tests::connect::accounts::{
+    PASSWORD, come_in, devices, log_in, register, registered,
+};
+use crate::chat::sessions::tests::connect::newcomers::at_closed_door;
+use crate::chat::sessions::tests::delivery::follow::with_disk_of;
+use crate::chat::sessions::tests::room::invitations::invite;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::{ClientSource, Input};
+use crate::types::id::{LinkId, Log, RequestId, RoomId};
+use crate::types::token::TokenKey;
+use crate::wire::frame::{EphemeralBatch, Events, Frame, RawEphemeral};
+use crate::wire::session::{CloseMode, Mode, Request};
+
+#[test]
+fn address_ban_applies_to_address_reported_by_peer() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, _) = world.guest("ann");
+    world.open(ann, "tea", Mode::Join);
+    let (eve, from) = (world.session(), [10, 0, 0, 1].into());
+    world.input(Input::ClientSource(
+        eve,
+        ClientSource { from: Some(from), ..ClientSource::default() },
+    ));
+    world.ask(eve, Request::Attach(guest("eve")));
+    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    let ban = Ban { room: RoomId::public("tea"), whom: UserRef::Nick("eve".into()), sentence };
+    assert_eq!(ask(&mut world, ann, &ban), "done");
+    world.pass_ms(1);
+    let (eva, of_eva) = world.guest("eva");
+    let there = (TokenKey::new([1; 32]).address(from), WALL_MS);
+    let what = postcard::to_allocvec(&there).unwrap();
+    let (account, room, number) = (of_eva.account, RoomId::new(0), address_bans::ADDRESS_EVENT);
+    let words = EphemeralBatch { words: vec![RawEphemeral { account, room, number, what }] };
+    world.input(Input::Frame(LinkId(2), Frame::Words(words)));
+    let told = world.open(eva, "tea", Mode::Join);
+    assert_eq!(refused(&told).len(), 1, "{told:?}");
+}
+
+#[test]
+fn recent_login_on_peer_skips_slow_hash() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, _) = world.guest("ann");
+    world.asks(ann, register("ann"));
+    log_in(&mut world, 2, "ann", PASSWORD).unwrap();
+    let mut other = with_disk_of(2, &world);
+    for (_, frame) in &world.sent {
+        if matches!(**frame, Frame::Words(_)) {
+            other.input(Input::Frame(LinkId(1), Frame::clone(frame)));
+        }
+    }
+    log_in(&mut other, 3, "ann", PASSWORD).unwrap();
+    assert_eq!(other.passwords_checked, 0);
+}
+
+#[test]
+fn device_list_marks_requesting_device() {
+    let (mut world, ..) = registered();
+    let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
+    come_in(&mut world, &phone);
+    let listed = devices(&mut world, phone.0).into_iter();
+    let mut listed: Vec<(String, Whose)> = listed.map(|one| (one.name, one.whose)).collect();
+    listed.sort_by(|one, other| one.0.cmp(&other.0));
+    assert_eq!(listed, [("laptop".to_string(), Whose::Other), ("phone".to_string(), Whose::This)]);
+}
+
+#[test]
+fn away_status_is_cleared_after_disconnect() {
+    let mut world = with_disk(Limits::default(), 1);
+    let (bob, welcome) = world.guest("bob");
+    assert_eq!(ask(&mut world, bob, &SetAway { why: Some("tea".into()) }), "done");
+    let is_away = |world: &World| world.replica.chat.away_statuses.of(welcome.account).is_some();
+    assert!(is_away(&world));
+    world.input(Input::SessionDown(bob));
+    world.pass_ms(60_000);
+    assert!(!is_away(&world), "nothing is kept of it");
+    world.again(&welcome, Vec::new());
+    assert!(!is_away(&world));
+}
+
+/// Replicates to another server everything that this one wrote since that one started.
+fn passes_on(world: &World, other: &mut World) {
+    let log = Log::of(world.replica.node.config.me.origin);
+    let known = usize::try_from(other.replica.durable().upto(log)).unwrap();
+    let news = &world.disk.as_ref().unwrap().logs[&log][known..];
+    let events: Vec<_> = news.iter().map(|entry| entry.event.clone()).collect();
+    let (base, chain) = (events[0].seq, news.last().unwrap().chain);
+    let frame = Events { log, base, hops: 0, events, chain };
+    other.input(Input::Frame(LinkId(1), Frame::Events(frame)));
+}
+
+#[test]
+fn remote_users_settings_schedule_no_wakeup() {
+    let mut world = with_disk(Limits::default(), 2);
+    world.link(2);
+    let (ann, _) = world.guest("ann");
+    let mut other = with_disk_of(2, &world);
+    let what = Setting::Muted(RoomId::public("tea"));
+    assert_eq!(ask(&mut world, ann, &ChangeSetting { what, to: Switch::On }), "done");
+    passes_on(&world, &mut other);
+    assert_eq!(other.replica.chat.sessions.subscriptions.next_deadline(), None);
+}
+
+#[test]
+fn invitation_used_on_peer_counts_as_used() {
+    let (mut world, (ann, _), _) = owned();
+    let secret = invite(&mut world, ann, None, 1);
+    let mut other = with_disk_of(2, &world);
+    assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
+    passes_on(&world, &mut other);
+    let told = at_closed_door(&mut other, "dan", Some(&secret));
+    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
+}
+
+#[test]
+fn false_founder_who_left_private_room_loses_access() {
+    let (mut world, _, (bob, second)) = owned();
+    let mut other = with_disk_of(2, &world);
+    let room = RoomId::public("den");
+    world.open(bob, "den", Mode::Join);
+    other.pass_ms(10);
+    let (eve, _) = other.guest("eve");
+    other.open(eve, "den", Mode::Join);
+    let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
+    assert_eq!(ask(&mut other, eve, &close), "done");
+    let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
+    other.asks(eve, |n| Request::from(leave(n)));
+    other.open(eve, "den", Mode::Watch);
+    passes_on(&world, &mut other);
+    assert_eq!(other.replica.rooms().founder(room), Some(second));
+    let out = "out of den: , the room is private, and someone else created it first".to_string();
+    assert!(other.heard(eve).contains(&out));
+}

@@ -1,0 +1,87 @@
+//! Delivers each timeline entry to the application once, even if servers repeat it, and advances
+//! the cursor.
+
+use super::server_clock::SKEW_MAX_MS;
+use super::session::StreamPhase;
+use super::{Client, Phase};
+use crate::types::event::{Body, Event};
+use crate::types::time::{Key, Time};
+use crate::wire::session::{Gap, Line, Moved, Shown, Target};
+
+/// An entry that took longer than this to arrive has waited in a queue.
+const FRESH_MS: u64 = 1000;
+
+impl Client {
+    pub(super) fn on_gap(&mut self, now: Time, gap: Gap) {
+        // `None` means that the room was just closed.
+        let target = self.rooms.target(gap.room).or(gap.with.map(Target::Account));
+        if let Some(target) = target {
+            // Roll the cursor back, because entries that it covers may be missing.
+            self.cursor.clone_from(&self.base);
+            self.rereads.start(gap.room, target, gap.since);
+            self.pump(now);
+        }
+    }
+
+    pub(super) fn on_shown(&mut self, now: Time, shown: Shown) {
+        let line = shown.line;
+        let (event, key) = (line.event.clone(), line.key());
+        self.note_direct(&event);
+        self.note_name(&event, key);
+        self.deliver(now, line);
+        self.advance_cursor(now, key);
+    }
+
+    /// Handles a message that moved in the timeline. It is new only to a client that could not have
+    /// received it at its old position. Other clients may have forgotten its id.
+    pub(super) fn on_moved(&mut self, now: Time, moved: Moved) {
+        if self.base.covers(moved.from.event()) {
+            self.advance_cursor(now, moved.shown.line.key());
+        } else {
+            self.on_shown(now, moved.shown);
+        }
+    }
+
+    /// Advances the cursor to `key`. A server sends a log's events in order, so one event implies
+    /// those before it, unless entries may have been skipped: during the room-by-room replay of
+    /// missed entries, during a refetch, or when the event is so late that this client must be
+    /// slow.
+    pub(super) fn advance_cursor(&mut self, now: Time, key: Key) {
+        let live =
+            matches!(&self.phase, Phase::Attached(session) if session.stream == StreamPhase::Live);
+        let fresh = key.hlc.ms().saturating_add(FRESH_MS) > self.tip.clock_ms(now);
+        if live && fresh && self.rereads.is_empty() {
+            let id = key.event();
+            self.cursor.raise(id.log, id.seq);
+        }
+    }
+
+    /// Delivers an entry unless it is a duplicate.
+    pub(super) fn deliver(&mut self, now: Time, line: Line) {
+        // A server that lacked the event when this client attached has now received it.
+        if self.rooms.was_delivered(line.event.room, line.key().event(), &self.attached_with) {
+            return;
+        }
+        let horizon = self.tip.clock_ms(now).saturating_add(SKEW_MAX_MS);
+        if let Some(event) = self.rooms.deliver(line, horizon, &self.base) {
+            self.emit(event);
+        }
+    }
+
+    /// Learns the other party of a direct conversation, and resolves nicks in the outbox.
+    fn note_direct(&mut self, event: &Event) {
+        let (Some(me), Some(Body::Direct(body))) = (self.account, direct_body(event)) else {
+            return;
+        };
+        let other = if event.actor == me { body.to } else { event.actor };
+        self.rooms.note_direct(event.room, other);
+        if event.actor == me {
+            self.outbox.resolve(event.mid, body.to);
+        }
+    }
+}
+
+/// Decodes only direct messages. Other bodies are left to the application.
+fn direct_body(event: &Event) -> Option<Body> {
+    (event.kind == super::rooms::KIND_DIRECT).then(|| event.body()).flatten()
+}

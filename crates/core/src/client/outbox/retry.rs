@@ -1,0 +1,126 @@
+//! Handles messages that a server rejects: they are retried later, retried under a new id, or
+//! abandoned.
+//!
+//! If no server can have accepted a message, its id may be regenerated. Otherwise the id is kept as
+//! long as a server may come back with it.
+
+use std::time::Duration;
+
+use super::{Outbox, OutboxMessage};
+use crate::client::io::Ticket;
+use crate::types::id::{Mid, RequestId};
+use crate::types::time::Time;
+
+/// The maximum number of abandoned messages whose ids are remembered.
+const GIVEN_UP_MAX: usize = 1024;
+
+/// How long to wait for a fresh reading of the server's clock before regenerating an id.
+const REMAKE_WAIT: Duration = Duration::from_millis(100);
+/// The retry interval for a message whose id is in a server's future.
+const EARLY_RETRY: Duration = Duration::from_millis(500);
+/// How long such a message is retried. This is longer than connected servers need to exchange it.
+const EARLY_MAX: Duration = Duration::from_secs(10);
+
+/// An id older than this is not in any server's future.
+const PAST_MS: u64 = 60_000;
+
+/// A message that was rejected permanently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::client) enum RejectedMessage {
+    /// A new message, and whether an earlier server may have accepted it.
+    New(Ticket, bool),
+    /// A resend of a message that an earlier server stored. The application already has its
+    /// acknowledgement.
+    Resent,
+}
+
+impl Outbox {
+    /// Handles a temporary rejection. Returns whether the request was a message.
+    pub(in crate::client) fn busy(&mut self, request: RequestId, again: Time) -> bool {
+        let Some(mid) = self.in_flight.remove(&request) else { return false };
+        if self.retained.contains_key(&mid) {
+            self.unsent.insert(mid);
+        }
+        // The following messages are rejected too, so shrink the window only once.
+        if self.paused_until.is_none() {
+            self.window = (self.window / 2).max(1);
+        }
+        self.paused_until = Some(self.paused_until.map_or(again, |until| until.max(again)));
+        true
+    }
+
+    /// Pauses because no server accepts writes. The retry sends the first message alone, since
+    /// later ones could otherwise be accepted ahead of it.
+    pub(in crate::client) fn hold(&mut self, request: RequestId, again: Time) {
+        self.busy(request, again);
+        self.window = 1;
+    }
+
+    /// Handles a message whose id is in this server's future because an earlier server's clock was
+    /// ahead. If no server can have accepted it, it gets a new id. Otherwise it is retried under
+    /// its id until the servers have exchanged it or its time has come. After [`EARLY_MAX`] it is
+    /// abandoned, with its outcome still unknown, and its ticket is returned.
+    pub(in crate::client) fn too_early(&mut self, now: Time, request: RequestId) -> Option<Ticket> {
+        let mid = self.in_flight.remove(&request)?;
+        let kept = self.retained.get_mut(&mid)?;
+        if kept.maybe_accepted || kept.reached.is_some() {
+            let since = *kept.early_since.get_or_insert(now);
+            if kept.reached.is_none() && now.since(since) > EARLY_MAX {
+                self.unanswered -= 1;
+                let kept = self.remove(mid)?;
+                self.give_up(mid, &kept);
+                return Some(kept.ticket);
+            }
+            self.postponed.insert(mid, now + EARLY_RETRY);
+        } else if let Some(kept) = self.retained.remove(&mid) {
+            self.unanswered -= 1;
+            let at = self.drafts.partition_point(|draft| draft.nth < kept.nth);
+            self.drafts.insert(at, kept);
+            let again = now + REMAKE_WAIT;
+            self.paused_until = Some(self.paused_until.map_or(again, |until| until.max(again)));
+        }
+        None
+    }
+
+    /// Whether any server may have accepted the rejected message.
+    pub(in crate::client) fn may_be_accepted(&self, request: RequestId) -> bool {
+        let kept = self.in_flight.get(&request).and_then(|mid| self.retained.get(mid));
+        kept.is_some_and(|kept| kept.maybe_accepted || kept.reached.is_some())
+    }
+
+    /// Whether a message that was rejected for its id's timestamp is far in the past. A retention
+    /// cutoff that has passed it never moves back.
+    pub(in crate::client) fn is_past(&self, request: RequestId, clock_ms: u64) -> bool {
+        let doubtful = |mid: &&Mid| self.retained.get(mid).is_some_and(|kept| kept.maybe_accepted);
+        let mid = self.in_flight.get(&request).filter(doubtful);
+        mid.is_some_and(|mid| mid.unix_ms().saturating_add(PAST_MS) < clock_ms)
+    }
+
+    /// Handles a permanent rejection and returns the affected message.
+    pub(in crate::client) fn refused(&mut self, request: RequestId) -> Option<RejectedMessage> {
+        let mid = self.in_flight.remove(&request)?;
+        let kept = self.remove(mid)?;
+        if kept.reached.is_some() {
+            return Some(RejectedMessage::Resent);
+        }
+        self.unanswered -= 1;
+        self.give_up(mid, &kept);
+        Some(RejectedMessage::New(kept.ticket, kept.maybe_accepted))
+    }
+
+    /// Abandons a message.
+    fn give_up(&mut self, mid: Mid, kept: &OutboxMessage) {
+        if !kept.maybe_accepted {
+            return;
+        }
+        if self.given_up.len() >= GIVEN_UP_MAX {
+            self.given_up.pop_first();
+        }
+        self.given_up.insert(kept.ticket, mid);
+    }
+
+    /// The id of an abandoned message, if a server may have accepted it.
+    pub(in crate::client) fn given_up(&self, ticket: Ticket) -> Option<Mid> {
+        self.given_up.get(&ticket).copied()
+    }
+}

@@ -1,0 +1,49 @@
+//! Accessors used only by simulations and model checkers.
+
+use std::sync::Arc;
+
+use super::{Broadcast, BroadcastStats};
+use crate::store::Batch;
+use crate::types::id::{LinkId, Log, PersistToken};
+
+impl Broadcast {
+    /// Panics if a peer claims an event that is missing here and no repair is scheduled. This is
+    /// separate from the other invariants because it scans every log of every link.
+    pub fn assert_repair_pending(&self) {
+        for (log, upto) in self.links.values().flat_map(|link| &link.has) {
+            let asks = self.waiting.contains(log) || self.lacking(*log, *upto) == 0;
+            assert!(asks, "{log}: a link has more, and nobody waits for it or asks");
+        }
+    }
+
+    /// Whether a peer has announced everything that it holds.
+    pub fn has_announced(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| link.has_announced)
+    }
+
+    /// What a peer holds of each log, according to its announcements and pushes.
+    pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
+        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
+        has.map(|(log, upto)| (*log, *upto))
+    }
+
+    /// Whether every applied event is durable.
+    pub fn is_saved(&self) -> bool {
+        self.writing.in_flight.is_none() && self.writing.next.entries.is_empty()
+    }
+
+    /// The batch being written, for a retry.
+    pub fn saving(&self) -> Option<(PersistToken, &Arc<Batch>)> {
+        self.writing.in_flight.as_ref().map(|(token, batch, _)| (*token, batch))
+    }
+
+    /// The counters so far.
+    pub const fn counts(&self) -> BroadcastStats {
+        self.counts
+    }
+
+    /// Bytes applied but not on the disk yet.
+    pub const fn unsaved_bytes(&self) -> usize {
+        self.writing.bytes
+    }
+}

@@ -1,0 +1,33 @@
+//! Rewrites events that only a damaged disk had.
+//!
+//! A log has no holes, so a disk that lost an event drops everything after it and fetches the rest
+//! from other servers. Events that none of them has were still acknowledged. This run therefore
+//! writes them again with their old ids and times, so that they are not duplicated if a client
+//! resends them or a disk with the original comes back.
+
+use std::sync::Arc;
+
+use super::Node;
+use crate::types::event::{Change, Event};
+use crate::types::time::{Hlc, Now};
+
+impl Node {
+    /// Rewrites events that no server has. Does nothing while writes are rejected, and the caller
+    /// later checks what is still missing. It also skips feature changes that some server does not
+    /// support yet, because writing one would cut off all older servers.
+    pub(crate) fn rewrite_recovered(&mut self, now: Now, events: &[Arc<Event>]) {
+        for event in events {
+            if self.writable().is_err() {
+                return;
+            }
+            let is_change = event.kind == Change::KIND;
+            if is_change && self.check_feature(Change::feature_of(&event.body)).is_err() {
+                continue;
+            }
+            let about = (event.room, event.actor, event.mid);
+            let what = (event.kind, event.body.clone());
+            // Other servers have accepted this body before.
+            let _ = self.append_with_time(now, event.wall_ms, Hlc::default(), about, what);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Methods used only by simulations: appending arbitrary events and inspecting state.
+
+use super::Replica;
+use crate::chat::rooms::Rooms;
+use crate::node::broadcast::BroadcastStats;
+use crate::types::event::Change;
+use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::time::{Hlc, Key, Now};
+
+impl Replica {
+    /// Appends an event of any kind, even one that no server knows.
+    ///
+    /// # Errors
+    /// The body is longer than other servers accept. Nothing is appended.
+    pub fn append_kind(
+        &mut self,
+        now: Now,
+        seen: Hlc,
+        about: (RoomId, AccountId, Mid),
+        what: (u16, Vec<u8>),
+    ) -> Result<Key, String> {
+        self.node.append_kind(now, seen, about, what)
+    }
+
+    /// Appends a feature's change.
+    ///
+    /// # Errors
+    /// A configured server does not support the feature or was never seen, or the change is too
+    /// long. Nothing is appended.
+    pub fn append_change(
+        &mut self,
+        now: Now,
+        seen: Hlc,
+        about: (RoomId, AccountId, Mid),
+        change: &Change,
+    ) -> Result<Key, String> {
+        self.node.append_change(now, seen, about, change)
+    }
+
+    /// Read access to the rooms.
+    pub const fn rooms(&self) -> &Rooms {
+        &self.chat.rooms
+    }
+
+    /// How many names were granted provisionally, without a response from every peer.
+    pub const fn provisional_names(&self) -> u64 {
+        self.node.settled_provisionally()
+    }
+
+    /// The broadcast counters so far.
+    pub const fn counts(&self) -> BroadcastStats {
+        self.node.broadcast.counts()
+    }
+}

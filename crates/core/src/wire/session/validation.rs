@@ -1,0 +1,140 @@
+//! Validates names and texts with user-facing error messages, and encodes references to rooms by
+//! id.
+
+use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::id::RoomId;
+use crate::types::strings::invisible::is_invisible;
+
+/// The maximum length of a nick, in characters.
+pub const NICK_CHARS_MAX: usize = 32;
+/// The maximum length of a room's name, in characters.
+pub const ROOM_CHARS_MAX: usize = 64;
+/// The maximum length of a room reference in a request, in bytes. It equals that of the longest
+/// name.
+const ROOM_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
+/// The maximum length of a topic or a kick reason, in bytes.
+pub const TOPIC_BYTES_MAX: usize = 1024;
+
+/// Validates a message's text and returns a user-facing error if it is empty or too long.
+pub fn check_text(text: &str) -> Result<(), String> {
+    if text.is_empty() {
+        return Err("the text is empty".into());
+    }
+    if text.len() > TEXT_BYTES_MAX {
+        return Err(format!(
+            "the text is {} bytes long; the limit is {TEXT_BYTES_MAX}",
+            text.len()
+        ));
+    }
+    Ok(())
+}
+
+/// Validates a room name.
+///
+/// # Errors
+/// What is wrong with it and how to fix it.
+pub fn check_room(name: &str) -> Result<(), String> {
+    let chars = name.chars().count();
+    if chars == 0 {
+        return Err("the room name is empty".into());
+    }
+    if chars > ROOM_CHARS_MAX {
+        return Err(format!("the room name has {chars} characters; the limit is {ROOM_CHARS_MAX}"));
+    }
+    if let Some(mark) = name.chars().next().filter(|c| matches!(c, '#' | '@' | '/' | '-')) {
+        let rest = &name[mark.len_utf8()..];
+        if mark == '@' {
+            return Err(format!(
+                "{name:?} is a user, not a room; use dm to message them, and the history of \
+                 {name:?} to read the conversation"
+            ));
+        }
+        return Err(format!("a room name can't start with '{mark}'; try {rest:?}"));
+    }
+    name_chars(name, "room")
+}
+
+/// Builds a reference that a request can use instead of a room's name to address the room by id,
+/// whatever its name is by then.
+///
+/// The name follows the id, so that a server that does not know the room yet can create it and a
+/// rejection can mention it. If the name leaves no space for the id, only the name is used.
+pub fn by_id(room: RoomId, name: &str) -> String {
+    let said = format!("#{room} {name}");
+    if said.len() <= ROOM_BYTES_MAX { said } else { name.to_owned() }
+}
+
+/// Splits a room reference into its id, if it has one, and its name. A name has no spaces and never
+/// starts with `#`.
+pub fn id_and_name(said: &str) -> (Option<RoomId>, &str) {
+    let by_id = said.strip_prefix('#').and_then(|said| said.split_once(' '));
+    match by_id.map(|(room, name)| (room.parse::<RoomId>(), name)) {
+        Some((Ok(room), name)) => (Some(room), name),
+        _ => (None, said),
+    }
+}
+
+/// Validates a nick.
+///
+/// # Errors
+/// What is wrong with it and how to fix it.
+pub fn check_nick(nick: &str) -> Result<(), String> {
+    let chars = nick.chars().count();
+    if chars == 0 {
+        return Err("the nick is empty".into());
+    }
+    if chars > NICK_CHARS_MAX {
+        return Err(format!("the nick has {chars} characters; the limit is {NICK_CHARS_MAX}"));
+    }
+    if nick.contains('~') {
+        return Err("a nick can't contain '~', which marks a nick that was taken".into());
+    }
+    if nick.starts_with(['#', '@', '/', '-']) {
+        return Err("a nick can't start with # @ / or -".into());
+    }
+    name_chars(nick, "nick")
+}
+
+fn name_chars(name: &str, what: &str) -> Result<(), String> {
+    match name.chars().find(|c| is_invisible(*c)) {
+        Some(c) => Err(format!(
+            "a {what} name can't contain spaces, control characters or invisible characters (found U+{:04X})",
+            u32::from(c)
+        )),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_and_texts_may_be_as_long_as_their_bounds() {
+        let fits = |check: fn(&str) -> Result<(), String>, letter: &str, bound: usize| {
+            let of = |n| check(&letter.repeat(n)).is_ok();
+            [of(0), of(1), of(bound), of(bound + 1)]
+        };
+        assert_eq!(fits(check_text, "x", TEXT_BYTES_MAX), [false, true, true, false]);
+        assert_eq!(fits(check_room, "ä", ROOM_CHARS_MAX), [false, true, true, false]);
+        assert_eq!(fits(check_nick, "ä", NICK_CHARS_MAX), [false, true, true, false]);
+    }
+
+    #[test]
+    fn room_reference_has_id_unless_name_is_too_long() {
+        let room = RoomId::new(7);
+        for (name, id) in [("tea".to_owned(), Some(room)), ("😀".repeat(ROOM_CHARS_MAX), None)] {
+            let said = by_id(room, &name);
+            assert!(said.len() <= ROOM_BYTES_MAX);
+            assert_eq!(id_and_name(&said), (id, name.as_str()));
+        }
+    }
+
+    #[test]
+    fn room_name_cannot_look_like_a_reference() {
+        assert!(check_room(&by_id(RoomId::new(7), "tea")).is_err());
+        for said in ["tea", "#tea", "#tea pot", "#"] {
+            assert_eq!(id_and_name(said), (None, said));
+        }
+    }
+}

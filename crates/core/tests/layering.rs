@@ -1,0 +1,266 @@
+//! The core's modules use only those above them in `lib.rs`, the server's modules have no
+//! dependency cycles, and the documentation lists all folders correctly.
+
+mod sources;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use sources::sources;
+
+/// A file's code in a released program, without comments and tests.
+fn code(text: &str) -> String {
+    let mut parts = text.split("#[cfg(test)]\nmod tests {");
+    let mut code = parts.next().unwrap_or_default().to_string();
+    // The tests end at the first brace that starts a line. Code may follow them.
+    parts.filter_map(|part| part.split_once("\n}")).for_each(|(_, rest)| code += rest);
+    let is_code = |line: &&str| !line.trim_start().starts_with("//");
+    code.lines().filter(is_code).collect::<Vec<_>>().join("\n")
+}
+
+/// Every path and identifier in some code, with `/` for `::` and braced imports expanded.
+fn paths(code: &str) -> Vec<String> {
+    let code = code.replace("::", "/");
+    let is_end = |c: char| !(c.is_alphanumeric() || c == '_' || c == '/');
+    let (mut paths, mut above, mut before) = (Vec::new(), Vec::<String>::new(), "");
+    for piece in code.split_inclusive(is_end) {
+        let word = piece.trim_end_matches(is_end);
+        let path = format!("{}{word}", above.last().map_or("", String::as_str));
+        if piece.ends_with("/{") {
+            above.push(path);
+            continue;
+        }
+        let is_new_name = word == "as" || (before == "as" && !word.contains('/'));
+        // A lone star imports everything below the braces' path.
+        if piece == "*" || !(word.is_empty() || is_new_name) {
+            paths.push(path);
+        }
+        if piece.ends_with('{') {
+            above.push(String::new());
+        } else if piece.ends_with('}') {
+            above.pop();
+        }
+        before = word;
+    }
+    paths
+}
+
+/// What a file imports from the crate root, through `crate` or enough `super`s. An empty name means
+/// everything.
+fn root_imports(file: &str, text: &str) -> Vec<String> {
+    let depth = file.trim_end_matches(".rs").split('/').filter(|part| *part != "mod").count();
+    let taken = |path: String| {
+        let words: Vec<&str> = path.split('/').collect();
+        let ups = words.iter().filter(|word| **word == "super").count();
+        let root = if ups < depth { "crate" } else { "super" };
+        let at = words.iter().rposition(|word| *word == root)?;
+        Some(words.get(at + 1).copied().unwrap_or_default().to_string())
+    };
+    // A visibility restriction is not an import.
+    let code = code(text).replace("(crate)", "").replace("(super)", "");
+    paths(&code).into_iter().filter_map(taken).collect()
+}
+
+/// The position of each folder in `lib.rs`. Re-exports from a folder have its position.
+fn layer_order(lib: &str) -> BTreeMap<String, usize> {
+    let folders = lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
+    let mut places: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
+    for path in paths(&code(lib)) {
+        if let (Some((folder, _)), Some((_, name))) = (path.split_once('/'), path.rsplit_once('/'))
+            && let Some(place) = places.get(folder).copied()
+        {
+            places.insert(name.to_string(), place);
+        }
+    }
+    places
+}
+
+/// The dependencies between modules, with the files that cause them. A module is a file or a folder
+/// of `src`.
+type Uses = BTreeMap<String, BTreeMap<String, BTreeSet<String>>>;
+
+fn uses(sources: &[(String, String)]) -> Uses {
+    let mut uses = Uses::new();
+    for (file, text) in sources {
+        let module = file.split(['/', '.']).next().unwrap_or_default();
+        for used in root_imports(file, text).into_iter().filter(|used| used != module) {
+            let files = uses.entry(module.to_string()).or_default().entry(used).or_default();
+            files.insert(file.clone());
+        }
+    }
+    uses
+}
+
+/// The edges of a dependency cycle, if there is one.
+fn find_cycle(mut uses: Uses) -> Vec<String> {
+    // Remove modules without remaining dependencies. The rest are in a cycle or depend on one.
+    loop {
+        let left: BTreeSet<String> = uses.keys().cloned().collect();
+        uses.retain(|_, used| {
+            used.retain(|module, _| left.contains(module));
+            !used.is_empty()
+        });
+        if uses.len() == left.len() {
+            break;
+        }
+    }
+    let mut way = Vec::new();
+    let mut next = uses.keys().next();
+    while let Some(module) = next
+        && !way.contains(&module)
+    {
+        way.push(module);
+        next = uses[module].keys().next();
+    }
+    let ring = way.into_iter().skip_while(|module| Some(*module) != next);
+    ring.filter_map(|module| {
+        let (used, files) = uses[module].first_key_value()?;
+        let files: Vec<&str> = files.iter().map(String::as_str).collect();
+        Some(format!("{module} uses {used}: {}", files.join(", ")))
+    })
+    .collect()
+}
+
+#[test]
+fn every_folder_uses_only_those_above_it() {
+    let sources = sources("core/src").unwrap();
+    let (_, lib) = sources.iter().find(|(file, _)| file == "lib.rs").unwrap();
+    let places = layer_order(lib);
+    assert!(places["node"] < places["chat"], "{places:?}");
+
+    let (mut wrong, mut arrows) = (Vec::new(), 0);
+    for (file, text) in sources.iter().filter(|(file, _)| file != "lib.rs") {
+        let folder = file.split(['/', '.']).next().unwrap();
+        assert!(places.contains_key(folder), "`lib.rs` has no `pub mod {folder};`");
+        for name in root_imports(file, text) {
+            arrows += 1;
+            match places.get(&name) {
+                Some(to) if *to <= places[folder] => {}
+                Some(_) => wrong.push(format!("{file} uses {name}, which stands below {folder}")),
+                None => wrong.push(format!("{file} takes `{name}` from the root: name a folder")),
+            }
+        }
+    }
+    assert!(arrows > 1000, "only {arrows} uses were found");
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Modules in a cycle can only be read, changed and tested together.
+#[test]
+fn server_modules_have_no_cycles() {
+    let uses = uses(&sources("server/src").unwrap());
+    assert!(uses["driver"].contains_key("inbox"), "the files are not read as they should be");
+    let ring = find_cycle(uses);
+    assert!(
+        ring.is_empty(),
+        "put what these pass to each other into a module below them all, as `inbox` is:\n{}",
+        ring.join("\n")
+    );
+}
+
+#[test]
+fn room_state_and_access_control_do_not_import_the_layers_above_them() {
+    let layers = ["rooms", "access", "features", "sessions"];
+    let mut checked = 0;
+    for (file, text) in sources("core/src/chat").unwrap() {
+        let folder = file.split(['/', '.']).next().unwrap();
+        let layer = layers[..2].iter().position(|layer| *layer == folder);
+        let Some(layer) = layer.filter(|_| !file.ends_with("tests.rs")) else { continue };
+        for path in paths(&code(&text)).iter().filter(|path| path.contains('/')) {
+            let is_upward = path.split('/').any(|name| layers[layer + 1..].contains(&name));
+            assert!(!is_upward, "chat/{file} imports {path}");
+        }
+        checked += 1;
+    }
+    assert!(checked > 8, "only {checked} files were found");
+}
+
+#[test]
+fn cycle_is_reported_with_its_files() {
+    let mut sources = [
+        ("door.rs", ""),
+        ("roof.rs", "use crate::{door, wall::Window};"),
+        ("wall/mod.rs", "use crate::door::{Frame, Handle};"),
+    ]
+    .map(|(file, text)| (file.to_string(), text.to_string()));
+    assert!(find_cycle(uses(&sources)).is_empty());
+    sources[0].1 = "use crate::{\n    floor::{Board, Nail},\n    wall::Window,\n};".to_string();
+    assert_eq!(
+        find_cycle(uses(&sources)),
+        ["door uses wall: door.rs", "wall uses door: wall/mod.rs"]
+    );
+}
+
+#[test]
+fn replication_does_not_depend_on_client_protocol() {
+    for (file, text) in sources("core/src/node").unwrap() {
+        let is_of_clients = |path: &String| path.split('/').any(|word| word == "session");
+        assert!(!paths(&code(&text)).iter().any(is_of_clients), "node/{file} uses `wire/session`");
+    }
+}
+
+#[test]
+fn imports_are_resolved_in_every_form() {
+    let cases: &[(&str, &str, &[&str])] = &[
+        ("chat/rooms.rs", "use crate::client::Ask;", &["client"]),
+        (
+            "chat/rooms.rs",
+            "use crate::{client::Ask, node::{Node, clock}};",
+            &["client", "node", "node"],
+        ),
+        ("chat/rooms.rs", "use super::super::client::Ask;", &["client"]),
+        ("chat/rooms.rs", "use super::{names as called, super::client as c};", &["client"]),
+        ("chat/rooms.rs", "use super::names::{self, client};", &[]),
+        ("chat/rooms/naming.rs", "use super::super::client;", &[]),
+        ("chat/mod.rs", "pub(super) use super::client::Ask;", &["client"]),
+        ("chat/mod.rs", "fn f() { g(super::client::ask::<crate::id::Mid>) }", &["client", "id"]),
+        ("chat/mod.rs", "fn f() -> u8 { 1 as crate::client::Byte }", &["client"]),
+        ("chat/mod.rs", "macro_rules! m { () => { $crate::client::ask() } }", &["client"]),
+        // A glob import of the root may hide anything.
+        ("chat/mod.rs", "use super::*;", &[""]),
+        ("chat/mod.rs", "use crate::{*};", &[""]),
+        ("chat/mod.rs", "use crate as all;", &[""]),
+        ("chat/mod.rs", "use super::{self as all};", &["self"]),
+        // Tests may use everything, and do not hide the code after them.
+        ("chat/mod.rs", "#[cfg(test)]\nmod tests;\n\nuse crate::client;", &["client"]),
+        (
+            "chat/mod.rs",
+            "#[cfg(test)]\nmod tests {\n    use crate::kit;\n}\n\nuse crate::client;",
+            &["client"],
+        ),
+        ("chat/mod.rs", "// As in crate::client.\npub(crate) struct Chat;", &[]),
+    ];
+    for (file, text, expected) in cases {
+        assert_eq!(root_imports(file, text), *expected, "{file}: {text}");
+    }
+}
+
+#[test]
+fn reexports_have_their_folders_layer() {
+    let lib =
+        "pub mod types;\npub mod wire;\n\npub use types::{event, id};\npub use wire::session;\n";
+    let places = layer_order(lib);
+    let places: Vec<(&str, usize)> = places.iter().map(|(name, at)| (name.as_str(), *at)).collect();
+    assert_eq!(places, [("event", 0), ("id", 0), ("session", 1), ("types", 0), ("wire", 1)]);
+}
+
+#[test]
+fn architecture_page_lists_exactly_the_existing_folders() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let page = fs::read_to_string(root.join("docs/architecture.md")).unwrap();
+    let is_path = |word: &&str| word.contains('/') && !word.starts_with('/') && !word.contains(' ');
+    for path in page.split('`').skip(1).step_by(2).filter(is_path) {
+        // In the section on a message's path, paths are relative to `crates`.
+        let is_there = root.join(path).exists() || root.join("crates").join(path).exists();
+        assert!(is_there, "docs/architecture.md names {path}, which is not there");
+    }
+    for above in ["crates", "crates/core/src"] {
+        for entry in fs::read_dir(root.join(above)).unwrap() {
+            let entry = entry.unwrap();
+            let folder = format!("{above}/{}", entry.file_name().to_str().unwrap());
+            let is_named = !entry.path().is_dir() || page.contains(&folder);
+            assert!(is_named || folder.ends_with("/kit"), "docs/architecture.md lacks {folder}");
+        }
+    }
+}

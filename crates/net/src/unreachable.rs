@@ -1,0 +1,229 @@
+//! Hints that a server died. When nothing listens on a port, that machine's kernel answers a
+//! datagram with ICMP "port unreachable", which takes one round trip instead of an idle timeout.
+//!
+//! A hint is not proof. Anyone who guesses two ports can forge one, a dead machine sends none, and
+//! a restarted server may already be back. Check with the peer before acting on it.
+//!
+//! Enabling these errors has a cost: the next call on the socket fails with an error about a
+//! different datagram. This socket hides such errors from QUIC, which would treat the first as
+//! fatal. A watcher task drains the error queue, because queued errors do not wake readers.
+
+use std::io::{self, IoSliceMut};
+use std::net::{SocketAddr, UdpSocket};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use quinn::udp::{RecvMeta, Transmit, UdpSocketState};
+use quinn::{AsyncUdpSocket, Runtime, UdpPoller};
+use tokio::sync::broadcast;
+
+#[cfg(target_os = "linux")]
+mod linux;
+#[cfg(target_os = "linux")]
+use linux::ErrorQueue;
+
+/// The maximum number of hints queued per receiver. Beyond that, the oldest are dropped.
+const HINTS_MAX: usize = 64;
+/// The maximum number of socket errors read before yielding to other tasks.
+const ERRORS_MAX: usize = 64;
+/// The most attempts to send a datagram. The kernel may report an error about an earlier one instead; once that is
+/// read, the second attempt succeeds. The third is for an error that came in between.
+const SENDS_MAX: usize = 3;
+/// The error number for a datagram that exceeds the path MTU (`EMSGSIZE`).
+#[cfg(target_os = "linux")]
+const TOO_LONG: i32 = nix::libc::EMSGSIZE;
+#[cfg(not(target_os = "linux"))]
+const TOO_LONG: i32 = 40;
+/// One byte is not a QUIC packet, so a live receiver drops it silently.
+const PROBE: &[u8] = &[0];
+
+/// A stream of addresses that we sent to and that are unreachable.
+#[derive(Debug)]
+pub struct Hints(broadcast::Receiver<SocketAddr>);
+
+impl Hints {
+    /// Returns the next address, or `None` once the endpoint is gone. Cancel safe. A slow reader
+    /// misses the oldest hints.
+    pub async fn next(&mut self) -> Option<SocketAddr> {
+        loop {
+            match self.0.recv().await {
+                Ok(address) => return Some(address),
+                Err(broadcast::error::RecvError::Lagged(_)) => {}
+                Err(broadcast::error::RecvError::Closed) => return None,
+            }
+        }
+    }
+}
+
+/// The socket under a QUIC endpoint.
+#[derive(Debug)]
+pub(crate) struct HintSocket {
+    /// Receives datagrams and waits until the socket is writable.
+    inner: Arc<dyn AsyncUdpSocket>,
+    /// The same socket, used for sending, because `inner` silently drops a datagram that the kernel
+    /// rejects.
+    sender: UdpSocket,
+    sending: UdpSocketState,
+    hints: broadcast::Sender<SocketAddr>,
+    errors: ErrorQueue,
+}
+
+impl HintSocket {
+    /// Wraps a bound socket.
+    pub(crate) fn new(socket: UdpSocket) -> io::Result<Self> {
+        Self::with_hints(socket, broadcast::Sender::new(HINTS_MAX))
+    }
+
+    /// Wraps another socket, whose hints go to this one's channel.
+    pub(crate) fn sharing_hints(&self, socket: UdpSocket) -> io::Result<Self> {
+        Self::with_hints(socket, self.hints.clone())
+    }
+
+    fn with_hints(socket: UdpSocket, hints: broadcast::Sender<SocketAddr>) -> io::Result<Self> {
+        let errors = ErrorQueue::watch(&socket, hints.clone())?;
+        let sender = socket.try_clone()?;
+        let sending = UdpSocketState::new((&sender).into())?;
+        Ok(Self {
+            inner: quinn::TokioRuntime.wrap_udp_socket(socket)?,
+            sender,
+            sending,
+            hints,
+            errors,
+        })
+    }
+
+    pub(crate) fn hints(&self) -> Hints {
+        Hints(self.hints.subscribe())
+    }
+
+    /// Injects a hint, as anyone who can send packets to this machine could.
+    #[cfg(test)]
+    pub(crate) fn forge_hint(&self, address: SocketAddr) {
+        let _ = self.hints.send(address);
+    }
+
+    /// Sends a minimal datagram to `to`, which causes a hint if nothing listens there.
+    pub(crate) fn probe(&self, to: SocketAddr) -> io::Result<()> {
+        let destination = match (self.inner.local_addr()?, to) {
+            (SocketAddr::V6(_), SocketAddr::V4(to)) => {
+                SocketAddr::from((to.ip().to_ipv6_mapped(), to.port()))
+            }
+            _ => to,
+        };
+        let contents = PROBE;
+        self.try_send(&Transmit {
+            destination,
+            ecn: None,
+            contents,
+            segment_size: None,
+            src_ip: None,
+        })
+    }
+}
+
+impl AsyncUdpSocket for HintSocket {
+    fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
+        self.inner.clone().create_io_poller()
+    }
+
+    fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
+        for _ in 0..SENDS_MAX {
+            match self.sending.try_send((&self.sender).into(), transmit) {
+                Ok(()) => return Ok(()),
+                // This makes the runtime wait until the socket is writable.
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    return self.inner.try_send(transmit);
+                }
+                // A path MTU probe.
+                Err(error) if error.raw_os_error() == Some(TOO_LONG) => return Ok(()),
+                Err(error) => {
+                    tracing::debug!(%error, to = %transmit.destination, "an error instead of sending");
+                    self.errors.drain(&self.hints);
+                }
+            }
+        }
+        // The error is about this datagram, so treat it as lost.
+        Ok(())
+    }
+
+    fn poll_recv(
+        &self,
+        cx: &mut Context<'_>,
+        bufs: &mut [IoSliceMut<'_>],
+        meta: &mut [RecvMeta],
+    ) -> Poll<io::Result<usize>> {
+        for _ in 0..ERRORS_MAX {
+            match self.inner.poll_recv(cx, bufs, meta) {
+                Poll::Ready(Err(error)) => {
+                    tracing::debug!(%error, "an error instead of a datagram");
+                    self.errors.drain(&self.hints);
+                }
+                other => return other,
+            }
+        }
+        // A persistent error means that the runtime is shutting down; yield to other tasks until
+        // then.
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.inner.local_addr()
+    }
+
+    fn max_transmit_segments(&self) -> usize {
+        self.sending.max_gso_segments()
+    }
+
+    fn max_receive_segments(&self) -> usize {
+        self.inner.max_receive_segments()
+    }
+
+    fn may_fragment(&self) -> bool {
+        self.inner.may_fragment()
+    }
+}
+
+/// Other systems provide no hints.
+#[cfg(not(target_os = "linux"))]
+#[derive(Debug)]
+struct ErrorQueue;
+
+#[cfg(not(target_os = "linux"))]
+impl ErrorQueue {
+    fn watch(_socket: &UdpSocket, _hints: broadcast::Sender<SocketAddr>) -> io::Result<Self> {
+        Ok(Self)
+    }
+
+    fn drain(&self, _hints: &broadcast::Sender<SocketAddr>) {}
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::net::Ipv4Addr;
+    use std::time::Duration;
+
+    use super::*;
+
+    // With one thread and no await, the watcher cannot read the errors first.
+    #[tokio::test]
+    async fn datagram_is_sent_after_an_earlier_icmp_error() {
+        let bind = || UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let living = bind();
+        living.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        let to = living.local_addr().unwrap();
+        let dead = bind().local_addr().unwrap();
+        let socket = HintSocket::new(bind()).unwrap();
+        let mut hints = socket.hints();
+
+        for _ in 0..20 {
+            // The kernel answers at once, and the error waits for the next call.
+            socket.probe(dead).unwrap();
+            socket.probe(to).unwrap();
+
+            assert_eq!(living.recv(&mut [0; 8]).unwrap(), PROBE.len());
+            assert_eq!(hints.0.try_recv(), Ok(dead), "the error was there, and is read");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! `chatty-server check`: runs all startup checks without changing anything.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use chatty_net::endpoint::{BindError, can_reach};
+use chatty_net::{CredentialsError, Endpoint, ServerEndpointConfig, check_validity};
+
+use crate::config::{self, Config, ConfigError, GuestPolicy};
+use crate::control;
+use crate::data_dir::{self, DataDirError};
+use crate::gateway::web;
+use crate::identity::credentials::{self, LoadCredentialsError, ServerCredentials};
+
+/// Why a server would not start.
+#[derive(Debug, thiserror::Error)]
+pub enum CheckError {
+    /// The configuration is invalid.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// The credential files are unusable.
+    #[error(transparent)]
+    Credentials(#[from] LoadCredentialsError),
+    /// The port or the certificate is unusable.
+    #[error("{}: {source}", file.display())]
+    Bind {
+        /// The file at fault.
+        file: PathBuf,
+        /// The underlying error.
+        source: BindError,
+    },
+    /// The data folder is unusable.
+    #[error(transparent)]
+    DataDir(#[from] DataDirError),
+    /// The async runtime could not start.
+    #[error("cannot create threads or timers: {0}")]
+    Runtime(std::io::Error),
+}
+
+/// Checks what a start would: the configuration, the certificate against its key, the authority
+/// and the clock, the port, the data folder. Port and folder may be in use by this very server.
+///
+/// # Errors
+/// The first thing that is wrong.
+pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), CheckError> {
+    let config = config::load(file)?;
+    check_address(&config)?;
+    let proof = credentials::load(&config)?;
+    let running = match data_dir::check(&config.data, &proof.identity) {
+        Err(in_use @ DataDirError::InUse { .. }) => {
+            let listens = control::listen_address(&config).map_err(|_| in_use)?;
+            data_dir::check_owner(&config.data, &proof.identity)?;
+            Some(listens)
+        }
+        checked => {
+            checked?;
+            None
+        }
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(CheckError::Runtime)?;
+    // If the running server does not report its address, assume that it holds the port.
+    let is_own = |listens: Option<SocketAddr>| {
+        listens.is_none_or(|address| address.port() == config.listen.port())
+    };
+    match runtime.block_on(async { bind(&config, &proof).map(drop) }) {
+        Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. })
+            if running.is_some_and(is_own) =>
+        {
+            proof.check_token_key(&config)?;
+        }
+        bound => bound?,
+    }
+    // The server would start but accept no writes, so report it now.
+    check_validity(proof.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
+        file: config.certificate.clone(),
+        source: BindError::Credentials(error),
+    })?;
+    Ok((config, proof))
+}
+
+/// Describes what would keep people from using the web app. These problems do not prevent a start.
+#[must_use]
+pub fn web_problems(config: &Config) -> Vec<String> {
+    // A running server occupies its own ports.
+    let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
+    let taken = |address: &SocketAddr| {
+        let error = web::bind(*address, &config.web.listen).err().filter(|_| !is_running)?;
+        Some(format!("cannot listen on {address} (TCP): {error}"))
+    };
+    let lost = config.web.listen.iter().filter_map(taken);
+    lost.chain(web::trust_problem(&config.web)).chain(guest_notice(config)).collect()
+}
+
+/// Returns a notice if the web app refuses guests, which is the default when it is publicly
+/// reachable.
+fn guest_notice(config: &Config) -> Option<String> {
+    let is_shut = !config.web.listen.is_empty() && config.web.guests == GuestPolicy::Refused;
+    let why = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
+     anyone join";
+    is_shut.then(|| why.to_owned())
+}
+
+/// Checks that the server listens in the address family that the others dial. A start skips this
+/// check, because such a server still has the links that it dials itself.
+fn check_address(config: &Config) -> Result<(), ConfigError> {
+    let listen = config.listen;
+    match config.address().parse::<SocketAddr>() {
+        Ok(found) if !can_reach(listen.ip(), found.ip()) => Err(ConfigError::Value {
+            file: config.file.clone(),
+            line: None,
+            key: "listen".to_owned(),
+            what: format!(
+                "this server is unreachable: [[servers]] lists it at {found}, but {listen} is in a different \
+                 address family; use \"[::]:{}\" for IPv4 and IPv6",
+                listen.port()
+            ),
+        }),
+        // A host name is only resolved when it is dialled.
+        _ => Ok(()),
+    }
+}
+
+/// Verifies the certificate and the token key, and takes the port. Must be called inside a tokio
+/// runtime.
+///
+/// # Errors
+/// [`CheckError::Bind`], [`CheckError::ServerCredentials`].
+pub(crate) fn bind(config: &Config, proof: &ServerCredentials) -> Result<Endpoint, CheckError> {
+    let endpoint = ServerEndpointConfig {
+        listen: config.listen,
+        credentials: proof.credentials.clone(),
+        authority_pem: proof.authority_pem.clone(),
+        reset_secret: proof.reset_secret,
+    };
+    let endpoint = Endpoint::server(endpoint).map_err(|source| {
+        // The certificate itself was already parsed.
+        let file = match source {
+            BindError::Credentials(CredentialsError::UnreadableKey) => config.key.clone(),
+            BindError::Credentials(CredentialsError::Pki(_)) => config.authority.clone(),
+            BindError::Credentials(_) => config.certificate.clone(),
+            _ => config.file.clone(),
+        };
+        CheckError::Bind { file, source }
+    })?;
+    proof.check_token_key(config)?;
+    Ok(endpoint)
+}
+
+#[cfg(test)]
+mod tests;

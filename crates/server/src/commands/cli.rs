@@ -1,0 +1,452 @@
+//! The command line: arguments, output and exit codes.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use chatty_core::io::GuestPolicy;
+use chatty_core::session::ServerAddr;
+use chatty_net::pki::SERVER_VALIDITY;
+use clap::{Args, Parser, Subcommand};
+
+use crate::backup::{Destination, Summary};
+use crate::control::{ControlError, OnTimeout};
+use crate::init::{self, Cluster, ClusterSpec, InitError};
+use crate::run::{self, RunError};
+use crate::system::console::{print_err, print_out};
+use crate::system::wall_clock::unix_ms;
+use crate::{
+    backup, commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
+};
+
+/// Set up, run and manage chatty servers.
+///
+/// Exit codes: 0 success; 1 failure, with the reason on standard error; 2 usage error; 3 terminated by the watchdog
+/// because the server hung.
+#[derive(Debug, Parser)]
+#[command(name = "chatty-server", version)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Run a cluster on this machine: create it on first use, start any stopped servers, and wait until all are
+    /// linked.
+    ///
+    /// The servers keep running after the terminal is closed. Stop them with `down`, and check them with `chatty
+    /// status`.
+    Up {
+        /// The cluster's folder [default: .chatty if it contains a cluster, otherwise ~/.local/share/chatty].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+        /// Number of servers; fixed on first use [default: 3].
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+        servers: Option<u16>,
+        /// Port of the first server; the others use the following ports. Fixed on first use [default: 7400].
+        #[arg(long, value_name = "BASE", value_parser = clap::value_parser!(u16).range(1..))]
+        port: Option<u16>,
+        /// Whether people can join without an invitation, in native clients and the web app; applies on first use
+        /// [default: yes].
+        #[arg(long, value_name = "yes|no", value_parser = guests)]
+        guests: Option<GuestPolicy>,
+        /// Start only these servers of an existing cluster, such as s1, and wait only until they respond.
+        #[arg(conflicts_with_all = ["servers", "port", "guests"])]
+        names: Vec<String>,
+    },
+    /// Stop the servers that `up` started. Their data is kept.
+    Down {
+        /// The cluster's folder [default: as for `up`].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+    },
+    /// Create a cluster: its certificate authority, keys, certificates and each server's configuration.
+    ///
+    /// Running it again recreates missing files, renews certificates that expire within 30 days, and changes
+    /// nothing else. It replaces a missing private key only if that server's data is here, and reports it.
+    Init(Init),
+    /// Give a server that lost its data a new identity. The others then permanently reject the old one.
+    ///
+    /// Copy the new server.pem and server.key to the server, and start it with an empty data folder. The previous
+    /// pair is kept in DIR/servers/NAME as server.N.pem and server.N.key, where N is 0 for the first. Only that
+    /// pair opens the old data: to undo a reissue, copy it over the new pair, both in DIR and on the server.
+    Reissue {
+        /// The cluster's folder.
+        #[arg(long)]
+        dir: PathBuf,
+        /// The server's name, such as s1.
+        name: String,
+    },
+    /// Renew the servers' certificates, keeping their identities and keys.
+    ///
+    /// Copy each new DIR/servers/NAME/server.pem to its server, which loads it automatically.
+    Renew {
+        /// The cluster's folder.
+        #[arg(long)]
+        dir: PathBuf,
+        /// How long they are valid.
+        #[command(flatten)]
+        validity: Validity,
+        /// The servers' names, such as s1 [default: all].
+        names: Vec<String>,
+    },
+    /// Reload the certificates and log level of a running server. SIGHUP does the same.
+    Reload {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Stop a server gracefully: move its clients to other servers and wait until those have stored all its data.
+    ///
+    /// It waits for a majority of the voters (the first seven servers) and for every linked server. If it times out
+    /// or you interrupt it, the server keeps running.
+    Drain {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+        /// Maximum time to wait, in seconds.
+        #[arg(long, default_value_t = 60, value_name = "SECONDS")]
+        limit: u32,
+        /// Stop the server even if the drain times out.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Back up a running or stopped server to a file or to standard output.
+    Backup {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+        /// The file to write, or - for standard output. An existing file is replaced only by a complete backup.
+        /// Symbolic links are followed.
+        #[arg(long)]
+        out: PathBuf,
+    },
+    /// Restore a backup into the empty data folder of a new server.
+    Restore {
+        /// The file that `backup` wrote.
+        #[arg(long)]
+        from: PathBuf,
+        /// The new server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+        /// The cluster's folder, if it is on this machine. The server then gets a new identity first, as with
+        /// `reissue`.
+        #[arg(long)]
+        dir: Option<PathBuf>,
+    },
+    /// Make a stopped server forget the cluster time, after the clocks of most servers were ahead.
+    ///
+    /// Cluster time never goes back by itself. Set the clocks, stop ALL servers, run this for each one, and start them
+    /// again: a server that is left out passes the wrong time back to the others. Messages keep their timestamps, so
+    /// new ones appear above those that are dated in the future.
+    ResetClock {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Check that a server would start with this configuration, and that browsers would trust its web app.
+    ///
+    /// This changes nothing, and works while the server is running.
+    Check {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Run a server until SIGTERM or SIGINT; a second signal exits immediately.
+    ///
+    /// If this machine does not have the `listen` address yet, the server waits for it. SIGHUP reloads the
+    /// certificates and the log level.
+    Run {
+        /// The server's configuration file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Print a link to the live dashboard of servers, links and clients. It is valid for an hour.
+    Live {
+        /// The configuration file of a running server.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Print a link that makes whoever opens it first the owner of the cluster. It works once, for a day.
+    ///
+    /// A server must be running on this machine.
+    Owner {
+        /// The cluster's folder [default: as for `up`].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+        /// The configuration file of a running server, if the cluster's folder is on another machine.
+        #[arg(long, conflicts_with = "dir")]
+        config: Option<PathBuf>,
+    },
+    /// Print a link with which a user sets a new password, such as an owner who forgot theirs.
+    ///
+    /// It works once, for a day. A server has to run on this machine.
+    ResetPassword {
+        /// The user's nick.
+        nick: String,
+        /// The cluster's folder [default: as for `up`].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+        /// The configuration file of a running server, if the cluster's folder is on another machine.
+        #[arg(long, conflicts_with = "dir")]
+        config: Option<PathBuf>,
+    },
+    /// Print the cluster's URL, which clients on other machines use to connect.
+    Url {
+        /// The cluster's folder.
+        #[arg(long)]
+        dir: PathBuf,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Init {
+    /// The cluster's folder; it may exist and hold other files.
+    #[arg(long)]
+    dir: PathBuf,
+    /// Number of servers, all on this machine [default: 3].
+    #[arg(long, value_name = "N", conflicts_with = "server")]
+    servers: Option<u16>,
+    /// UDP port of the first server, on 127.0.0.1; the others use the following ports [default: 7400].
+    #[arg(long, value_name = "PORT", conflicts_with = "server")]
+    base_port: Option<u16>,
+    /// A server's name and the address at which clients and other servers reach it. Repeat for each server.
+    #[arg(long, value_name = "NAME=HOST:PORT", value_parser = named)]
+    server: Vec<(String, String)>,
+}
+
+/// For how long a certificate is issued.
+#[derive(Debug, Args)]
+struct Validity {
+    /// Validity of the certificates in days [default: 90].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3650))]
+    valid_days: Option<u32>,
+    /// Validity in seconds, for testing what happens when a certificate expires.
+    #[arg(long, value_name = "N", conflicts_with = "valid_days")]
+    valid_seconds: Option<u32>,
+}
+
+impl Validity {
+    fn span(&self) -> Duration {
+        match (self.valid_days, self.valid_seconds) {
+            (_, Some(seconds)) => Duration::from_secs(seconds.into()),
+            (Some(days), None) => Duration::from_hours(24 * u64::from(days)),
+            (None, None) => SERVER_VALIDITY,
+        }
+    }
+}
+
+fn guests(text: &str) -> Result<GuestPolicy, &'static str> {
+    match text {
+        "yes" => Ok(GuestPolicy::Allowed),
+        "no" => Ok(GuestPolicy::Refused),
+        _ => Err("use yes or no"),
+    }
+}
+
+fn named(text: &str) -> Result<(String, String), String> {
+    let (name, addr) = text.split_once('=').ok_or("use NAME=HOST:PORT, as in s1=10.0.0.1:7400")?;
+    Ok((name.to_owned(), addr.to_owned()))
+}
+
+/// Parses the arguments, runs the command and prints the result.
+pub fn main() -> ExitCode {
+    let done = match Cli::parse().command {
+        Command::Init(args) => init(args),
+        Command::Reissue { dir, name } => reissue(&dir, &name),
+        Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
+        Command::Reload { config } => reload(&config),
+        Command::Drain { config, limit, force } => {
+            let otherwise = if force { OnTimeout::Stop } else { OnTimeout::Resume };
+            drain(&config, Duration::from_secs(limit.into()), otherwise)
+        }
+        Command::Backup { config, out } => backup(&config, &out),
+        Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
+        Command::ResetClock { config } => reset_clock(&config),
+        Command::Check { config } => check(&config),
+        Command::Run { config } => run(&config),
+        Command::Live { config } => live(&config),
+        Command::Owner { dir, config } => owner(dir.as_deref(), config),
+        Command::ResetPassword { nick, dir, config } => {
+            reset_password(&nick, dir.as_deref(), config)
+        }
+        Command::Url { dir } => url(&dir),
+        Command::Up { dir, servers, port, guests, names } if names.is_empty() => {
+            up::up(dir.as_deref(), servers, port, guests).map_err(Into::into)
+        }
+        Command::Up { dir, names, .. } => up::up_only(&names, dir.as_deref()).map_err(Into::into),
+        Command::Down { dir } => up::down(dir.as_deref()).map_err(Into::into),
+    };
+    match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            let line = logging::json_line("ERROR", &error.to_string());
+            print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+type CommandResult = Result<(), Box<dyn std::error::Error>>;
+
+fn init(args: Init) -> CommandResult {
+    let Init { dir, servers, base_port, server } = args;
+    let cluster: Result<Cluster, InitError> =
+        init::init(&dir, &ClusterSpec { count: servers, base_port, named: server });
+    let cluster = cluster?;
+    let mut made = String::new();
+    for server in &cluster.servers {
+        let config = cluster.layout.server(&server.name).config();
+        made += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
+    }
+    let said = print_out(made + &cluster.url());
+    // This goes to standard error, because scripts expect the URL as the last line of standard
+    // output.
+    let program = std::env::args_os().next().unwrap_or_else(|| "chatty-server".into());
+    print_err(format!("\n{}", init::next_steps(&cluster, Path::new(&program))));
+    // The link is secret, and piped standard output may be stored somewhere.
+    cluster.print_owner_link(&mut std::io::stderr());
+    // Report a write error only now, because the link is printed just once.
+    Ok(said?)
+}
+
+fn url(dir: &Path) -> CommandResult {
+    Ok(print_out(init::open(dir)?.url())?)
+}
+
+fn reissue(dir: &Path, name: &str) -> CommandResult {
+    let identity = init::reissue(dir, name)?;
+    Ok(print_out(format!(
+        "{name} is {} now, certificate {}",
+        identity.server, identity.generation
+    ))?)
+}
+
+fn check(config: &Path) -> CommandResult {
+    let (config, proof) = check::check(config)?;
+    let left = proof.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400;
+    print_out(format!("{}: good; its certificate is valid for {left} more days", config.name))?;
+    for trouble in check::web_problems(&config) {
+        print_out(format!("{}: web app: {trouble}", config.name))?;
+    }
+    Ok(())
+}
+
+fn reset_clock(config: &Path) -> CommandResult {
+    let config = config::load(config)?;
+    let saved_ms = reset_clock::reset(&config)?;
+    let was = match saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now())) / 1000 {
+        0 => "was not ahead of".to_owned(),
+        seconds => format!("was {seconds} s ahead of"),
+    };
+    Ok(print_out(format!(
+        "{}: reset; its cluster time {was} this machine's clock. Reset all servers before you start any.",
+        config.name
+    ))?)
+}
+
+fn live(config: &Path) -> CommandResult {
+    Ok(print_out(control::live_link(&config::load(config)?)?)?)
+}
+
+fn owner(dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
+    print_out(query_any_server(dir, config, |config| {
+        control::owner_link(config, |line| print_err(line))
+    })?)?;
+    print_err("It works once, for a day: run `chatty own` and paste it.");
+    Ok(())
+}
+
+fn reset_password(nick: &str, dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
+    print_out(query_any_server(dir, config, |config| control::reset_link(config, nick))?)?;
+    print_err(
+        "It works once, for a day: open it in a browser, or run `chatty accept` and paste it.",
+    );
+    Ok(())
+}
+
+/// Asks the server of that configuration, or else any server of the cluster that runs on this machine.
+fn query_any_server(
+    dir: Option<&Path>,
+    config: Option<PathBuf>,
+    ask: impl Fn(&config::Config) -> Result<String, ControlError>,
+) -> Result<String, Box<dyn std::error::Error>> {
+    let configs: Vec<PathBuf> = match config {
+        Some(config) => vec![config],
+        None => {
+            let cluster = init::open(&up::folder(dir)?)?;
+            let config = |server: &ServerAddr| cluster.layout.server(&server.name).config();
+            cluster.servers.iter().map(config).collect()
+        }
+    };
+    let mut why = String::new();
+    for config in configs {
+        let config = match config::load(&config) {
+            Ok(config) => config,
+            // The folder of a server on another machine may have been removed here.
+            Err(error) => {
+                why = error.to_string();
+                continue;
+            }
+        };
+        match ask(&config) {
+            Ok(answer) => return Ok(answer),
+            Err(error @ ControlError::NotRunning { .. }) => why = error.to_string(),
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Err(why.into())
+}
+
+fn run(config: &Path) -> CommandResult {
+    run::from_file(config).map_err(|error| match error {
+        RunError::Damaged(why) => restart::restart(why).into(),
+        error => error.into(),
+    })
+}
+
+fn renew(dir: &Path, names: &[String], validity: Duration) -> CommandResult {
+    for identity in init::renew(dir, names, validity)? {
+        let file = init::Layout::of(dir).server(&identity.slot).cert();
+        print_out(format!("{}: a new certificate is in {}", identity.slot, file.display()))?;
+    }
+    Ok(())
+}
+
+fn reload(config: &Path) -> CommandResult {
+    let config = config::load(config)?;
+    Ok(print_out(format!("{}: {}", config.name, control::reload(&config)?))?)
+}
+
+fn drain(config: &Path, limit: Duration, otherwise: OnTimeout) -> CommandResult {
+    let config = config::load(config)?;
+    let done = control::drain(&config, limit, otherwise, |line| {
+        // The drain continues if progress cannot be printed; the final line reports the outcome.
+        let _ = print_out(format!("{}: {line}", config.name));
+    })?;
+    Ok(print_out(format!("{}: stopped: {done}", config.name))?)
+}
+
+fn backup(config: &Path, out: &Path) -> CommandResult {
+    let config = config::load(config)?;
+    let out = Destination::open(out)?;
+    let Summary { events, logs, bytes, .. } = backup::backup(&config, &out)?;
+    let summary =
+        format!("{}: {events} events of {logs} logs, {bytes} bytes", out.name().display());
+    if out.is_standard_output() {
+        print_err(summary);
+        return Ok(());
+    }
+    Ok(print_out(summary)?)
+}
+
+fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> CommandResult {
+    let config = config::load(config)?;
+    let Summary { source, events, logs, .. } = backup::restore(&config, from, dir)?;
+    Ok(print_out(format!(
+        "{}: restored {events} events of {logs} logs from a backup of {}; start it, and it will fetch the rest \
+         from the other servers",
+        config.name, source.slot
+    ))?)
+}

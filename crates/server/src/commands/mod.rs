@@ -1,0 +1,5 @@
+//! The command line, and the commands that run outside a server process.
+
+pub mod check;
+pub mod cli;
+pub(crate) mod reset_clock;

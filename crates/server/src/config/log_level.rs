@@ -1,0 +1,131 @@
+//! Parses the log level setting: a default level, and levels for individual targets.
+//!
+//! `tracing-subscriber` treats an unknown word as a target name and logs only that target, so a
+//! typo would silence the log. Such words are rejected here, and errors are always logged.
+
+use tracing_subscriber::EnvFilter;
+
+/// Each level and its accepted synonyms.
+const LEVELS: [(&str, &[&str]); 6] = [
+    ("error", &["err", "errors", "critical", "fatal", "1"]),
+    ("warn", &["warning", "warnings", "2"]),
+    ("info", &["information", "notice", "normal", "3"]),
+    ("debug", &["4"]),
+    ("trace", &["all", "5"]),
+    ("off", &["none", "0"]),
+];
+
+/// The crates that log.
+const TARGETS: [&str; 10] = [
+    "chatty_core",
+    "chatty_net",
+    "chatty_server",
+    "fjall",
+    "lsm_tree",
+    "mio",
+    "quinn",
+    "quinn_proto",
+    "quinn_udp",
+    "rustls",
+];
+
+/// Makes a filter for `tracing-subscriber` of what stands in a configuration.
+///
+/// # Errors
+/// What is not understood, and what is.
+pub(super) fn filter(text: &str) -> Result<String, String> {
+    let mut filter = Vec::new();
+    let mut has_level = false;
+    for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
+        if word.contains(['[', '{', '}', ']']) {
+            filter.push(word.to_owned());
+        } else if let Some((part, of_part)) = word.split_once('=') {
+            let (part, of_part) = (part.trim(), of_part.trim());
+            // Other names may be libraries, which cannot be checked.
+            if part.starts_with("chatty") && !is_target(part) {
+                return Err(wrong(part));
+            }
+            filter.push(format!("{part}={}", level(of_part).ok_or_else(|| wrong(of_part))?));
+        } else if let Some(level) = level(word) {
+            has_level = true;
+            filter.push(level.to_owned());
+        } else if is_target(word) {
+            filter.push(format!("{word}=trace"));
+        } else {
+            return Err(wrong(word));
+        }
+    }
+    if filter.is_empty() {
+        return Err(wrong(text));
+    }
+    if !has_level {
+        filter.insert(0, "error".to_owned());
+    }
+    let filter = filter.join(",");
+    EnvFilter::try_new(&filter).map(|_| filter).map_err(|_| wrong(text))
+}
+
+fn level(word: &str) -> Option<&'static str> {
+    let word = word.to_lowercase();
+    let is_it = |(level, others): &&(&str, &[&str])| *level == word || others.contains(&&*word);
+    LEVELS.iter().find(is_it).map(|(level, _)| *level)
+}
+
+/// Whether this is a known crate, a module in one, or a common prefix such as `chatty`.
+fn is_target(word: &str) -> bool {
+    let name = word.split("::").next().unwrap_or_default();
+    let is_it = |rest: &str| rest.is_empty() || rest.starts_with('_');
+    !name.is_empty() && TARGETS.iter().any(|part| part.strip_prefix(name).is_some_and(is_it))
+}
+
+fn wrong(word: &str) -> String {
+    format!(
+        "{word:?} is not a log level; use \"error\", \"warn\", \"info\", \"debug\", \"trace\" or \
+         \"off\", optionally with levels for modules, as in \"info,chatty_server=debug\""
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn level_synonyms_are_accepted() {
+        let levels = [
+            ("warn", "warn"),
+            ("warning", "warn"),
+            ("Warning", "warn"),
+            ("WARN", "warn"),
+            (" info ", "info"),
+            ("err", "error"),
+            ("3", "info"),
+            ("off", "off"),
+        ];
+        for (written, meant) in levels {
+            assert_eq!(filter(written).as_deref(), Ok(meant), "{written:?}");
+        }
+    }
+
+    #[test]
+    fn targets_get_their_own_levels_and_errors_stay_logged() {
+        let filters = [
+            ("info, chatty_server = Debug", "info,chatty_server=debug"),
+            ("chatty_net::endpoint=debug", "error,chatty_net::endpoint=debug"),
+            ("quinn", "error,quinn=trace"),
+            ("warning,hyper=info", "warn,hyper=info"),
+        ];
+        for (written, meant) in filters {
+            assert_eq!(filter(written).as_deref(), Ok(meant), "{written:?}");
+        }
+    }
+
+    #[test]
+    fn typos_are_rejected_with_the_valid_levels() {
+        for word in
+            ["", " , ", "warnign", "loud", "6", "info,verbos", "chatty_sever=debug", "a=b=c"]
+        {
+            let told = filter(word).unwrap_err();
+            assert!(told.contains("use \"error\", \"warn\", \"info\""), "{word:?}: {told}");
+        }
+    }
+}

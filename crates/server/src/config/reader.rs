@@ -1,0 +1,243 @@
+//! Reads a TOML file key by key. Errors name the file, the line and the key, and say how to fix the
+//! problem.
+
+use std::fmt::Display;
+use std::path::Path;
+
+use toml::de::{DeTable, DeValue};
+
+use super::ConfigError;
+
+/// The text of a file.
+#[derive(Clone, Copy)]
+pub(super) struct Source<'a> {
+    pub(super) file: &'a Path,
+    pub(super) text: &'a str,
+}
+
+impl Source<'_> {
+    fn line(self, at: usize) -> usize {
+        self.text.get(..at).unwrap_or_default().matches('\n').count() + 1
+    }
+}
+
+/// The location of a value.
+pub(super) struct KeyLocation<'a> {
+    source: Source<'a>,
+    line: usize,
+    key: String,
+}
+
+impl KeyLocation<'_> {
+    /// Creates an error for this value; `what` says what is wrong and how to fix it.
+    pub(super) fn error(&self, what: impl Into<String>) -> ConfigError {
+        ConfigError::Value {
+            file: self.source.file.to_owned(),
+            line: Some(self.line),
+            key: self.key.clone(),
+            what: what.into(),
+        }
+    }
+}
+
+/// The keys of a file, or of a part of it such as `[limits]`. Each is read once.
+pub(super) struct Section<'a> {
+    source: Source<'a>,
+    /// Empty for the whole file.
+    name: &'static str,
+    line: usize,
+    table: DeTable<'a>,
+}
+
+impl<'a> Section<'a> {
+    /// Parses a file that may have these keys and sections.
+    pub(super) fn parse_file(source: Source<'a>, keys: &[&str]) -> Result<Self, ConfigError> {
+        let table = DeTable::parse(source.text)
+            .map_err(|error| super::not_toml(source.file, source.text, &error))?;
+        Self { source, name: "", line: 1, table: table.into_inner() }.deny_unknown(keys)
+    }
+
+    /// A section, which may have these keys; empty if it is not there.
+    pub(super) fn section(
+        &mut self,
+        name: &'static str,
+        keys: &[&str],
+    ) -> Result<Self, ConfigError> {
+        let source = self.source;
+        match self.take(name) {
+            None => Ok(Self { source, name, line: self.line, table: DeTable::new() }),
+            Some((at, DeValue::Table(table))) => {
+                Self { source, name, line: at.line, table }.deny_unknown(keys)
+            }
+            Some((at, other)) => Err(
+                at.error(format!("{} is not a section; expected [{name}]", describe_value(&other)))
+            ),
+        }
+    }
+
+    /// Reads an array of tables, each of which may have these keys.
+    pub(super) fn sections(
+        &mut self,
+        name: &'static str,
+        keys: &[&str],
+        example: &str,
+    ) -> Result<Vec<Self>, ConfigError> {
+        let source = self.source;
+        let (at, value) = self.take(name).ok_or_else(|| self.missing(name, example))?;
+        let DeValue::Array(list) = value else {
+            return Err(at.error(format!("write each of them as a section: [[{name}]]")));
+        };
+        let section = |value: toml::Spanned<DeValue<'a>>| {
+            let line = source.line(value.span().start);
+            match value.into_inner() {
+                DeValue::Table(table) => Self { source, name, line, table }.deny_unknown(keys),
+                other => Err(at.error(format!(
+                    "{} is not a section; expected [[{name}]]",
+                    describe_value(&other)
+                ))),
+            }
+        };
+        list.into_iter().map(section).collect()
+    }
+
+    /// The file that is read.
+    pub(super) fn file(&self) -> &'a Path {
+        self.source.file
+    }
+
+    /// Returns the section's own location, for errors about all of it.
+    pub(super) fn location(&self) -> KeyLocation<'a> {
+        KeyLocation { source: self.source, line: self.line, key: self.name.to_owned() }
+    }
+
+    /// A value of any kind.
+    pub(super) fn take(&mut self, key: &str) -> Option<(KeyLocation<'a>, DeValue<'a>)> {
+        let value = self.table.remove(key)?;
+        let line = self.source.line(value.span().start);
+        Some((KeyLocation { source: self.source, line, key: self.path(key) }, value.into_inner()))
+    }
+
+    /// Reads a required string.
+    pub(super) fn text(
+        &mut self,
+        key: &str,
+        example: &str,
+    ) -> Result<(String, KeyLocation<'a>), ConfigError> {
+        let found = self.optional_text(key, example)?;
+        found.ok_or_else(|| self.missing(key, &format!("{key} = {example:?}")))
+    }
+
+    /// Reads an optional string.
+    pub(super) fn optional_text(
+        &mut self,
+        key: &str,
+        example: &str,
+    ) -> Result<Option<(String, KeyLocation<'a>)>, ConfigError> {
+        match self.take(key) {
+            None => Ok(None),
+            Some((at, DeValue::String(text))) => Ok(Some((text.into_owned(), at))),
+            Some((at, other)) => Err(at.error(format!(
+                "{} is not a string; put it in quotes, as in {example:?}",
+                describe_value(&other)
+            ))),
+        }
+    }
+
+    /// Reads an optional list of strings. A single string may omit the brackets.
+    pub(super) fn texts(
+        &mut self,
+        key: &str,
+        example: &str,
+    ) -> Result<Option<Vec<(String, KeyLocation<'a>)>>, ConfigError> {
+        let Some((at, value)) = self.take(key) else { return Ok(None) };
+        let no_text = |at: &KeyLocation<'_>, other: &DeValue<'_>| {
+            at.error(format!(
+                "{} is not a string; use quoted strings, as in [{example}]",
+                describe_value(other)
+            ))
+        };
+        let list = match value {
+            DeValue::String(text) => return Ok(Some(vec![(text.into_owned(), at)])),
+            DeValue::Array(list) => list,
+            other => return Err(no_text(&at, &other)),
+        };
+        let (source, key) = (self.source, self.path(key));
+        let text = |value: toml::Spanned<DeValue<'a>>| {
+            let at =
+                KeyLocation { source, line: source.line(value.span().start), key: key.clone() };
+            match value.into_inner() {
+                DeValue::String(text) => Ok((text.into_owned(), at)),
+                other => Err(no_text(&at, &other)),
+            }
+        };
+        list.into_iter().map(text).collect::<Result<Vec<_>, _>>().map(Some)
+    }
+
+    /// Reads an integer between `least` and the type's maximum. Defaults to `usual`.
+    pub(super) fn number<T: TryFrom<u64> + Display>(
+        &mut self,
+        key: &str,
+        least: u64,
+        usual: T,
+    ) -> Result<T, ConfigError> {
+        let Some((at, value)) = self.take(key) else { return Ok(usual) };
+        let given = match &value {
+            DeValue::Integer(digits) => u64::from_str_radix(digits.as_str(), digits.radix()).ok(),
+            _ => None,
+        };
+        let fits = given.filter(|number| *number >= least).and_then(|n| T::try_from(n).ok());
+        fits.ok_or_else(|| {
+            let range = match size_of::<T>() {
+                4 => format!("from {least} to {}", u32::MAX),
+                _ => format!("of at least {least}"),
+            };
+            at.error(format!(
+                "{} is not valid; use a whole number {range}, without quotes, or remove the key to use the \
+                 default, {usual}",
+                describe_value(&value)
+            ))
+        })
+    }
+
+    fn path(&self, key: &str) -> String {
+        if self.name.is_empty() { key.to_owned() } else { format!("{}.{key}", self.name) }
+    }
+
+    fn missing(&self, key: &str, example: &str) -> ConfigError {
+        ConfigError::Value {
+            file: self.source.file.to_owned(),
+            // A missing top-level key has no line to point to.
+            line: (!self.name.is_empty()).then_some(self.line),
+            key: self.path(key),
+            what: format!("it is missing; add a line such as {example}"),
+        }
+    }
+
+    /// Refuses the first key that is not one of these.
+    fn deny_unknown(self, keys: &[&str]) -> Result<Self, ConfigError> {
+        let unknown = self.table.keys().filter(|key| !keys.contains(&&**key.get_ref()));
+        let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
+            let (source, line) = (self.source, self.source.line(key.span().start));
+            let what = match self.name {
+                "" => "unknown key; the top-level keys are".to_owned(),
+                name => format!("unknown key; [{name}] has"),
+            };
+            KeyLocation { source, line, key: self.path(key.get_ref()) }
+                .error(format!("{what} {}", keys.join(", ")))
+        });
+        wrong.map_or(Ok(self), Err)
+    }
+}
+
+/// Formats a value for a one-line error.
+pub(super) fn describe_value(value: &DeValue<'_>) -> String {
+    match value {
+        DeValue::String(text) => format!("{text:?}"),
+        DeValue::Integer(number) => number.to_string(),
+        DeValue::Float(number) => number.to_string(),
+        DeValue::Boolean(truth) => truth.to_string(),
+        DeValue::Datetime(time) => time.to_string(),
+        DeValue::Array(_) => "a list".to_owned(),
+        DeValue::Table(_) => "a section".to_owned(),
+    }
+}

@@ -1,0 +1,177 @@
+//! The client side of the control socket: sends commands to a running server.
+
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::SocketAddr;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use super::{Command, OnTimeout, Reply, socket};
+use crate::config::Config;
+use crate::data_dir::{self, DataDirError};
+
+/// The maximum length of a reply line, in bytes.
+const REPLY_BYTES: u64 = 64 * 1024;
+/// How long a server has to exit after it agreed to stop.
+const EXIT_LIMIT: Duration = Duration::from_secs(10);
+
+/// How long a server has to report its address. A healthy server replies immediately.
+const ANSWER_LIMIT: Duration = Duration::from_secs(2);
+
+/// Why a command to a running server failed.
+#[derive(Debug, thiserror::Error)]
+pub enum ControlError {
+    /// Nothing is listening on the data folder's socket.
+    #[error("{}: no server uses this data folder ({source}); is it running, and do you have permission to \
+     access it?", data.display())]
+    NotRunning {
+        /// The data folder.
+        data: PathBuf,
+        /// The system error.
+        source: io::Error,
+    },
+    /// The server refused, for this reason.
+    #[error("{0}")]
+    Refused(String),
+    /// The connection failed.
+    #[error("the server's response was interrupted: {0}; see its log")]
+    Interrupted(#[from] io::Error),
+    /// The server finished the command but did not exit.
+    #[error(
+        "{}: the server agreed to stop, but still has its data folder locked after {EXIT_LIMIT:?}; see its \
+         log", data.display()
+    )]
+    DidNotExit {
+        /// The data folder.
+        data: PathBuf,
+    },
+}
+
+/// A command that was sent and awaits replies.
+struct PendingCommand(BufReader<UnixStream>);
+
+impl PendingCommand {
+    fn send(data: &Path, command: &Command) -> Result<Self, ControlError> {
+        let mut stream = socket::connect(data)
+            .map_err(|source| ControlError::NotRunning { data: data.to_owned(), source })?;
+        let mut line = serde_json::to_vec(command).map_err(io::Error::from)?;
+        line.push(b'\n');
+        stream.write_all(&line)?;
+        Ok(Self(BufReader::new(stream)))
+    }
+
+    fn reply(&mut self) -> Result<Reply, ControlError> {
+        let mut line = String::new();
+        (&mut self.0).take(REPLY_BYTES).read_line(&mut line)?;
+        if line.is_empty() {
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+        }
+        match serde_json::from_str(&line).map_err(io::Error::from)? {
+            Reply::Error(why) => Err(ControlError::Refused(why)),
+            reply => Ok(reply),
+        }
+    }
+
+    /// Waits for the final reply, passing progress messages to `tell`.
+    fn finish(&mut self, mut tell: impl FnMut(&str)) -> Result<String, ControlError> {
+        loop {
+            match self.reply()? {
+                Reply::Progress(line) => tell(&line),
+                Reply::Done(what) => return Ok(what),
+                Reply::Bytes | Reply::Error(_) => {
+                    return Err(ControlError::Refused(
+                        "unexpected response from the server".into(),
+                    ));
+                }
+            }
+        }
+    }
+}
+
+/// Drains a running server, waits until it has exited, and returns its final reply.
+///
+/// # Errors
+/// See [`ControlError`]. A server that could not be drained in time keeps running.
+pub fn drain(
+    config: &Config,
+    limit: Duration,
+    otherwise: OnTimeout,
+    tell: impl FnMut(&str),
+) -> Result<String, ControlError> {
+    let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
+    let command = Command::Drain { limit_ms, otherwise };
+    let what = PendingCommand::send(&config.data, &command)?.finish(tell)?;
+    let until = Instant::now() + EXIT_LIMIT;
+    // The lock is released when the process exits.
+    while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
+        if Instant::now() >= until {
+            return Err(ControlError::DidNotExit { data: config.data.clone() });
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    Ok(what)
+}
+
+/// Makes a running server reload its certificate and log level, and returns the outcome.
+///
+/// # Errors
+/// See [`ControlError`]. Whatever could not be loaded stays unchanged.
+pub fn reload(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Reload)?.finish(|_| {})
+}
+
+/// Asks a running server for a link to the `/live` dashboard, valid for an hour.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn live_link(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Live)?.finish(|_| {})
+}
+
+/// Asks a running server for a link that makes whoever opens it first the owner. `tell` receives
+/// the current owner.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn owner_link(config: &Config, tell: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Owner)?.finish(tell)
+}
+
+/// Asks a running server for a password reset link. Returns one line for native clients and one for
+/// browsers.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn reset_link(config: &Config, nick: &str) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
+}
+
+/// Returns the listening address of the server that uses the data folder, or `None` if it does not
+/// reply because it is frozen or too old.
+///
+/// # Errors
+/// [`ControlError::NotRunning`].
+pub(crate) fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
+    let answer = || {
+        let mut asked = PendingCommand::send(&config.data, &Command::Where)?;
+        asked.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+        asked.finish(|_| {})
+    };
+    match answer() {
+        Ok(address) => Ok(address.parse().ok()),
+        Err(error @ ControlError::NotRunning { .. }) => Err(error),
+        Err(_) => Ok(None),
+    }
+}
+
+/// Asks a running server for a backup, and returns a reader of its bytes.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn backup(config: &Config) -> Result<impl Read + use<>, ControlError> {
+    let mut asked = PendingCommand::send(&config.data, &Command::Backup)?;
+    match asked.reply()? {
+        Reply::Bytes => Ok(asked.0),
+        _ => Err(ControlError::Refused("unexpected response from the server".into())),
+    }
+}

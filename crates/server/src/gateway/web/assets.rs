@@ -1,0 +1,262 @@
+//! The embedded files of the web app, their caching and security headers, and helpers for building
+//! responses.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::Path;
+use std::{env, fs, io};
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::header::{
+    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
+    HeaderName, HeaderValue, IF_NONE_MATCH, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+};
+use hyper::{HeaderMap, Response, StatusCode};
+
+/// An HTTP response.
+pub(super) type HttpResponse = Response<Full<Bytes>>;
+
+/// A file's path in the web app, and its contents.
+type File = (&'static str, &'static [u8]);
+
+/// All embedded files. `build.rs` generates the list.
+static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
+
+/// The environment variable that names a folder to serve instead of the embedded files. Tests use
+/// it to try a freshly built web app without rebuilding the server.
+const OVERRIDE_VARIABLE: &str = "CHATTY_PAGE";
+
+/// The suffixes and encodings of precompressed files, best first.
+static ENCODINGS: [(&str, &str); 2] = [(".br", "br"), (".gz", "gzip")];
+
+/// The web app's files and its Content Security Policy.
+#[derive(Debug)]
+pub(super) struct Assets {
+    policy: HeaderValue,
+    files: BTreeMap<String, Contents>,
+}
+
+#[derive(Debug)]
+struct Contents {
+    bytes: Bytes,
+    /// The entity tag.
+    tag: String,
+}
+
+impl Assets {
+    /// Loads the files. The policy allows connections to these origins.
+    pub(super) fn new(pages: &[String]) -> Self {
+        let own = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
+        let files = match env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty()) {
+            None => FILES.iter().map(own).collect(),
+            Some(folder) => read(Path::new(&folder)).unwrap_or_else(|error| {
+                tracing::error!(
+                    "{OVERRIDE_VARIABLE} is not a readable web app folder: {}: {error}",
+                    folder.display()
+                );
+                Vec::new()
+            }),
+        };
+        let contents = |(name, bytes): (String, Bytes)| {
+            let tag = format!("\"{}\"", blake3::hash(&bytes).to_hex());
+            (name, Contents { bytes, tag })
+        };
+        Self { policy: policy(pages), files: files.into_iter().map(contents).collect() }
+    }
+
+    /// Serves a file. `/` and `/live` are the two HTML documents.
+    pub(super) fn file(&self, path: &str, asked: &HeaderMap) -> Option<HttpResponse> {
+        let name = match path {
+            "/" => "index.html",
+            "/live" => "live.html",
+            _ => path.strip_prefix('/')?,
+        };
+        let smaller = ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(asked, encoding));
+        let mut smaller = smaller.filter_map(|(end, encoding)| {
+            Some((self.files.get(format!("{name}{end}").as_str())?, Some(*encoding)))
+        });
+        let (contents, encoding) =
+            smaller.next().or_else(|| Some((self.files.get(name)?, None)))?;
+        let is_known = asked.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+        let is_known = is_known.is_some_and(|tags| tags.contains(&contents.tag));
+        let mut answer = if is_known {
+            empty(StatusCode::NOT_MODIFIED)
+        } else {
+            let mut answer = Response::new(Full::new(contents.bytes.clone()));
+            set_header(&mut answer, CONTENT_TYPE, content_type(name));
+            if let Some(encoding) = encoding {
+                set_header(&mut answer, CONTENT_ENCODING, encoding);
+            }
+            answer
+        };
+        if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
+            answer.headers_mut().insert(ETAG, tag);
+        }
+        // Always revalidate, which costs a round trip but no body, so that a server upgrade updates
+        // the web app.
+        set_header(&mut answer, CACHE_CONTROL, "no-cache");
+        set_header(&mut answer, VARY, "accept-encoding");
+        Some(answer)
+    }
+
+    /// Adds the headers that every response carries.
+    pub(super) fn add_security_headers(&self, answer: &mut HttpResponse) {
+        answer.headers_mut().insert(CONTENT_SECURITY_POLICY, self.policy.clone());
+        set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
+        set_header(answer, REFERRER_POLICY, "no-referrer");
+    }
+}
+
+/// Reads the web app's files from a folder.
+fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
+    let file = |entry: io::Result<fs::DirEntry>| {
+        let entry = entry?;
+        let name = entry.file_name().into_string().map_err(unreadable)?;
+        Ok((name, Bytes::from(fs::read(entry.path())?)))
+    };
+    fs::read_dir(folder)?.map(file).collect()
+}
+
+fn unreadable(name: OsString) -> io::Error {
+    io::Error::other(format!("{} is not a valid UTF-8 file name", name.display()))
+}
+
+/// A plain text response.
+pub(super) fn plain_text(status: StatusCode, words: impl Into<String>) -> HttpResponse {
+    response(status, "text/plain; charset=utf-8", words.into())
+}
+
+/// A JSON response.
+pub(super) fn json(text: impl Into<Bytes>) -> HttpResponse {
+    response(StatusCode::OK, "application/json", text)
+}
+
+fn response(status: StatusCode, kind: &'static str, body: impl Into<Bytes>) -> HttpResponse {
+    let mut answer = Response::new(Full::new(body.into()));
+    *answer.status_mut() = status;
+    set_header(&mut answer, CONTENT_TYPE, kind);
+    set_header(&mut answer, CACHE_CONTROL, "no-store");
+    answer
+}
+
+/// A response without a body.
+pub(super) fn empty(status: StatusCode) -> HttpResponse {
+    let mut answer = Response::new(Full::default());
+    *answer.status_mut() = status;
+    answer
+}
+
+/// Sets a header of an answer.
+pub(super) fn set_header(answer: &mut HttpResponse, name: HeaderName, value: &'static str) {
+    answer.headers_mut().insert(name, HeaderValue::from_static(value));
+}
+
+/// The Content Security Policy: load code only from this server, and connect only to the cluster's
+/// servers.
+fn policy(pages: &[String]) -> HeaderValue {
+    let mut connect = String::from("'self'");
+    for page in pages {
+        // `http` and `ws`, `https` and `wss`.
+        connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
+    }
+    let policy = format!(
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data:; \
+         manifest-src 'self'; worker-src 'self'; connect-src {connect}; base-uri 'none'; \
+         form-action 'none'; frame-ancestors 'none'"
+    );
+    // The configuration only accepts addresses that are valid in a header.
+    HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
+}
+
+/// Whether the browser understands that encoding.
+fn accepts_encoding(asked: &HeaderMap, encoding: &str) -> bool {
+    let known =
+        asked.get(ACCEPT_ENCODING).and_then(|known| known.to_str().ok()).unwrap_or_default();
+    known
+        .split(',')
+        .any(|known| known.split(';').next().is_some_and(|name| name.trim() == encoding))
+}
+
+fn content_type(name: &str) -> &'static str {
+    match name.rsplit_once('.').map_or("", |(_, end)| end) {
+        "html" => "text/html; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "wasm" => "application/wasm",
+        "json" | "map" => "application/json",
+        "webmanifest" => "application/manifest+json",
+        "svg" => "image/svg+xml",
+        "png" => "image/png",
+        "ico" => "image/x-icon",
+        "txt" => "text/plain; charset=utf-8",
+        _ => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn asked(given: &[(HeaderName, &str)]) -> HeaderMap {
+        let header = |(name, value): &(HeaderName, &str)| {
+            (name.clone(), HeaderValue::from_str(value).unwrap())
+        };
+        given.iter().map(header).collect()
+    }
+
+    /// Assets with these paths and contents.
+    fn pages(files: &[File]) -> Assets {
+        let contents = |&(name, bytes): &File| {
+            let (bytes, tag) = (Bytes::from_static(bytes), format!("\"{name}\""));
+            (name.to_owned(), Contents { bytes, tag })
+        };
+        Assets { policy: policy(&[]), files: files.iter().map(contents).collect() }
+    }
+
+    #[test]
+    fn only_embedded_files_are_served() {
+        let pages = Assets::new(&[]);
+        let page = pages.file("/", &asked(&[])).unwrap();
+        assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
+        for path in ["", "/../Cargo.toml", "//etc/passwd", "/index.html/", "/nothing"] {
+            assert!(pages.file(path, &asked(&[])).is_none(), "{path}");
+        }
+    }
+
+    #[test]
+    fn override_folder_is_read() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("index.html"), "a page").unwrap();
+        let page = [("index.html".to_owned(), Bytes::from_static(b"a page"))];
+        assert_eq!(read(folder.path()).unwrap(), page);
+        assert!(read(&folder.path().join("none")).is_err());
+    }
+
+    #[test]
+    fn smallest_accepted_encoding_is_served_and_cached() {
+        let pages = pages(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
+        let get = |encodings, known| {
+            let asked = asked(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
+            let answer = pages.file("/a.js", &asked).unwrap();
+            let encoding = answer.headers().get(CONTENT_ENCODING).cloned();
+            (answer.status().as_u16(), encoding.map(|name| name.to_str().unwrap().to_owned()))
+        };
+        assert_eq!(get("gzip, deflate, br;q=1", ""), (200, Some("br".into())));
+        assert_eq!(get("gzip", ""), (200, Some("gzip".into())));
+        assert_eq!(get("identity", ""), (200, None));
+        assert_eq!(get("br", "\"a.js.br\""), (304, None));
+        assert_eq!(get("gzip", "\"a.js.br\""), (200, Some("gzip".into())));
+    }
+
+    #[test]
+    fn policy_allows_only_the_cluster() {
+        let pages = ["https://one.example".to_owned(), "http://127.0.0.1:7401".to_owned()];
+        let policy = policy(&pages);
+        let policy = policy.to_str().unwrap();
+        let connect = "connect-src 'self' https://one.example wss://one.example \
+                       http://127.0.0.1:7401 ws://127.0.0.1:7401;";
+        assert!(policy.contains(connect), "{policy}");
+        assert!(policy.starts_with("default-src 'none';") && !policy.contains("unsafe-inline"));
+    }
+}

@@ -1,0 +1,44 @@
+//! Raises the open file limit. Each TCP client needs a descriptor, and the default limit is 1024.
+
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+/// File descriptors for the database, the links and the log.
+const OTHERS: u64 = 1024;
+
+/// Raises the limit to fit this many clients, and logs a warning if the system does not allow that.
+pub(super) fn raise(clients: usize) {
+    let wanted = u64::try_from(clients).unwrap_or(u64::MAX).saturating_add(OTHERS);
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    if current.is_none_or(|current| current >= wanted) {
+        return;
+    }
+    let most = maximum.map_or(wanted, |maximum| maximum.min(wanted));
+    let allowed = match setrlimit(Resource::Nofile, Rlimit { current: Some(most), maximum }) {
+        Ok(()) => most,
+        Err(_) => current.unwrap_or(most),
+    };
+    if allowed < wanted {
+        tracing::warn!(
+            "the limit of {allowed} open files allows only {} web clients, fewer than `sessions`; set \
+             LimitNOFILE={wanted} in the systemd unit",
+            allowed.saturating_sub(OTHERS)
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limit_is_raised_as_far_as_the_system_allows() {
+        let before = getrlimit(Resource::Nofile);
+        let maximum = before.maximum;
+        setrlimit(Resource::Nofile, Rlimit { current: Some(900), maximum }).unwrap();
+        raise(1000);
+        let allowed = getrlimit(Resource::Nofile).current;
+        setrlimit(Resource::Nofile, before).unwrap();
+        let wanted = 1000 + OTHERS;
+        assert_eq!(allowed, Some(maximum.map_or(wanted, |maximum| maximum.min(wanted))));
+    }
+}

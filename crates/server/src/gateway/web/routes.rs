@@ -1,0 +1,238 @@
+//! The HTTP routes and their access rules.
+
+use std::convert::Infallible;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use chatty_core::session::ServerState;
+use hyper::body::Incoming;
+use hyper::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CONNECTION, HeaderValue, LOCATION, VARY};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{HeaderMap, Method, Request, StatusCode, Uri};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use serde::Serialize;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use super::assets::{HttpResponse, empty, json, plain_text, set_header};
+use super::{Caller, Exposure, WebGateway, invitation, origin, upgrade};
+use crate::config::{GuestPolicy, Web};
+use crate::runtime::inbox::{InboxEvent, ReplicaRequest};
+
+/// The largest head of a request, in bytes.
+const HEAD_BYTES_MAX: usize = 16 << 10;
+/// The maximum lifetime of a plain HTTP connection: enough to load the whole web app at 1 KB/s.
+const HTTP_CONNECTION_LIMIT: Duration = Duration::from_mins(5);
+
+/// The contents of `/cluster.json`.
+#[derive(Serialize)]
+struct Cluster<'a> {
+    name: &'a str,
+    pages: Vec<&'a str>,
+    /// `no` if newcomers need an invitation, in which case the web app does not offer to pick a
+    /// name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    guests: Option<&'static str>,
+}
+
+impl<'a> Cluster<'a> {
+    /// Builds the description for a web app that was opened at `host`.
+    fn of(name: &'a str, web: &'a Web, host: &str) -> Self {
+        let guests = (web.guests == GuestPolicy::Refused).then_some("no");
+        let is_here = origin::is_loopback_authority(host);
+        let pages = web.pages.iter().map(String::as_str);
+        Self {
+            name,
+            pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
+            guests,
+        }
+    }
+}
+
+/// Whether only browsers on the servers' machine can reach this origin. Other browsers would look
+/// on their own machine and show a permission prompt.
+fn is_loopback_origin(page: &str) -> bool {
+    page.split_once("://").is_some_and(|(_, authority)| origin::is_loopback_authority(authority))
+}
+
+/// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
+fn redirect_to_https(web: &Web, uri: &Uri) -> HttpResponse {
+    let address = web.address.as_deref().filter(|page| page.starts_with("https://"));
+    let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
+    let Some(Ok(there)) = there else {
+        let why = "this server only serves the web app over TLS; open it with https://";
+        return plain_text(StatusCode::FORBIDDEN, why);
+    };
+    let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
+    answer.headers_mut().insert(LOCATION, there);
+    answer
+}
+
+impl WebGateway {
+    /// Serves the HTTP requests of a connection. The first request's head must arrive before `by`.
+    pub(super) async fn serve_http<S>(&self, stream: S, caller: Caller, by: Instant)
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let answer = service_fn(move |request| {
+            let door = self.clone();
+            async move { Ok::<_, Infallible>(door.respond(request, caller).await) }
+        });
+        let answered = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(by.saturating_duration_since(Instant::now()))
+            .max_buf_size(HEAD_BYTES_MAX)
+            .serve_connection(TokioIo::new(stream), answer)
+            .with_upgrades();
+        // A client that has left is not told why.
+        let _ = tokio::time::timeout(HTTP_CONNECTION_LIMIT, answered).await;
+    }
+
+    async fn respond(&self, mut request: Request<Incoming>, caller: Caller) -> HttpResponse {
+        let answer = self.route(&mut request, caller).await;
+        let mut answer = answer.unwrap_or_else(|refused| refused);
+        self.0.assets.add_security_headers(&mut answer);
+        answer
+    }
+
+    /// Returns the response, or an error response.
+    async fn route(
+        &self,
+        request: &mut Request<Incoming>,
+        caller: Caller,
+    ) -> Result<HttpResponse, HttpResponse> {
+        if caller.exposure == Exposure::Plaintext {
+            return Err(redirect_to_https(&self.0.web, request.uri()));
+        }
+        let forbidden = |why: String| plain_text(StatusCode::FORBIDDEN, why);
+        let (origins, headers) = (&self.0.origins, request.headers());
+        let host = origins.host(headers, caller.local).map_err(forbidden)?;
+        if !matches!(*request.method(), Method::GET | Method::HEAD) {
+            return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
+        }
+        let (uri, path) = (request.uri(), request.uri().path());
+        if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
+            let found = self.0.assets.file(path, headers);
+            return found.ok_or_else(|| plain_text(StatusCode::NOT_FOUND, "not found"));
+        }
+        // These routes are open to the cluster's own origins, but not to other sites.
+        let page = origins.origin(headers, host).map_err(forbidden)?;
+        let page = page.and_then(|page| HeaderValue::from_str(page).ok());
+        let mut answer = match path {
+            "/ws" => {
+                // The previous request may have reached another server behind the same name.
+                if self.0.shares_name {
+                    self.ready().await?;
+                }
+                return upgrade::upgrade(self, request, caller);
+            }
+            "/ready" => self.ready().await.unwrap_or_else(|refused| refused),
+            "/cluster.json" => {
+                let cluster = Cluster::of(self.0.name.as_str(), &self.0.web, host);
+                json(serde_json::to_vec(&cluster).unwrap_or_default())
+            }
+            "/invitation.json" => {
+                // A server that is catching up may not know of a revocation yet.
+                self.ready().await?;
+                invitation::preview(&self.0.inbox, headers).await
+            }
+            _ => self.live(uri, headers, host, caller).await?,
+        };
+        if let Some(page) = page {
+            answer.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, page);
+            set_header(&mut answer, VARY, "origin");
+        }
+        Ok(answer)
+    }
+
+    /// Responds with this server's name if it accepts clients.
+    ///
+    /// # Errors
+    /// A response with the reason why it does not.
+    async fn ready(&self) -> Result<HttpResponse, HttpResponse> {
+        let Err(why) = self.accepts_clients().await else {
+            return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
+        };
+        let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, why);
+        if self.0.shares_name {
+            self.0.suspend.notify_waiters();
+            // A retry on the same connection would only ever reach this server.
+            set_header(&mut refused, CONNECTION, "close");
+        }
+        Err(refused)
+    }
+
+    /// Whether this server takes clients.
+    ///
+    /// # Errors
+    /// Why not.
+    pub(super) async fn accepts_clients(&self) -> Result<(), String> {
+        let (answer, answered) = oneshot::channel();
+        self.0.inbox.send(InboxEvent::Request(ReplicaRequest::State(answer)));
+        let state = answered.await.unwrap_or(ServerState::Stopping);
+        match state {
+            ServerState::CatchingUp | ServerState::Stopping => Err(state.to_string()),
+            ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => {
+                if self.0.sessions.has_capacity() { Ok(()) } else { Err("full".to_owned()) }
+            }
+        }
+    }
+
+    /// Serves the status of all servers, to local requests and to holders of a token.
+    async fn live(
+        &self,
+        uri: &Uri,
+        headers: &HeaderMap,
+        host: &str,
+        caller: Caller,
+    ) -> Result<HttpResponse, HttpResponse> {
+        let is_here = caller.from.is_loopback()
+            && origin::is_loopback_authority(host)
+            && !origin::is_forwarded(headers);
+        let pass = uri.query().and_then(|query| query.strip_prefix("key="));
+        let has_pass = || pass.is_some_and(|pass| self.0.tokens.verify(pass, SystemTime::now()));
+        if !is_here && !has_pass() {
+            let why = "links to this page expire after an hour; run `chatty-server live` on the server to get \
+             a new one";
+            return Err(plain_text(StatusCode::FORBIDDEN, why));
+        }
+        let Some(live) = &self.0.dashboard else { return Err(empty(StatusCode::NOT_FOUND)) };
+        let told: Result<Bytes, String> = live.report().await;
+        told.map(json).map_err(|why| plain_text(StatusCode::SERVICE_UNAVAILABLE, why))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cluster_json_says_when_invitations_are_required() {
+        let told = |guests| {
+            let web = Web { guests, ..Web::default() };
+            serde_json::to_string(&Cluster::of("s1", &web, "localhost")).unwrap()
+        };
+        let (open, shut) =
+            (r#"{"name":"s1","pages":[]}"#, r#"{"name":"s1","pages":[],"guests":"no"}"#);
+        assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(told), [open, shut]);
+    }
+
+    #[test]
+    fn loopback_origins_are_listed_only_for_local_requests() {
+        let (out, here) = ("https://chat.example.org", "http://127.0.0.1:7401");
+        let web = Web { pages: vec![out.to_owned(), here.to_owned()], ..Web::default() };
+        let told = |host| Cluster::of("s1", &web, host).pages;
+        assert_eq!(told("chat.example.org"), [out]);
+        assert_eq!(told("LOCALHOST:7400"), [out, here]);
+    }
+
+    #[test]
+    fn plain_http_gets_a_temporary_redirect() {
+        let address = Some("https://chat.example.org:7400".to_owned());
+        let answer = redirect_to_https(&Web { address, ..Web::default() }, &Uri::from_static("/"));
+        assert_eq!(answer.status(), 307);
+        assert_eq!(answer.headers()[LOCATION], "https://chat.example.org:7400/");
+    }
+}

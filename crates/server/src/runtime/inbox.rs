@@ -1,0 +1,183 @@
+//! The inbox of the task that owns the replica. Other tasks depend on this module rather than on
+//! the driver.
+//!
+//! It has two channels. Results of the replica's own work (writes, reads, sent bytes) use an
+//! unbounded channel, since the work bounds their number. Network input uses a channel that is
+//! bounded in count and bytes. That applies backpressure: a reader that waits there stops reading,
+//! and QUIC's flow control stops the sender.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use chatty_core::chat::features::account::reset::ResetLink;
+use chatty_core::chat::features::invite::LinkPreview;
+use chatty_core::id::{LinkId, ServerId, SessionId};
+use chatty_core::io::{ClientSource, Input, Peer};
+use chatty_core::replica::DrainStatus;
+use chatty_core::session::ServerState;
+use chatty_core::store::NameHolder;
+use chatty_core::types::secret::Secret;
+use chatty_core::vector::Vector;
+use chatty_core::wire::frame::Class;
+use chatty_net::link::LinkStreams;
+use chatty_net::{Connection, FrameReader, RecvStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+
+use crate::transport::close::CloseReason;
+use crate::transport::send_queue::SendQueue;
+
+/// The most frames and requests that wait here.
+const WAITING: usize = 1024;
+/// The most bytes they take together. A single frame is always shorter.
+const WAITING_BYTES: u32 = 8 * 1024 * 1024;
+
+/// An event for the driver.
+pub(crate) enum InboxEvent {
+    /// For the replica.
+    Input(Input),
+    /// A connection to another server has said hello.
+    LinkReady(Box<PendingLink>),
+    /// A link's connection ended, and everything that came on it is in the inbox.
+    LinkLost(LinkId, CloseReason),
+    /// A client opened a session. Its output goes into this queue.
+    SessionUp(SessionId, Arc<SendQueue>, ClientSource),
+    /// The kernel reported this address as unreachable.
+    Hint(SocketAddr),
+    /// A query or an operator's command.
+    Request(ReplicaRequest),
+    /// The operator wants the server to stop.
+    Stop,
+    /// Part of the database is unreadable, for this reason.
+    Damaged(String),
+    /// The writer thread found damage and has closed the database.
+    WriterEnded(String),
+    /// The server cannot go on.
+    Fatal(String),
+}
+
+/// A connection on which both sides have said hello.
+pub(crate) struct PendingLink {
+    pub(crate) peer: Peer,
+    pub(crate) dialled_by: ServerId,
+    pub(crate) connection: Connection,
+    /// The outgoing streams.
+    pub(crate) outgoing: LinkStreams,
+    /// The incoming streams.
+    pub(crate) incoming: Streams,
+}
+
+/// The other side's streams, each with its class.
+pub(crate) type Streams = Vec<(Class, FrameReader<RecvStream>)>;
+
+/// A request to the replica from the operator or from an HTTP route.
+pub(crate) enum ReplicaRequest {
+    /// Stop accepting clients, and redirect the connected ones.
+    Drain,
+    /// The progress of the drain.
+    DrainStatus(oneshot::Sender<DrainStatus>),
+    /// Accept clients again.
+    Resume,
+    /// What is on the disk now.
+    Snapshot(oneshot::Sender<DiskSnapshot>),
+    /// The server's current state.
+    State(oneshot::Sender<ServerState>),
+    /// The cluster time, in unix milliseconds.
+    Time(oneshot::Sender<u64>),
+    /// Who owns the cluster.
+    Owner(oneshot::Sender<Option<String>>),
+    /// The address that links for browsers use.
+    WebAddress(oneshot::Sender<Option<String>>),
+    /// Make a password reset link for the account of this name.
+    ResetLink(String, oneshot::Sender<Result<ResetLink, String>>),
+    /// The state of the link with this secret.
+    PreviewLink(Secret, oneshot::Sender<LinkPreview>),
+}
+
+/// What a server has on disk at one moment.
+#[derive(Clone, Debug)]
+pub(crate) struct DiskSnapshot {
+    /// The length of each log.
+    pub(crate) vector: Arc<Vector>,
+    /// The identity that holds each server name.
+    pub(crate) holders: Vec<NameHolder>,
+    /// Whether features have changed anything, which servers of the first release cannot read.
+    pub(crate) uses_changes: bool,
+}
+
+/// An event from the network, which holds part of the byte budget until it is handled.
+pub(crate) struct ExternalEvent {
+    pub(crate) event: InboxEvent,
+    pub(crate) bytes: usize,
+    _budget: Option<OwnedSemaphorePermit>,
+}
+
+/// The sending side of the inbox. Clones send to the same task.
+#[derive(Clone)]
+pub(crate) struct InboxSender {
+    internal: mpsc::UnboundedSender<InboxEvent>,
+    external: mpsc::Sender<ExternalEvent>,
+    budget: Arc<Semaphore>,
+}
+
+/// The replica's task has exited because the server is stopping.
+#[derive(Debug)]
+pub(crate) struct InboxClosed;
+
+impl InboxSender {
+    /// Sends without waiting. Use it for results of the replica's own work.
+    pub(crate) fn send(&self, event: InboxEvent) {
+        // If the task is gone, nobody needs the result.
+        let _ = self.internal.send(event);
+    }
+
+    /// Sends network input, waiting while the inbox is full. Preserves each sender's order.
+    pub(crate) async fn send_bounded(
+        &self,
+        event: InboxEvent,
+        bytes: usize,
+    ) -> Result<(), InboxClosed> {
+        let wanted = u32::try_from(bytes).unwrap_or(u32::MAX).min(WAITING_BYTES);
+        let budget = self.budget.clone().acquire_many_owned(wanted).await.ok();
+        self.external
+            .send(ExternalEvent { event, bytes, _budget: budget })
+            .await
+            .map_err(|_| InboxClosed)
+    }
+}
+
+/// The receiving side, owned by the replica's task.
+pub(crate) struct Inbox {
+    internal: mpsc::UnboundedReceiver<InboxEvent>,
+    external: mpsc::Receiver<ExternalEvent>,
+}
+
+/// Creates an inbox.
+pub(crate) fn inbox() -> (InboxSender, Inbox) {
+    let (inner, inner_end) = mpsc::unbounded_channel();
+    let (outer, outer_end) = mpsc::channel(WAITING);
+    let budget = Arc::new(Semaphore::new(WAITING_BYTES as usize));
+    (
+        InboxSender { internal: inner, external: outer, budget },
+        Inbox { internal: inner_end, external: outer_end },
+    )
+}
+
+impl Inbox {
+    /// Waits for the next event and returns it with its size. Cancel safe.
+    pub(crate) async fn next(&mut self) -> (InboxEvent, usize) {
+        tokio::select! { biased;
+            Some(event) = self.internal.recv() => (event, 0),
+            Some(outside) = self.external.recv() => (outside.event, outside.bytes),
+            // The task holds a sender itself, so the channels never close.
+            else => std::future::pending().await,
+        }
+    }
+
+    /// The next event if there is one already.
+    pub(crate) fn next_ready(&mut self) -> Option<(InboxEvent, usize)> {
+        match self.internal.try_recv() {
+            Ok(event) => Some((event, 0)),
+            Err(_) => self.external.try_recv().ok().map(|outside| (outside.event, outside.bytes)),
+        }
+    }
+}

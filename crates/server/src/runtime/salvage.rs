@@ -1,0 +1,63 @@
+//! Rewrites events that exist only in a damaged database, after syncing with the other servers.
+
+use std::path::{Path, PathBuf};
+
+use chatty_core::io::{Input, Standing};
+use chatty_core::store::StoreError;
+use tokio::sync::watch;
+
+use crate::runtime::inbox::{InboxEvent, InboxSender};
+use crate::store::{self, FjallReader};
+
+/// The number of attempts. Events that are still in flight during one attempt are found missing
+/// again.
+const TRIES: u32 = 5;
+
+/// Waits until this disk has everything the other servers have, then rewrites the events from the
+/// quarantined databases of `folder` that are still missing.
+pub(crate) async fn run(
+    folder: PathBuf,
+    reader: FjallReader,
+    mut standing: watch::Receiver<Standing>,
+    doors: InboxSender,
+) {
+    if store::unrecovered(&folder).is_empty()
+        || standing.wait_for(|standing| *standing == Standing::Sound).await.is_err()
+    {
+        return;
+    }
+    // Reading files blocks.
+    let salvaging = tokio::task::spawn_blocking(move || {
+        for aside in store::unrecovered(&folder) {
+            match salvage(&aside, &reader, &doors) {
+                Ok(0) => tracing::info!("{}: nothing left to recover", aside.display()),
+                Ok(events) => tracing::warn!(
+                    "{}: recovered {events} events that no other server had",
+                    aside.display()
+                ),
+                Err(why) => tracing::error!(
+                    "{}: kept, because it may hold events that no server has: {why}",
+                    aside.display()
+                ),
+            }
+        }
+    });
+    // It ends by itself when the server stops.
+    let _ = salvaging.await;
+}
+
+/// Returns the number of rewritten events.
+fn salvage(aside: &Path, reader: &FjallReader, doors: &InboxSender) -> Result<u64, StoreError> {
+    let mut said = 0;
+    for _ in 0..TRIES {
+        let missing = store::salvage_events(aside, reader, |events| {
+            doors.send(InboxEvent::Input(Input::Recovered(events)));
+        })?;
+        if missing == 0 {
+            store::mark_recovered(aside).map_err(|error| StoreError::Io(error.to_string()))?;
+            return Ok(said);
+        }
+        said += missing;
+    }
+    Err(StoreError::Io("some events could not be recovered yet; retrying at the next start".into()))
+}

@@ -1,0 +1,290 @@
+//! Terminates a process whose event loop is stalled. An unresponsive server is worse than none,
+//! since peers and clients would wait for it.
+//!
+//! The loop reports each activity to its [`Heartbeat`], which a separate thread checks. Only time
+//! in which that thread ran counts, so a frozen process (`SIGSTOP`, a suspended machine) is not
+//! terminated when it resumes.
+
+use std::fmt::Write as _;
+use std::io::{self, Write as _};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
+
+use crate::logging;
+
+/// The loop iterates at least this often, even when idle. That is far below the shortest limit of
+/// one second, because an iteration may be late on a busy machine.
+pub(crate) const BEAT_INTERVAL: Duration = Duration::from_millis(250);
+/// The exit code of a terminated process.
+pub const EXIT_CODE: u8 = 3;
+/// The number of checks within the limit.
+const CHECKS: u32 = 30;
+/// The time allowed for writing the report, since standard error may be what blocks the loop.
+const REPORT_LIMIT: Duration = Duration::from_secs(1);
+/// The maximum number of threads in the report.
+const THREADS: usize = 64;
+
+macro_rules! stages {
+    ($($name:ident $words:literal,)*) => {
+        /// What the loop is doing.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[repr(u8)]
+        pub enum Activity {
+            $(#[doc = $words] $name,)*
+        }
+
+        const DESCRIPTIONS: &[&str] = &[$($words,)*];
+    };
+}
+
+stages! {
+    Waiting "waiting for an input",
+    LinkUp "input: a link is up",
+    LinkDown "input: a link is down",
+    Frame "input: a frame from another server",
+    Hint "input: a hint that a server died",
+    Wrote "input: bytes were sent to a server",
+    SessionUp "input: a client connected",
+    Request "input: a client request",
+    SessionDown "input: a client disconnected",
+    Drained "input: bytes were sent to a client",
+    Persisted "input: a batch is on the disk",
+    PersistFailed "input: the disk refused a batch",
+    Anew "input: events recovered from a damaged database",
+    ReadDone "input: a read is done",
+    Operator "input: the operator's command",
+    Timeout "the replica's timers",
+    Flush "end of a tick: collecting sends and writes",
+    Send "output: a frame to other servers",
+    Close "output: closing a connection",
+    Persist "output: a batch to the disk thread",
+    Read "output: a query to the disk threads",
+    Deliver "output: an item to clients",
+    Log "output: a log line",
+}
+
+/// The loop's progress and current activity. Clones share their state.
+#[derive(Clone, Debug)]
+pub struct Heartbeat(Arc<State>);
+
+#[derive(Debug)]
+struct State {
+    turns: AtomicU64,
+    doing: AtomicU8,
+}
+
+impl Default for Heartbeat {
+    fn default() -> Self {
+        Self(Arc::new(State {
+            turns: AtomicU64::new(0),
+            doing: AtomicU8::new(Activity::Waiting as u8),
+        }))
+    }
+}
+
+impl Heartbeat {
+    /// Records the start of a loop iteration.
+    pub fn beat(&self) {
+        self.0.turns.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Records the loop's current activity.
+    pub fn set_activity(&self, what: Activity) {
+        self.0.doing.store(what as u8, Ordering::Relaxed);
+    }
+
+    fn turns(&self) -> u64 {
+        self.0.turns.load(Ordering::Relaxed)
+    }
+
+    fn description(&self) -> &'static str {
+        let doing = usize::from(self.0.doing.load(Ordering::Relaxed));
+        DESCRIPTIONS.get(doing).copied().unwrap_or("something unknown")
+    }
+}
+
+/// Measures how long the loop has been stalled.
+#[derive(Debug)]
+struct StallDetector {
+    limit: Duration,
+    /// The longest gap between two checks that counts in full. A longer one means that this thread
+    /// was frozen too.
+    gap_max: Duration,
+    checked_at: Duration,
+    turns: u64,
+    stalled: Duration,
+}
+
+impl StallDetector {
+    fn new(limit: Duration, at: Duration, turns: u64) -> Self {
+        Self { limit, gap_max: period(limit) * 2, checked_at: at, turns, stalled: Duration::ZERO }
+    }
+
+    /// Performs a check, and returns the stall time if it exceeds the limit.
+    fn check(&mut self, at: Duration, turns: u64) -> Option<Duration> {
+        let gap = at.saturating_sub(self.checked_at);
+        self.checked_at = at;
+        if turns != self.turns {
+            self.turns = turns;
+            self.stalled = Duration::ZERO;
+            return None;
+        }
+        // A longer gap is not the loop's fault, so count one normal period.
+        self.stalled += if gap > self.gap_max { period(self.limit) } else { gap };
+        (self.stalled >= self.limit).then_some(self.stalled)
+    }
+}
+
+fn period(limit: Duration) -> Duration {
+    limit / CHECKS
+}
+
+/// The watchdog thread, which ends when this is dropped.
+#[derive(Debug)]
+pub struct Watchdog {
+    _alive: mpsc::Sender<()>,
+}
+
+impl Watchdog {
+    /// Starts the watchdog. `end` receives the report and should terminate the process.
+    ///
+    /// # Errors
+    /// The thread cannot be created.
+    pub fn start(
+        pulse: Heartbeat,
+        limit: Duration,
+        end: impl FnOnce(String) + Send + 'static,
+    ) -> io::Result<Self> {
+        let (alive, gone) = mpsc::channel();
+        let began = Instant::now();
+        let mut count = StallDetector::new(limit, Duration::ZERO, pulse.turns());
+        std::thread::Builder::new().name("watchdog".into()).spawn(move || {
+            while gone.recv_timeout(period(limit)) == Err(mpsc::RecvTimeoutError::Timeout) {
+                if let Some(still) = count.check(began.elapsed(), pulse.turns()) {
+                    return end(stall_report(still, pulse.description()));
+                }
+            }
+        })?;
+        Ok(Self { _alive: alive })
+    }
+}
+
+/// Writes the report to standard error, and exits with [`EXIT_CODE`].
+pub fn end_process(words: String) {
+    let (said, heard) = mpsc::channel();
+    let say = move || {
+        // Bypass the logger, where the loop may be stuck.
+        let words = words.trim_end();
+        let object = logging::json_line("ERROR", words);
+        let line = object.unwrap_or_else(|| format!("chatty-server: {words}"));
+        let _ = writeln!(io::stderr(), "{line}");
+        let _ = said.send(());
+    };
+    if std::thread::Builder::new().spawn(say).is_ok() {
+        let _ = heard.recv_timeout(REPORT_LIMIT);
+    }
+    std::process::exit(EXIT_CODE.into());
+}
+
+fn stall_report(still: Duration, doing: &str) -> String {
+    let mut words = format!(
+        "the event loop has been stalled for {:.1} s; it is stuck at: {doing}. The watchdog is terminating the \
+         process. Threads (name, state, CPU ticks, kernel wait channel):\n",
+        still.as_secs_f64()
+    );
+    let tasks = std::fs::read_dir("/proc/self/task");
+    for task in tasks.into_iter().flatten().flatten().take(THREADS) {
+        let file = |name| std::fs::read_to_string(task.path().join(name)).unwrap_or_default();
+        let stat = file("stat");
+        // The fields after the name, which is in parentheses and may contain spaces.
+        let fields: Vec<&str> =
+            stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ').collect();
+        let field = |n: usize| fields.get(n).copied().unwrap_or("?");
+        let _ = writeln!(
+            words,
+            "  {:<16} {} {}+{} {}",
+            file("comm").trim(),
+            field(0),
+            field(11),
+            field(12),
+            file("wchan").trim()
+        );
+        // For root only.
+        for line in file("stack").lines() {
+            let _ = writeln!(words, "    {line}");
+        }
+    }
+    words
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn s(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
+    #[test]
+    fn stall_is_detected_at_the_limit() {
+        let mut count = StallDetector::new(s(30), s(0), 7);
+        assert!((1..30).all(|at| count.check(s(at), 7).is_none()));
+        assert_eq!(count.check(s(30), 7), Some(s(30)));
+    }
+
+    #[test]
+    fn every_beat_resets_the_count() {
+        let mut count = StallDetector::new(s(30), s(0), 0);
+        for at in 1..200 {
+            assert_eq!(count.check(s(at), at / 29), None, "at {at} s");
+        }
+    }
+
+    #[test]
+    fn idle_loop_may_be_half_a_second_late_at_the_shortest_limit() {
+        let mut count = StallDetector::new(s(1), s(0), 0);
+        let looks = (1_u32..).map(|nth| period(s(1)) * nth);
+        for at in looks.take_while(|at| *at < BEAT_INTERVAL + Duration::from_millis(500)) {
+            assert_eq!(count.check(at, 0), None, "at {at:?}");
+        }
+    }
+
+    #[test]
+    fn frozen_time_does_not_count() {
+        let mut count = StallDetector::new(s(30), s(0), 0);
+        assert!((1..=20).all(|at| count.check(s(at), 0).is_none()));
+        // Frozen for an hour, then 9 more seconds: 20 + 1 + 8.
+        assert!((3620..=3628).all(|at| count.check(s(at), 0).is_none()));
+        assert_eq!(count.check(s(3629), 0), Some(s(30)));
+    }
+
+    #[test]
+    fn stall_report_names_the_activity() {
+        let pulse = Heartbeat::default();
+        pulse.beat();
+        pulse.set_activity(Activity::Deliver);
+        let (end, ended) = mpsc::channel();
+        let limit = Duration::from_millis(60);
+        let _watchdog =
+            Watchdog::start(pulse, limit, move |words| end.send(words).unwrap()).unwrap();
+
+        let words = ended.recv_timeout(s(20)).expect("it is noticed");
+
+        assert!(words.contains("it is stuck at: output: an item to clients"), "{words}");
+        assert!(words.contains("watchdog"), "the threads are named: {words}");
+    }
+
+    #[test]
+    fn dropped_watchdog_does_not_fire() {
+        let (end, ended) = mpsc::channel::<String>();
+        let limit = Duration::from_secs(30);
+        let watchdog =
+            Watchdog::start(Heartbeat::default(), limit, move |words| drop(end.send(words)))
+                .unwrap();
+        drop(watchdog);
+        // The thread is gone, and `end` with it.
+        assert_eq!(ended.recv_timeout(s(20)), Err(mpsc::RecvTimeoutError::Disconnected));
+    }
+}

@@ -1,0 +1,416 @@
+//! The database's journals, looked at before it opens them.
+//!
+//! A commit is one batch in the newest journal and one sync, one after the other. So a power cut leaves no more than
+//! one unfinished batch. It is at the end, and any of its pages may be there or not. The database takes such a batch
+//! for damage and refuses to open, or drops everything from it on without a word. So it is decided here: an unfinished
+//! batch with nothing behind it is cut off, and costs itself alone. A broken one with whole ones behind it was written
+//! once: that is damage, and `mend.rs` opens a copy without it ([`drop_broken_batches`]). Damage to the last batch looks
+//! like a torn write, so the bytes that are cut off are saved in a file beside the journal ([`save_tail`]).
+//!
+//! The database also takes memory for a row before it reads it: one flipped bit in a length and it asks
+//! for up to 4 GiB. No journal with a broken batch reaches it.
+//!
+//! Older journals were done with when the process ended: anything broken in one is damage. All are
+//! read from the disk, not from the kernel's memory: after an fsync that failed it may still have what
+//! the disk never got, and calls it written. What is believed here is announced to others.
+//!
+//! ```text
+//!   1 rows u32 LE, number u64                                     a batch begins
+//!   2 kind u8, compression u8, keyspace u64, length of the key u16 LE, of the value u32 LE,
+//!     of the value as it stands here u32 LE, key, value           a row of it
+//!   4 keyspace u64                                                a keyspace is cleared
+//!   3 checksum u64 LE, "FJL" version u8                           it ends; XXH3 of its rows
+//! ```
+
+use std::fs::{self, File};
+use std::io::{self, BufReader, Read, Seek as _, SeekFrom, Write as _};
+use std::path::{Path, PathBuf};
+
+use chatty_core::store::StoreError;
+use rustix::fs::{Advice, fadvise};
+use rustix::io::Errno;
+use xxhash_rust::xxh3::Xxh3;
+
+use crate::system::files;
+
+/// Far more than any row takes: an event fits a frame of 1 MiB.
+const ROW_BYTES_MAX: u32 = 16 * 1024 * 1024;
+/// The minimum size of a batch: its start and end markers.
+const BATCH_BYTES_MIN: u64 = 13 + 13;
+/// The marker of a compressed value; 0 means uncompressed.
+const COMPRESSED: u8 = 1;
+/// The last bytes of an intact batch.
+const TRAILER: &[u8] = b"FJL\x03";
+/// What a journal with broken batches is called once it is copied without them.
+const BROKEN: &str = "broken";
+/// The extension of the numbered files that hold bytes cut off a journal.
+const TAIL: &str = "cut";
+/// How many of those files are retained.
+const TAILS_MAX: usize = 16;
+
+/// Cuts an unfinished batch off the newest journal in the database's folder.
+///
+/// # Errors
+/// A journal is damaged, or cannot be cut.
+pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
+    let journals = journals(folder);
+    let last = journals.iter().rposition(|path| !is_empty(path));
+    for (nth, path) in journals.iter().enumerate() {
+        let io = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
+        drop_page_cache(path).map_err(io)?;
+        let Ok((whole, behind)) = scan(path) else { continue };
+        if behind.is_empty() {
+            continue;
+        }
+        if Some(nth) < last || next_intact(&behind, whole.number).is_some() {
+            let why = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
+            return Err(StoreError::Corrupt(why));
+        }
+        tracing::info!("{}: discarding an incomplete write at the end", path.display());
+        // This also runs when the disk is full, and the server must open its database then.
+        match save_tail(folder, &behind) {
+            Ok(saved) => tracing::info!(at = whole.bytes, "its bytes are in {}", saved.display()),
+            Err(error) => tracing::warn!("its {} bytes could not be saved: {error}", behind.len()),
+        }
+        let file = File::options().write(true).open(path).map_err(io)?;
+        file.set_len(whole.bytes).and_then(|()| file.sync_all()).map_err(io)?;
+    }
+    Ok(())
+}
+
+/// Writes bytes that are about to be cut off a journal to a new file, and deletes the oldest such files.
+fn save_tail(folder: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
+    let earlier = numbered(folder, TAIL);
+    let next =
+        earlier.last().and_then(|path| number(path)).map_or(0, |last| last.saturating_add(1));
+    let path = folder.join(format!("{next}.{TAIL}"));
+    let mut file = File::create(&path)?;
+    if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
+        files::remove(&path)?;
+        return Err(error);
+    }
+    files::sync_folder(folder)?;
+    earlier.iter().rev().skip(TAILS_MAX - 1).try_for_each(|old| files::remove(old))?;
+    Ok(path)
+}
+
+/// Rewrites each journal without its broken batches, so that the database reads those before and
+/// after. The original is kept under another name.
+///
+/// # Errors
+/// A journal cannot be written.
+pub(crate) fn drop_broken_batches(folder: &Path) -> Result<(), StoreError> {
+    for path in journals(folder) {
+        let io = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
+        drop_page_cache(&path).map_err(io)?;
+        let Ok((mut whole, behind)) = scan(&path) else { continue };
+        if behind.is_empty() {
+            continue;
+        }
+        let copy = path.with_extension("copy");
+        let mut file = File::create(&copy).map_err(io)?;
+        let before = File::open(&path).map_err(io)?;
+        io::copy(&mut before.take(whole.bytes), &mut file).map_err(io)?;
+        let mut rest = behind.as_slice();
+        while let Some(start) = next_intact(rest, whole.number) {
+            let (broken, next) = rest.split_at(start);
+            tracing::error!("{}: skipping {} damaged bytes", path.display(), broken.len());
+            whole = read_intact(&mut &*next);
+            let (sound, after) = next.split_at(usize::try_from(whole.bytes).unwrap_or(next.len()));
+            file.write_all(sound).map_err(io)?;
+            rest = after;
+        }
+        file.sync_all().map_err(io)?;
+        fs::rename(&path, path.with_extension(BROKEN)).map_err(io)?;
+        fs::rename(&copy, &path).map_err(io)?;
+    }
+    Ok(())
+}
+
+/// Lists the journals, oldest first. The database itself reports files that cannot be listed or
+/// read.
+fn journals(folder: &Path) -> Vec<PathBuf> {
+    numbered(folder, "jnl")
+}
+
+/// The files with that extension, sorted by the number in their names.
+fn numbered(folder: &Path, extension: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut found: Vec<PathBuf> = entries
+        .map(|entry| entry.path())
+        .filter(|path| path.extension().is_some_and(|its| its == extension))
+        .collect();
+    found.sort_by_key(|path| number(path));
+    found
+}
+
+fn number(path: &Path) -> Option<u64> {
+    path.file_stem()?.to_str()?.parse().ok()
+}
+
+/// Syncs a file and evicts it from the page cache, so that it is read from the disk.
+fn drop_page_cache(path: &Path) -> io::Result<()> {
+    let file = File::open(path)?;
+    file.sync_all()?;
+    Ok(fadvise(&file, 0, None, Advice::DontNeed)?)
+}
+
+/// Whether nothing was ever written there.
+fn is_empty(journal: &Path) -> bool {
+    let mut first = [0];
+    File::open(journal).and_then(|mut file| file.read(&mut first)).is_ok() && first == [0]
+}
+
+/// A run of consecutive intact batches.
+#[derive(Clone, Copy, Default)]
+struct IntactRun {
+    bytes: u64,
+    /// The number of the last, if there is one.
+    number: Option<u64>,
+}
+
+/// Returns the intact batches at the start of a journal and the bytes written after them, excluding
+/// preallocated space.
+fn scan(path: &Path) -> io::Result<(IntactRun, Vec<u8>)> {
+    let whole = read_intact(&mut BufReader::new(File::open(path)?));
+    let mut file = File::open(path)?;
+    file.seek(SeekFrom::Start(whole.bytes))?;
+    let (mut behind, mut zeroes) = (Vec::new(), 0);
+    let mut piece = vec![0; 64 * 1024];
+    loop {
+        // Most of a journal is preallocated space: 64 MiB at each start.
+        let Some(skipped) = skip_hole(&mut file)? else { return Ok((whole, behind)) };
+        zeroes += skipped;
+        let length = file.read(&mut piece)?;
+        let read = piece.get(..length).unwrap_or_default();
+        match read.iter().rposition(|byte| *byte != 0) {
+            _ if length == 0 => return Ok((whole, behind)),
+            None => zeroes += length,
+            Some(last) => {
+                behind.resize(behind.len() + zeroes, 0);
+                behind.extend_from_slice(read.get(..=last).unwrap_or_default());
+                zeroes = length - last - 1;
+            }
+        }
+    }
+}
+
+/// Seeks to the next data in a sparse file. Returns the length of the skipped hole, or `None` if no
+/// data follows.
+fn skip_hole(file: &mut File) -> io::Result<Option<usize>> {
+    let here = file.stream_position()?;
+    match rustix::fs::seek(&*file, rustix::fs::SeekFrom::Data(here)) {
+        Ok(next) => Ok(Some(usize::try_from(next - here).map_err(|_| broken())?)),
+        Err(Errno::NXIO) => Ok(None),
+        // The file system does not support this, so read everything. The position is unchanged.
+        Err(_) => Ok(Some(0)),
+    }
+}
+
+/// Reads consecutive intact batches.
+fn read_intact(from: &mut impl Read) -> IntactRun {
+    let mut whole = IntactRun::default();
+    let mut entry = Vec::new();
+    while let Ok(batch) = batch(from, &mut entry) {
+        whole = IntactRun { bytes: whole.bytes + batch.bytes, number: batch.number };
+    }
+    whole
+}
+
+/// Where whole batches resume after a broken one. `last` is the number of the last whole batch before it.
+///
+/// A message could contain bytes that look like a batch, so the numbers must be close to `last`, which users don't
+/// know. There are two exceptions:
+/// - The database numbers batches across journals and deletes old journals, so any number can follow a broken first
+///   batch.
+/// - Flushes and compactions use up numbers too, so any higher number is accepted if the batches reach the end of the
+///   journal. An imitation is followed by the rest of the batch that contains it.
+fn next_intact(behind: &[u8], last: Option<u64>) -> Option<usize> {
+    let mut start = 1;
+    while let Some(mut rest) = behind.get(start..) {
+        let run = read_intact(&mut rest);
+        let end = start + usize::try_from(run.bytes).ok()?;
+        if let Some(number) = run.number {
+            let Some(last) = last else { return Some(start) };
+            let is_close = |gap| gap <= 1 + end as u64 / BATCH_BYTES_MIN;
+            if number.checked_sub(last).is_some_and(|gap| is_close(gap) || end == behind.len()) {
+                return Some(start);
+            }
+        }
+        let skipped =
+            behind.get(end..)?.iter().skip(1).position(|byte| *byte == Tag::Begin as u8)?;
+        start = end + 1 + skipped;
+    }
+    None
+}
+
+/// What an entry begins with.
+#[derive(Clone, Copy)]
+enum Tag {
+    Begin = 1,
+    Row = 2,
+    End = 3,
+    Clear = 4,
+}
+
+fn broken() -> io::Error {
+    io::ErrorKind::InvalidData.into()
+}
+
+/// Reads a batch, and fails if it is not intact. `entry` is a scratch buffer.
+fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
+    entry.clear();
+    let [tag] = read(from, entry)?;
+    if tag != Tag::Begin as u8 {
+        return Err(broken());
+    }
+    let rows = u32::from_le_bytes(read(from, entry)?);
+    let number = u64::from_le_bytes(read(from, entry)?);
+    let mut bytes = entry.len() as u64;
+    let mut sum = Xxh3::new();
+    for _ in 0..rows {
+        entry.clear();
+        match read(from, entry)? {
+            [tag] if tag == Tag::Row as u8 => row(from, entry)?,
+            [tag] if tag == Tag::Clear as u8 => read::<8>(from, entry).map(drop)?,
+            _ => return Err(broken()),
+        }
+        sum.update(entry);
+        bytes += entry.len() as u64;
+    }
+    entry.clear();
+    let [tag] = read(from, entry)?;
+    let checksum = u64::from_le_bytes(read(from, entry)?);
+    let trailer: [u8; 4] = read(from, entry)?;
+    let is_whole = tag == Tag::End as u8 && trailer == TRAILER && checksum == sum.digest();
+    bytes += entry.len() as u64;
+    is_whole.then_some(IntactRun { bytes, number: Some(number) }).ok_or_else(broken)
+}
+
+fn row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
+    let [_, compression] = read(from, bytes)?;
+    let _keyspace: [u8; 8] = read(from, bytes)?;
+    let key = u16::from_le_bytes(read(from, bytes)?);
+    let value = u32::from_le_bytes(read(from, bytes)?);
+    let here = u32::from_le_bytes(read(from, bytes)?);
+    // The uncompressed length is unused for an uncompressed value.
+    let unpacked = if compression == COMPRESSED { value } else { 0 };
+    if here.max(unpacked) > ROW_BYTES_MAX {
+        return Err(broken());
+    }
+    let rest = u64::from(key) + u64::from(here);
+    let is_whole = from.take(rest).read_to_end(bytes)? as u64 == rest;
+    is_whole.then_some(()).ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+}
+
+fn read<const N: usize>(from: &mut impl Read, all: &mut Vec<u8>) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    from.read_exact(&mut bytes)?;
+    all.extend_from_slice(&bytes);
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt as _;
+
+    use super::*;
+
+    #[test]
+    fn data_after_a_hole_keeps_its_offset() {
+        let folder = tempfile::TempDir::new().unwrap();
+        let journal = folder.path().join("0.jnl");
+        let file = File::create(&journal).unwrap();
+        file.write_all_at(b"torn", 0).unwrap();
+        file.write_all_at(b"!", 1 << 20).unwrap();
+        file.set_len(1 << 24).unwrap();
+
+        let (whole, behind) = scan(&journal).unwrap();
+
+        assert_eq!(whole.bytes, 0);
+        let mut written = vec![0; (1 << 20) + 1];
+        written[..4].copy_from_slice(b"torn");
+        written[1 << 20] = b'!';
+        assert!(behind == written, "{} bytes", behind.len());
+    }
+
+    /// Where the value of the row begins in [`encoded`].
+    const VALUE_AT: usize = 13 + 21;
+
+    /// A batch with one row.
+    fn encoded(number: u64, value: &[u8]) -> Vec<u8> {
+        let length = u32::try_from(value.len()).unwrap().to_le_bytes();
+        let row = [&[Tag::Row as u8][..], &[0; 12], &length, &length, value].concat();
+        let begin = [&[Tag::Begin as u8][..], &1_u32.to_le_bytes(), &number.to_le_bytes()].concat();
+        let checksum = xxhash_rust::xxh3::xxh3_64(&row).to_le_bytes();
+        [&begin[..], &row, &[Tag::End as u8], &checksum, TRAILER].concat()
+    }
+
+    fn damaged(number: u64) -> Vec<u8> {
+        let mut batch = encoded(number, b"damaged");
+        batch[VALUE_AT] ^= 1;
+        batch
+    }
+
+    /// A database folder with a single journal.
+    fn with_journal(content: &[u8]) -> (tempfile::TempDir, PathBuf) {
+        let folder = tempfile::TempDir::new().unwrap();
+        let journal = folder.path().join("1.jnl");
+        fs::write(&journal, content).unwrap();
+        (folder, journal)
+    }
+
+    #[track_caller]
+    fn assert_only_the_broken_batch_is_lost(before: &[u8], broken: &[u8], after: &[u8]) {
+        let content = [before, broken, after].concat();
+        let (folder, journal) = with_journal(&content);
+
+        let checked = check(folder.path());
+        assert!(matches!(checked, Err(StoreError::Corrupt(_))), "{checked:?}");
+        assert_eq!(fs::read(&journal).unwrap(), content);
+
+        drop_broken_batches(folder.path()).unwrap();
+        assert_eq!(fs::read(&journal).unwrap(), [before, after].concat());
+        assert_eq!(fs::read(journal.with_extension(BROKEN)).unwrap(), content);
+    }
+
+    #[test]
+    fn a_broken_first_batch_of_a_later_journal_is_damage() {
+        let after = encoded(500_001, b"acknowledged");
+        assert_only_the_broken_batch_is_lost(&[], &damaged(500_000), &after);
+        assert_only_the_broken_batch_is_lost(&[], &[0; 4096], &after);
+    }
+
+    #[test]
+    fn a_broken_batch_is_damage_even_if_compactions_used_up_the_next_numbers() {
+        let after = [encoded(900, b"acknowledged"), encoded(901, b"this too")].concat();
+        assert_only_the_broken_batch_is_lost(&encoded(7, b"first"), &damaged(8), &after);
+    }
+
+    #[test]
+    fn an_imitation_of_a_batch_inside_a_torn_write_is_not_recovered() {
+        let first = encoded(7, b"first");
+        let mut torn = encoded(8, &[&encoded(900, b"imitation")[..], b"more text"].concat());
+        torn.truncate(torn.len() - 5);
+        let (folder, journal) = with_journal(&[&first[..], &torn].concat());
+
+        check(folder.path()).unwrap();
+
+        assert_eq!(fs::read(journal).unwrap(), first);
+    }
+
+    #[test]
+    fn the_newest_tails_that_were_cut_off_are_saved() {
+        let first = encoded(7, b"first");
+        let (folder, journal) = with_journal(&first);
+        let tails: Vec<Vec<u8>> = (8..).take(TAILS_MAX + 2).map(damaged).collect();
+        for tail in &tails {
+            fs::write(&journal, [&first[..], tail].concat()).unwrap();
+            check(folder.path()).unwrap();
+            assert_eq!(fs::read(&journal).unwrap(), first);
+        }
+
+        let saved = numbered(folder.path(), TAIL).into_iter().map(|file| fs::read(file).unwrap());
+        assert_eq!(saved.collect::<Vec<_>>(), tails[2..]);
+    }
+}

@@ -1,0 +1,77 @@
+//! Versions of the database's keyspaces that are not as they were written.
+//!
+//! Each keyspace has a file that says which tables are its own, and a file `current` that says which
+//! of these is the newest, and its checksum. The database writes the checksum and does not look at
+//! it: it takes memory for as many parts as the file announces, and gives up over some of the others
+//! in a way that ends the process, at this start and at every other. So it is looked at here.
+//!
+//! A database of another format is no damage: nothing of it can be judged here. One flipped bit looks
+//! alike, so that two files must say so.
+//!
+//! ```text
+//!   version: "FJL", format u8
+//!   v…: format u8, …
+//!   current: number u64 LE, checksum u128 LE, its kind u8 (0: XXH3)
+//! ```
+
+use std::fs;
+use std::path::Path;
+
+use chatty_core::store::StoreError;
+use xxhash_rust::xxh3::xxh3_128;
+
+/// The format of the database's files that this version reads.
+const FORMAT: u8 = 3;
+/// The file that holds the format number, after [`MAGIC`].
+const MARKER: &str = "version";
+const MAGIC: &[u8] = b"FJL";
+const CURRENT: &str = "current";
+/// The folder of the keyspaces.
+pub(crate) const KEYSPACES: &str = "keyspaces";
+const XXH3: u8 = 0;
+
+/// Checks the latest version file of each keyspace in the database's folder.
+///
+/// # Errors
+/// One fails its checksum, or another version of the database wrote it.
+pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
+    if let Some(format) = other_format(folder) {
+        return Err(StoreError::Unusable(format!(
+            "the database's files have format {format}, this version reads {FORMAT}; start the \
+             version of chatty-server that wrote them"
+        )));
+    }
+    // The database itself reports files that cannot be listed or read.
+    for keyspace in fs::read_dir(folder.join(KEYSPACES)).into_iter().flatten().flatten() {
+        let Some((number, checksum)) = current(&keyspace.path()) else { continue };
+        let path = keyspace.path().join(format!("v{number}"));
+        if fs::read(&path).is_ok_and(|version| xxh3_128(&version) != checksum) {
+            let why = format!("{} does not match its checksum", path.display());
+            return Err(StoreError::Corrupt(why));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the format of the database's files if all of them indicate a different one.
+fn other_format(folder: &Path) -> Option<u8> {
+    let marker = fs::read(folder.join(MARKER)).ok()?;
+    let [format] = marker.strip_prefix(MAGIC)? else { return None };
+    let newest = |keyspace: fs::DirEntry| {
+        let (number, _) = current(&keyspace.path())?;
+        fs::read(keyspace.path().join(format!("v{number}"))).ok()?.first().copied()
+    };
+    let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten().filter_map(newest);
+    let keyspaces: Vec<u8> = keyspaces.collect();
+    // If there are none, a power cut interrupted the creation of the database.
+    let is_other = !keyspaces.is_empty() && !keyspaces.contains(&FORMAT);
+    (*format != FORMAT && is_other).then_some(*format)
+}
+
+/// The number of a keyspace's newest version, and its checksum.
+fn current(keyspace: &Path) -> Option<(u64, u128)> {
+    let bytes = fs::read(keyspace.join(CURRENT)).ok()?;
+    let (number, rest) = bytes.split_first_chunk()?;
+    let (checksum, kind) = rest.split_first_chunk()?;
+    (*kind == [XXH3]).then_some((u64::from_le_bytes(*number), u128::from_le_bytes(*checksum)))
+}

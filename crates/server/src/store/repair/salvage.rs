@@ -1,0 +1,151 @@
+//! Salvages the events that a damaged database holds after the damage.
+//!
+//! A log has no gaps, so a repair keeps each log only up to the damage, and the rest comes from the
+//! other servers. This module finds the events that none of them has, so that they can be rewritten
+//! under their old IDs.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use chatty_core::event::{Event, Merge};
+use chatty_core::id::Log;
+use chatty_core::store::register::{Register, RegisterKey, write_of};
+use chatty_core::store::{Entry, StoreError, View as _};
+
+use super::rebuild::{heads, logs};
+use crate::store::tables::Tables;
+use crate::store::view::SnapshotView;
+use crate::store::{FjallReader, guarded, with_tables};
+
+/// The maximum number of events passed on at once.
+const BATCH_EVENTS: usize = 256;
+/// How long to wait until they are stored.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How often to check for them.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Passes to `give` the events of the database in `aside` that are missing from the one that `now`
+/// reads, in their original order. Waits after each batch until it is stored. Returns the number of
+/// events.
+///
+/// # Errors
+/// One of the two databases cannot be read.
+pub fn salvage_events(
+    aside: &Path,
+    now: &FjallReader,
+    mut give: impl FnMut(Vec<Arc<Event>>),
+) -> Result<u64, StoreError> {
+    let old = guarded("opening it", || Tables::open(aside, 0))?;
+    let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
+    let mut winners = BTreeMap::new();
+    let mut first_look = cursors(&old, &held);
+    while let Some(entry) = next(&old, &mut first_look) {
+        if let Some((key, value)) = write_of(entry.log, &entry.event) {
+            winners
+                .entry(key)
+                .and_modify(|won: &mut Register| _ = won.merge(&value))
+                .or_insert(value);
+        }
+    }
+    let mut behind = cursors(&old, &held);
+    let mut count = 0;
+    loop {
+        let mut piece: Vec<Entry> = Vec::new();
+        while piece.len() < BATCH_EVENTS
+            && let Some(entry) = next(&old, &mut behind)
+        {
+            if is_missing(now, &winners, &entry)? {
+                piece.push(entry);
+            }
+        }
+        let Some(last) = piece.last().cloned() else { return Ok(count) };
+        count += piece.len() as u64;
+        give(piece.into_iter().map(|entry| entry.event).collect());
+        let until = Instant::now() + WRITE_TIMEOUT;
+        while is_missing(now, &winners, &last)? && Instant::now() < until {
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+/// The unread part of a log.
+struct LogCursor {
+    /// The first that was not read yet.
+    next: u64,
+    last: u64,
+    ready: VecDeque<Entry>,
+}
+
+/// All logs of which the old database has more than is held now.
+fn cursors(old: &Tables, held: &BTreeMap<Log, u64>) -> BTreeMap<Log, LogCursor> {
+    let ends = heads(old);
+    let view = SnapshotView::now(old);
+    let mut all = BTreeMap::new();
+    for log in logs(old) {
+        let end = ends.get(&log).copied().unwrap_or(0);
+        let last = end.max(view.last_of(log).unwrap_or(0));
+        let next = held.get(&log).copied().unwrap_or(0) + 1;
+        if next <= last {
+            all.insert(log, LogCursor { next, last, ready: VecDeque::new() });
+        }
+    }
+    all
+}
+
+/// Returns the earliest of the logs' next events.
+fn next(old: &Tables, logs: &mut BTreeMap<Log, LogCursor>) -> Option<Entry> {
+    logs.retain(|log, behind| fill(old, *log, behind));
+    let first = logs.values_mut().min_by_key(|log| log.ready.front().map(|e| e.event.hlc))?;
+    first.ready.pop_front()
+}
+
+/// Reads ahead, skipping unreadable rows, until there is an event. Returns whether there is one.
+fn fill(old: &Tables, log: Log, behind: &mut LogCursor) -> bool {
+    while behind.ready.is_empty() && behind.next <= behind.last {
+        let row = guarded("reading", || SnapshotView::now(old).chunk_of(log, behind.next));
+        let events = row.into_iter().flatten().filter(|entry| entry.event.seq >= behind.next);
+        behind.ready.extend(events);
+        let read = behind.ready.back().map_or(behind.next, |last| last.event.seq);
+        behind.next = read.saturating_add(1);
+    }
+    !behind.ready.is_empty()
+}
+
+/// Whether an event's effect is missing: no message has its identity, or it would change shared
+/// state. Messages past their room's retention do not count.
+///
+/// If a register was written several times, only the winning write counts, because the others would
+/// be newer than it once rewritten. For first-write-wins registers, such as a room's creator, an
+/// existing value precedes anything that is rewritten.
+fn is_missing(
+    now: &FjallReader,
+    winners: &BTreeMap<RegisterKey, Register>,
+    entry: &Entry,
+) -> Result<bool, StoreError> {
+    with_tables(&now.shared, |tables| {
+        let now = SnapshotView::now(tables);
+        if let Some(identity) = entry.event.identity() {
+            let floor = match now.register(&RegisterKey::Floor(identity.room))? {
+                Some(Register::Floor { ms, .. }) => ms,
+                _ => 0,
+            };
+            return Ok(identity.mid.unix_ms() > floor && now.keys(&identity)?.is_empty());
+        }
+        let Some((key, value)) = write_of(entry.log, &entry.event) else { return Ok(false) };
+        let won = winners.get(&key).is_none_or(|won| won.winner() == value.winner());
+        if !won || matches!(key, RegisterKey::Log(_) | RegisterKey::Floor(_)) {
+            return Ok(false);
+        }
+        Ok(now
+            .register(&key)?
+            .is_none_or(|mut held| !is_first_write_wins(&held) && held.merge(&value)))
+    })
+}
+
+/// Whether later writes never replace this one.
+const fn is_first_write_wins(held: &Register) -> bool {
+    matches!(held, Register::Room { .. } | Register::Feature { merge: Merge::First, .. })
+}

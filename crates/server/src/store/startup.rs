@@ -1,0 +1,98 @@
+//! Opens the database for a run, repairing it first if it is damaged. Also opens a healthy database
+//! while no server runs.
+
+use std::path::Path;
+
+use chatty_core::id::Origin;
+use chatty_core::store::{LoadedState, Store as _, StoreError};
+
+use super::repair::rebuild::{RepairSummary, needs_repair, note_damage, repair};
+use super::{FjallStore, guarded};
+
+/// An open database, and what a run must know of it.
+pub struct OpenedStore {
+    /// The database.
+    pub store: FjallStore,
+    /// The newest run before this one that wrote events, and how many.
+    pub prev: Option<(Origin, u64)>,
+    /// What it holds.
+    pub loaded: LoadedState,
+}
+
+/// Opens the database in `folder` and records the start of a run. For `turn`, see
+/// [`FjallStore::open_staggered`].
+///
+/// # Errors
+/// The disk failed, or the database must not be used. The run must not start.
+pub fn open_for_run(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
+    if let Some(why) = needs_repair(folder) {
+        repair_and_log(folder, &why, turn)?;
+    }
+    match open(folder, run, turn) {
+        Err(StoreError::Corrupt(why)) => {
+            note_damage(folder, &why).map_err(|error| {
+                StoreError::Unusable(format!(
+                    "damaged ({why}), and the damage cannot be recorded: {error}"
+                ))
+            })?;
+            repair_and_log(folder, &why, turn)?;
+            open(folder, run, turn)
+        }
+        begun => begun,
+    }
+}
+
+fn open(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
+    guarded("opening it", || {
+        let mut store = FjallStore::open_staggered(folder, turn)?;
+        let prev = store.begin_run(run)?;
+        let loaded = store.load()?;
+        Ok(OpenedStore { store, prev, loaded })
+    })
+}
+
+/// Checks that a stopped server left a readable database in `folder`.
+///
+/// # Errors
+/// There is none, or it must be repaired first.
+pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
+    // Check this first, because there is no database in the middle of a repair.
+    match needs_repair(folder) {
+        Some(why) => Err(needs_repair_error(&why)),
+        None if folder.exists() => Ok(()),
+        None => Err(StoreError::Unusable("there is no data: no server has run here yet".into())),
+    }
+}
+
+fn needs_repair_error(why: &str) -> StoreError {
+    StoreError::Corrupt(format!(
+        "{why}; start the server so that it repairs its data, then try again"
+    ))
+}
+
+/// Opens the database of a stopped server, without creating or repairing it.
+///
+/// # Errors
+/// As for [`check_readable`], or it is damaged or unreadable.
+pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
+    check_readable(folder)?;
+    guarded("opening it", || FjallStore::open(folder)).map_err(|error| match error {
+        StoreError::Corrupt(why) => needs_repair_error(&why),
+        error => error,
+    })
+}
+
+fn repair_and_log(folder: &Path, why: &str, turn: usize) -> Result<(), StoreError> {
+    tracing::error!(
+        "DAMAGED: {}: {why}; copying the data that can be verified; the rest will be fetched from the other servers",
+        folder.display()
+    );
+    let RepairSummary { kept, opened, quarantined: aside } = repair(folder, turn)?;
+    let how = if opened { "" } else { " (it could not be opened)" };
+    tracing::warn!(
+        "repaired: {kept} events were verified and kept{how}; the damaged database is in {}, and events that \
+         exist only there will be recovered after syncing with the other servers",
+        aside.display()
+    );
+    Ok(())
+}

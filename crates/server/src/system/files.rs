@@ -1,0 +1,216 @@
+//! Helpers for small files: atomic writes, and private permissions for secrets.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use chatty_core::types::strings::encoding::decode_text;
+
+use crate::system::file_owner;
+
+/// How many symbolic links in a row are followed: as many as Linux follows.
+const LINKS_MAX: usize = 40;
+
+/// Who may read a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Readable {
+    /// Anybody: certificates, configuration.
+    ByAll,
+    /// The owner: keys.
+    ByOwner,
+}
+
+/// A failed operation on a file.
+#[derive(Debug, thiserror::Error)]
+#[error("{}: {doing} failed: {source}", path.display())]
+pub struct FileError {
+    /// The file or folder.
+    pub path: PathBuf,
+    /// The operation.
+    pub doing: &'static str,
+    /// The system error.
+    pub source: io::Error,
+}
+
+impl FileError {
+    /// `doing` something with `path` failed.
+    pub fn new(path: &Path, doing: &'static str) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self {
+            path: path.to_owned(),
+            doing,
+            source: file_owner::with_owner_hint(path, source),
+        }
+    }
+}
+
+/// Whether the path exists.
+///
+/// # Errors
+/// This user is not allowed to check.
+pub fn exists(path: &Path) -> Result<bool, FileError> {
+    path.try_exists().map_err(FileError::new(path, "accessing"))
+}
+
+/// Reads a text file in UTF-8, or in UTF-16 with a byte order mark. The mark is stripped.
+///
+/// # Errors
+/// The file is missing or is not text.
+pub fn read(path: &Path) -> Result<String, FileError> {
+    let text = fs::read(path).and_then(|bytes| {
+        decode_text(bytes).map_err(|what| io::Error::new(io::ErrorKind::InvalidData, what))
+    });
+    text.map_err(FileError::new(path, "reading"))
+}
+
+/// Syncs a folder, so that creations, renames and deletions in it are durable.
+///
+/// # Errors
+/// The system error.
+pub fn sync_folder(folder: &Path) -> io::Result<()> {
+    // A bare name is relative to the current folder.
+    let here = folder.as_os_str().is_empty();
+    File::open(if here { Path::new(".") } else { folder })?.sync_all()
+}
+
+/// Syncs the folder that contains a file.
+///
+/// # Errors
+/// The system error.
+pub fn sync_parent(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), sync_folder)
+}
+
+/// Deletes a file, if it is there.
+///
+/// # Errors
+/// The system's.
+pub fn remove(path: &Path) -> io::Result<()> {
+    fs::remove_file(path).or_else(ignore_not_found)
+}
+
+/// Deletes a folder with all that is in it, if it is there.
+///
+/// # Errors
+/// The system's.
+pub fn remove_folder(path: &Path) -> io::Result<()> {
+    fs::remove_dir_all(path).or_else(ignore_not_found)
+}
+
+fn ignore_not_found(error: io::Error) -> io::Result<()> {
+    if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
+}
+
+/// Makes a folder and those above it.
+///
+/// # Errors
+/// The system's.
+pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
+    let mode = match who {
+        Readable::ByAll => 0o755,
+        Readable::ByOwner => 0o700,
+    };
+    let new = path.ancestors().take_while(|folder| !folder.as_os_str().is_empty());
+    let new: Vec<&Path> = new.take_while(|folder| !folder.exists()).collect();
+    let made = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
+    // Otherwise a power cut could lose the new folders and their contents.
+    let made = made.and_then(|()| new.into_iter().try_for_each(sync_parent));
+    made.map_err(FileError::new(path, "creating the folder"))
+}
+
+/// Follows symbolic links to the file that a write to `path` should replace. That file need not exist.
+///
+/// # Errors
+/// The links form a loop, or one belongs to another user and leads out of that user's folders. Root often writes in the
+/// server's folder, and the server's user must not be able to redirect that to a system file.
+pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
+    let mut path = path.to_owned();
+    for _ in 0..=LINKS_MAX {
+        let link = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_symlink);
+        let Some(link) = link else { return Ok(path) };
+        let target = path.with_file_name(fs::read_link(&path)?);
+        let is_trusted = [0, rustix::process::geteuid().as_raw()].contains(&link.uid());
+        if !is_trusted && fs::metadata(target.with_file_name("."))?.uid() != link.uid() {
+            let why = format!(
+                "it is another user's link to {}; use that path if you mean it",
+                target.display()
+            );
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+        }
+        path = target;
+    }
+    Err(rustix::io::Errno::LOOP.into())
+}
+
+/// Replaces a file, or the target of a symbolic link: after a crash at any moment it is the old one or the new one, and once this
+/// returns the new one, also after a power cut.
+///
+/// # Errors
+/// The system's; the file is then as it was.
+pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
+    let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(".new");
+    let new = path.with_file_name(name);
+    let mode = match who {
+        Readable::ByAll => 0o644,
+        Readable::ByOwner => 0o600,
+    };
+    let write = || {
+        // A leftover from a crash may have other permissions.
+        let _ = fs::remove_file(&new);
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&new)?;
+        file.write_all(text.as_bytes())?;
+        file.sync_all()?;
+        fs::rename(&new, path)?;
+        sync_parent(path)
+    };
+    write().map_err(FileError::new(path, "writing"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{lchown, symlink};
+
+    use tempfile::TempDir;
+
+    use super::*;
+
+    #[test]
+    fn writing_through_symbolic_links_replaces_the_target_and_keeps_the_links() {
+        let dir = TempDir::new().unwrap();
+        let [first, second, target] = ["first", "second", "target"].map(|n| dir.path().join(n));
+        symlink("second", &first).unwrap();
+        symlink(&target, &second).unwrap();
+        for text in ["created", "replaced"] {
+            write(&first, text, Readable::ByAll).unwrap();
+            assert_eq!(fs::read_to_string(&target).unwrap(), text);
+            assert!(first.is_symlink() && second.is_symlink());
+        }
+    }
+
+    #[test]
+    fn a_loop_of_links_is_an_error() {
+        let dir = TempDir::new().unwrap();
+        let link = dir.path().join("link");
+        symlink("link", &link).unwrap();
+        let error = write(&link, "", Readable::ByAll).unwrap_err().to_string();
+        assert!(error.contains("symbolic links") && link.is_symlink(), "{error}");
+    }
+
+    #[test]
+    fn another_users_link_is_followed_only_into_their_own_folder() {
+        if !nix::unistd::Uid::effective().is_root() {
+            return; // only root can create files for another user
+        }
+        let dir = TempDir::new().unwrap();
+        let link = dir.path().join("link");
+        symlink("target", &link).unwrap();
+        lchown(&link, Some(65534), None).unwrap();
+        let error = follow_links(&link).unwrap_err().to_string();
+        assert!(error.contains("another user's link"), "{error}");
+
+        lchown(dir.path(), Some(65534), None).unwrap();
+        assert_eq!(follow_links(&link).unwrap(), dir.path().join("target"));
+    }
+}

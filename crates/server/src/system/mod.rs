@@ -1,0 +1,7 @@
+//! Access to the operating system: files, ownership, randomness, the wall clock and console output.
+
+pub(crate) mod console;
+pub(crate) mod file_owner;
+pub mod files;
+pub mod random;
+pub(crate) mod wall_clock;

@@ -1,0 +1,6 @@
+//! Building blocks shared by links and client sessions: frame encoding, send queues and close
+//! codes.
+
+pub(crate) mod close;
+pub(crate) mod encode;
+pub(crate) mod send_queue;

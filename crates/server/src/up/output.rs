@@ -1,0 +1,61 @@
+//! The output of `up`: the servers' status and the next steps.
+
+use std::net::{SocketAddr, TcpStream};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::process::Process;
+use super::status::ServerStatus;
+use crate::init::{Cluster, quoted};
+
+/// The timeout for connecting to a local web app.
+const CONNECT_LIMIT: Duration = Duration::from_secs(1);
+
+/// A line for each server, under a heading.
+pub(super) fn table(cluster: &Cluster, seen: &[Option<ServerStatus>]) -> String {
+    let mut text = row(["NAME", "ADDRESS", "STATE", "LINKS", "PID"]);
+    let others = cluster.servers.len().saturating_sub(1);
+    for (server, seen) in cluster.servers.iter().zip(seen) {
+        let process = Process::of(&cluster.layout.server(&server.name).config());
+        let pid = process.map_or("-".to_owned(), |process| process.id().to_string());
+        let (state, links) = match (seen, process) {
+            (Some(seen), _) => (seen.state.to_string(), format!("{} of {others}", seen.linked)),
+            (None, Some(_)) => ("no answer".to_owned(), "-".to_owned()),
+            (None, None) => ("down".to_owned(), "-".to_owned()),
+        };
+        text += &row([server.name.as_str(), &server.addr, &state, &links, &pid]);
+    }
+    text
+}
+
+fn row([name, address, state, links, pid]: [&str; 5]) -> String {
+    format!("{name:<6} {address:<21} {state:<12} {links:<9} {pid}\n")
+}
+
+/// Formats the next steps. `dir` is the folder as the user gave it. `scripts/cluster` shows only
+/// the part before `Talk:`.
+pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
+    let mut text = String::new();
+    if let Some(page) = web_address(cluster) {
+        text += &format!("Open: {page}\n");
+    }
+    let program = std::env::args_os().next().map_or("chatty-server".into(), PathBuf::from);
+    let folder = quoted(cluster.layout.dir());
+    // Without a folder, both programs use the same defaults, but `chatty` checks its environment
+    // first.
+    let is_named = dir.is_some() || std::env::var_os("CHATTY_CLUSTER").is_some();
+    let talk = if is_named { format!(" --cluster {folder}") } else { String::new() };
+    let stop = if dir.is_some() { format!(" --dir {folder}") } else { String::new() };
+    text += &format!("Talk: {}{talk}\n", quoted(&program.with_file_name("chatty")));
+    text += &format!("Stop: {} down{stop}\n", quoted(&program));
+    text + &format!("Data: {folder}\n")
+}
+
+/// Returns the web address of the first server that serves the web app on the same port as its UDP
+/// socket.
+fn web_address(cluster: &Cluster) -> Option<String> {
+    let mut addresses =
+        cluster.servers.iter().filter_map(|server| server.addr.parse::<SocketAddr>().ok());
+    let is_open = |address: &SocketAddr| TcpStream::connect_timeout(address, CONNECT_LIMIT).is_ok();
+    addresses.find(is_open).map(|address| format!("http://{address}/"))
+}

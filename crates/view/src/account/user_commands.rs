@@ -1,0 +1,280 @@
+//! Commands about users and accounts, in every front end: devices, password changes, whois, and the
+//! owner's commands. Most take two requests: a lookup of the user, then the action.
+
+use chatty_core::chat::features::account::devices::{ListDevices, RevokeDevice};
+use chatty_core::chat::features::account::password::ChangePassword;
+use chatty_core::chat::features::account::reset::MakeResetLink;
+use chatty_core::chat::features::admin::free_name::FreeName;
+use chatty_core::chat::features::admin::suspend::{Suspend, Term};
+use chatty_core::client::{Answer, Ask};
+use chatty_core::event::Rank;
+use chatty_core::id::DeviceId;
+use chatty_core::session::Participant;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::strings::calendar::utc_minute;
+
+use crate::account::cluster_rooms::ClusterRoomAction;
+use crate::commands::format::{listed, people};
+use crate::commands::grammar::{optional_target, required_nick, split};
+use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+const DAY_MS: u64 = 86_400_000;
+
+/// A command about a user or an account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AccountCommand {
+    /// One step of a password change: the current password, then the new one twice. `None` shows
+    /// instructions.
+    Password(Option<Secret>),
+    /// List the devices that are logged in.
+    Devices,
+    /// Log out this device, or list the devices if empty.
+    LogOut(String),
+    /// Show who a user is and where they are connected.
+    Whois(String),
+    /// End a user's suspension.
+    Unsuspend(String),
+    /// Make a link with which a user sets a new password.
+    ResetPassword(String),
+    /// Release the name of a guest who does not return.
+    FreeName(String),
+    /// Appoint a moderator for the active or named room, if it has none left.
+    Appoint(String, Option<String>),
+    /// Set a user's cluster role: owner, inviter or neither.
+    ClusterRole(String, Rank),
+}
+
+/// The progress of a password change.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub(crate) enum PasswordChange {
+    #[default]
+    Nothing,
+    /// The current password has been entered.
+    Old(Secret),
+    /// The new one has been entered too, and must be repeated because it is masked.
+    New { old: Secret, new: Secret },
+}
+
+/// Parses a command of this group with its arguments, or returns an error message.
+pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AccountCommand, String> {
+    let (first, more) = split(rest);
+    let nick = || required_nick(command, first);
+    Ok(match command {
+        "password" => AccountCommand::Password((!rest.is_empty()).then(|| Secret::new(rest))),
+        "logout" => AccountCommand::LogOut(rest.to_owned()),
+        "whois" => AccountCommand::Whois(nick()?),
+        "unsuspend" => AccountCommand::Unsuspend(nick()?),
+        "reset-password" => AccountCommand::ResetPassword(nick()?),
+        "free" => AccountCommand::FreeName(nick()?),
+        "appoint" => match split(more) {
+            ("as" | "--as", what) if !what.is_empty() => {
+                AccountCommand::ClusterRole(nick()?, parse_cluster_role(what)?)
+            }
+            (room, _) => AccountCommand::Appoint(nick()?, optional_target(command, room)?),
+        },
+        _ => AccountCommand::Devices,
+    })
+}
+
+/// Parses a cluster role, with the same words as `chatty appoint --as`.
+fn parse_cluster_role(typed: &str) -> Result<Rank, String> {
+    match typed.to_lowercase().as_str() {
+        "owner" => Ok(Rank::Founder),
+        "inviter" => Ok(Rank::Op),
+        "member" => Ok(Rank::Member),
+        _ => Err("The role must be inviter, owner or member: /appoint NICK as inviter".into()),
+    }
+}
+
+impl AccountCommand {
+    /// The nickname of the user that it is about.
+    fn target_nick(&self) -> Option<&str> {
+        match self {
+            Self::Whois(nick)
+            | Self::Unsuspend(nick)
+            | Self::ResetPassword(nick)
+            | Self::FreeName(nick)
+            | Self::Appoint(nick, _)
+            | Self::ClusterRole(nick, _) => Some(nick),
+            Self::Password(_) | Self::Devices | Self::LogOut(_) => None,
+        }
+    }
+}
+
+impl View {
+    pub(crate) fn run_account_command(&mut self, front: ConversationId, errand: AccountCommand) {
+        if let AccountCommand::Password(typed) = errand {
+            return self.type_password(front, typed);
+        }
+        match errand.target_nick().map(|nick| format!("@{nick}")) {
+            Some(room) => {
+                self.request(front, RequestPurpose::AccountLookup(errand), Ask::Who { room })
+            }
+            None => {
+                self.request_feature(front, RequestPurpose::AccountLookup(errand), &ListDevices {})
+            }
+        }
+    }
+
+    /// Continues a command once its user or the device list has been looked up.
+    pub(crate) fn on_account_lookup(
+        &mut self,
+        conv: ConversationId,
+        errand: AccountCommand,
+        answer: Answer,
+    ) {
+        let person = match answer {
+            Answer::Who(found) => found.people.into_iter().next(),
+            _ => None,
+        };
+        match (errand, person) {
+            (AccountCommand::Devices, _) => self.show_devices(conv),
+            (AccountCommand::LogOut(device), _) => self.log_out(conv, &device),
+            (AccountCommand::Whois(_), Some(person)) => self.show_whois(conv, person),
+            (AccountCommand::Unsuspend(_), Some(Participant { account, nick, .. })) => {
+                let suspend = Suspend { account, term: Term::Over, reason: String::new() };
+                self.request_feature(
+                    conv,
+                    RequestPurpose::Done(format!("{nick} is no longer suspended.")),
+                    &suspend,
+                );
+            }
+            (AccountCommand::ResetPassword(_), Some(Participant { account, nick, .. })) => {
+                self.request_feature(
+                    conv,
+                    RequestPurpose::ResetLink(nick),
+                    &MakeResetLink { account },
+                );
+            }
+            (AccountCommand::FreeName(_), Some(Participant { account, nick, .. })) => {
+                let text = format!("The name {nick} is available again.");
+                self.request_feature(conv, RequestPurpose::Done(text), &FreeName { account });
+            }
+            (AccountCommand::Appoint(_, None), Some(person)) => match conv {
+                ConversationId::Room(room) => self.appoint(conv, room, &person),
+                ConversationId::Person(_) => self.show_needs_room(conv),
+            },
+            (AccountCommand::Appoint(_, Some(room)), Some(person)) => {
+                self.scan_cluster_rooms(conv, ClusterRoomAction::Appoint(person, room));
+            }
+            (AccountCommand::ClusterRole(_, rank), Some(person)) => {
+                self.set_cluster_role(conv, &person, rank)
+            }
+            _ => {}
+        }
+    }
+
+    /// Shows who a user is and where they are connected, with the account ID, which survives name
+    /// changes.
+    fn show_whois(&mut self, conv: ConversationId, mut person: Participant) {
+        let there = self.conversations.get(&conv).map(|c| c.members.people.as_slice());
+        let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
+        let mut why = "";
+        if let Some(there) = there {
+            person.rank = there.role.into();
+            if let Presence::Away { reason: told, .. } = &there.presence {
+                why = told.as_str();
+            }
+        }
+        let why = if why.is_empty() { String::new() } else { format!("; away: {why}") };
+        let account = person.account;
+        let text = format!("{}{why}\naccount {account}", people(vec![person]).trim_start());
+        self.show_note(conv, EntryKind::Info, text);
+    }
+
+    fn show_devices(&mut self, conv: ConversationId) {
+        let (devices, now_ms) = (&self.account_state.devices, self.clock_ms());
+        let mut text = if devices.is_empty() {
+            "Your account exists only on this device. Use /register NAME PASS to keep it."
+                .to_owned()
+        } else {
+            let all =
+                listed(devices.iter().map(|device| describe_device(device, now_ms)), devices.len());
+            format!("You are logged in on:\n{all}\nUse /logout DEVICE to log one out.")
+        };
+        for reset in &self.account_state.resets {
+            let (at, by) = (utc_minute(reset.at_ms), &reset.by);
+            text += &format!("\nYour password was reset on {at} with a link from {by}.");
+        }
+        self.show_note(conv, EntryKind::Info, text);
+    }
+
+    /// Logs out the device with this name, or the only one whose name contains it.
+    fn log_out(&mut self, conv: ConversationId, typed: &str) {
+        match self.device_named(typed) {
+            Some((device, name)) => {
+                let text = format!("Logged out {name}.");
+                self.request_feature(conv, RequestPurpose::Done(text), &RevokeDevice { device });
+            }
+            None => self.show_devices(conv),
+        }
+    }
+
+    fn device_named(&self, typed: &str) -> Option<(DeviceId, String)> {
+        let typed = Some(typed.to_lowercase()).filter(|typed| !typed.is_empty())?;
+        let devices = &self.account_state.devices;
+        let whole = devices.iter().find(|device| device.name.to_lowercase() == typed);
+        let mut near = devices.iter().filter(|device| device.name.to_lowercase().contains(&typed));
+        let found = match (whole, near.next(), near.next()) {
+            (Some(whole), ..) => whole,
+            (None, Some(only), None) => only,
+            _ => return None,
+        };
+        Some((found.id, found.name.clone()))
+    }
+
+    /// Changes the password one step at a time, because passwords can contain spaces and two do not
+    /// fit on one line.
+    fn type_password(&mut self, conv: ConversationId, typed: Option<Secret>) {
+        let (next, text) = match (std::mem::take(&mut self.account_state.begun), typed) {
+            (_, None) => (
+                PasswordChange::Nothing,
+                "Enter your current password. It is hidden as you type.".to_owned(),
+            ),
+            (PasswordChange::Nothing, Some(old)) => {
+                (PasswordChange::Old(old), "Enter a new password.".to_owned())
+            }
+            (PasswordChange::Old(old), Some(new)) => match new.check_new() {
+                Ok(()) => {
+                    (PasswordChange::New { old, new }, "Enter the new password again.".to_owned())
+                }
+                Err(why) => (PasswordChange::Old(old), why),
+            },
+            (PasswordChange::New { old, new }, Some(again)) if new == again => {
+                let text = "Password changed. Your other devices must log in again.";
+                let change = ChangePassword { old, new };
+                return self.request_feature(
+                    conv,
+                    RequestPurpose::Renewed(text.to_owned()),
+                    &change,
+                );
+            }
+            (PasswordChange::New { .. }, Some(_)) => {
+                let text = "The passwords don't match, so nothing was changed";
+                return self.show_note(
+                    conv,
+                    EntryKind::Error,
+                    format!("{text}. Type /password to try again."),
+                );
+            }
+        };
+        self.account_state.begun = next;
+        self.show_note(conv, EntryKind::Info, text);
+        if self.draft().is_empty() {
+            // Prefill the command, so that the next input is not sent as a message.
+            self.set_draft("/password ".to_owned());
+        }
+    }
+}
+
+fn describe_device(device: &DeviceSummary, now_ms: u64) -> String {
+    let since = match (device.is_current, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
+        (true, _) => "this device".to_owned(),
+        (false, 0) => "since today".to_owned(),
+        (false, 1) => "for a day".to_owned(),
+        (false, days) => format!("for {days} days"),
+    };
+    format!("  {}, {since}", device.name)
+}

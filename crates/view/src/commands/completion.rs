@@ -1,0 +1,96 @@
+//! Tab completion.
+
+use chatty_core::types::strings::invisible::is_invisible;
+
+use crate::commands::grammar::{password_at, takes_room};
+use crate::text::folded;
+
+/// The completions for the word before the cursor, in the order of the given names. Users should be
+/// ordered by who spoke last. `before` is all the text before the cursor.
+///
+/// A leading slash completes a command. `#`, or a command that takes a room, completes a room. `@`
+/// or no prefix completes a user. The prefix is kept. Passwords are never completed.
+pub fn complete<'c, 'r, 'p>(
+    before: &str,
+    commands: impl Iterator<Item = &'c str>,
+    rooms: impl Iterator<Item = &'r str>,
+    people: impl Iterator<Item = &'p str>,
+) -> Vec<String> {
+    if password_at(before).is_some() {
+        return Vec::new();
+    }
+    let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
+    let ahead = before[..before.len() - word.len()].trim_matches(is_invisible);
+    let command = ahead.strip_prefix('/').filter(|word| !word.contains(char::is_whitespace));
+    match word.chars().next() {
+        None => Vec::new(),
+        Some('/') if ahead.is_empty() => with_prefix(commands, "", word),
+        Some('#') => with_prefix(rooms, "#", &word[1..]),
+        Some('@') => with_prefix(people, "@", &word[1..]),
+        Some(_) if command.is_some_and(takes_room) => with_prefix(rooms, "", word),
+        Some(_) => with_prefix(people, "", word),
+    }
+}
+
+/// The names that start with this word, ignoring case, with their prefix mark.
+fn with_prefix<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str) -> Vec<String> {
+    let begins = |name: &str| {
+        let mut letters = name.chars().flat_map(folded);
+        word.chars().flat_map(folded).all(|letter| letters.next() == Some(letter))
+    };
+    names.filter(|name| begins(name)).map(|name| format!("{mark}{name}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::event::Rank;
+
+    use super::*;
+    use crate::commands::grammar::commands;
+
+    fn found(before: &str) -> Vec<String> {
+        let rooms = ["lobby", "tea", "Teapot"];
+        let people = ["Tom", "ann", "tea_lady", "Οδυσσέας"];
+        complete(before, commands(Rank::Founder), rooms.into_iter(), people.into_iter())
+    }
+
+    #[test]
+    fn commands_complete_only_at_line_start() {
+        assert_eq!(found("/JO"), ["/join"]);
+        assert_eq!(
+            found(" /un"),
+            ["/unpin", "/unban", "/unquiet", "/unmute", "/unignore", "/unhighlight", "/unsuspend"]
+        );
+        assert!(found("and /jo").is_empty());
+        assert!(found("/usr").is_empty());
+    }
+
+    #[test]
+    fn rooms_complete_after_hash_or_room_command() {
+        assert_eq!(found("come to #TE"), ["#tea", "#Teapot"]);
+        assert_eq!(found("/leave te"), ["tea", "Teapot"]);
+        assert_eq!(found("/j #l"), ["#lobby"]);
+    }
+
+    #[test]
+    fn users_complete_elsewhere_in_given_order() {
+        assert_eq!(found("t"), ["Tom", "tea_lady"]);
+        assert_eq!(found("hey @T"), ["@Tom", "@tea_lady"]);
+        assert_eq!(found("/msg t"), ["Tom", "tea_lady"]);
+        assert_eq!(found("/part tea t"), ["Tom", "tea_lady"]);
+        assert_eq!(found("ΟΔΥΣ"), ["Οδυσσέας"]);
+    }
+
+    #[test]
+    fn a_password_is_not_completed() {
+        for line in ["/login t", "/login ann t", "/register ann my t", "/logni ann @t"] {
+            assert!(found(line).is_empty(), "{line}");
+        }
+    }
+
+    #[test]
+    fn empty_word_has_no_completions() {
+        assert!(found("").is_empty());
+        assert!(found("/join ").is_empty());
+    }
+}

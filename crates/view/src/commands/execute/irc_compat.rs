@@ -1,0 +1,141 @@
+//! Conveniences for irssi and WeeChat users: switching conversations by number, clearing the
+//! screen, and naming a target user or room before the text.
+
+use chatty_core::types::strings::name::fold;
+
+use crate::commands::grammar::split;
+use crate::conversations::state::join_drafts;
+use crate::model::{ConversationId, EntryId, EntryKind, Viewport};
+use crate::view::View;
+
+impl View {
+    /// Switches to a listed conversation by its number (like Alt with a digit), by an offset
+    /// (`+1`), or by name.
+    pub(super) fn go_in_list(&mut self, to: &str) {
+        let conv = match to.parse::<isize>() {
+            Ok(number) => {
+                let list = self.snapshot(&Viewport::new(0, None)).conversations;
+                let at = if to.starts_with(['+', '-']) {
+                    let front = list.iter().position(|entry| entry.is_active);
+                    front.and_then(|front| front.checked_add_signed(number))
+                } else {
+                    usize::try_from(number).ok().and_then(|nth| nth.checked_sub(1))
+                };
+                at.and_then(|at| list.get(at)).map(|entry| entry.id)
+            }
+            Err(_) => Some(self.conversation_named(to)),
+        };
+        match conv.filter(|conv| self.conversations.contains_key(conv)) {
+            Some(conv) => self.go_to(conv),
+            None => self.show_in_active(
+                EntryKind::Error,
+                format!("{to} is not in your conversation list."),
+            ),
+        }
+    }
+
+    /// Closes a direct conversation. A room stays listed, as in irssi, because leaving one is
+    /// permanent.
+    pub(super) fn close(&mut self, front: ConversationId) {
+        match front {
+            ConversationId::Person(_) => self.leave(front),
+            ConversationId::Room(_) => {
+                let text = "/q closes a direct message. Use /leave to leave this room, or /quit to exit chatty.";
+                self.show_note(front, EntryKind::Info, text.into());
+            }
+        }
+    }
+
+    /// Admits a user to a listed room.
+    pub(super) fn admit_to_room(&mut self, front: ConversationId, name: &str, nick: String) {
+        match self.conversation_named(name) {
+            conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
+                self.admit(front, room, nick);
+            }
+            _ => self.show_note(
+                front,
+                EntryKind::Error,
+                format!("{name} is not in your conversation list."),
+            ),
+        }
+    }
+
+    /// Sends a message to another listed room and switches to it, as `/msg` does for users. On
+    /// failure the whole draft is restored.
+    pub(super) fn send_to_room(&mut self, name: &str, text: String, draft: &str) {
+        let conv = self.room_named(name);
+        let why = match self.conversations.contains_key(&conv) {
+            true => self.read_only_reason(conv),
+            false => {
+                Some(format!("{name} is not in your conversation list. Use /join {name} first."))
+            }
+        };
+        if let Some(why) = why {
+            self.set_draft(draft.to_owned());
+            return self
+                .show_in_active(EntryKind::Error, format!("{why}. Your message was not sent."));
+        }
+        self.go_to(conv);
+        if !self.send_message(conv, &text) {
+            self.set_draft(join_drafts(self.draft().to_owned(), text));
+        }
+    }
+
+    /// The recipient and text of a notice that starts with a user's name. On IRC it would reach
+    /// nobody else.
+    pub(super) fn notice_to_user(&self, text: &str) -> Option<(String, String)> {
+        let (first, rest) = split(text);
+        let nick = first.trim_start_matches('@');
+        let is_he = |name: &str| fold(name) == fold(nick);
+        if nick.is_empty() || rest.is_empty() || is_he(self.client.called()) {
+            return None;
+        }
+        self.completion_names().into_iter().any(is_he).then(|| (nick.to_owned(), rest.to_owned()))
+    }
+
+    /// The room and text of a notice that starts with a listed room.
+    pub(super) fn notice_to_room(&self, text: &str) -> Option<(String, String)> {
+        let (first, rest) = split(text);
+        let room = first.strip_prefix('#').filter(|room| !room.is_empty() && !rest.is_empty())?;
+        let is_listed = self.conversations.contains_key(&self.room_named(room));
+        is_listed.then(|| (room.to_owned(), rest.to_owned()))
+    }
+
+    /// Removes local responses and errors from the timeline. Messages stay.
+    pub(super) fn clear(&mut self, front: ConversationId) {
+        let Some(conversation) = self.conversations.get_mut(&front) else { return };
+        let told = conversation.lines.newest_first();
+        let told = told.filter(|entry| matches!(entry.kind, EntryKind::Info | EntryKind::Error));
+        let told: Vec<EntryId> = told.map(|entry| entry.id).collect();
+        for line in told {
+            conversation.lines.remove(line);
+        }
+    }
+}
+
+/// The new topic. IRC users may type the room's name before it; the name alone asks for the current
+/// topic.
+pub(super) fn topic_of(room: &str, typed: Option<String>) -> Option<String> {
+    let typed = typed?;
+    let (first, rest) = split(&typed);
+    let is_named = first.strip_prefix('#').is_some_and(|name| fold(name) == fold(room));
+    if !is_named {
+        return Some(typed);
+    }
+    (!rest.is_empty()).then(|| rest.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::topic_of;
+
+    #[test]
+    fn leading_room_name_is_not_part_of_topic() {
+        let topic = |typed: &str| topic_of("Tea", Some(typed.to_owned()));
+        assert_eq!(topic("#tea at five").as_deref(), Some("at five"));
+        assert_eq!(topic("#tea"), None);
+        for topic_alone in ["tea at five", "#teatime at five", "#1 is tea"] {
+            assert_eq!(topic(topic_alone).as_deref(), Some(topic_alone));
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Formats long responses as text: users, rooms, a topic, servers and pinned messages.
+
+use std::cmp::Reverse;
+
+use chatty_core::event::Rank;
+use chatty_core::id::Slot;
+use chatty_core::session::{Line, Participant, RoomInfo, Status};
+
+use crate::conversations::entry_text;
+use crate::model::EntryId;
+
+/// The maximum number of list entries that get their own line.
+const LISTED_MAX: usize = 200;
+
+/// The first entries, one per line, and a count of the rest.
+pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> String {
+    let mut lines: Vec<String> = entries.take(LISTED_MAX).collect();
+    if all > LISTED_MAX {
+        lines.push(format!("and {} more", all - LISTED_MAX));
+    }
+    if lines.is_empty() { "  (none)".into() } else { lines.join("\n") }
+}
+
+/// A room's participants: online first, then by rank and name. In a large room the first get a line
+/// each, and the rest are only named.
+pub(crate) fn people(mut people: Vec<Participant>) -> String {
+    people.sort_by_cached_key(|one| {
+        (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
+    });
+    let (first, others) = people.split_at(people.len().min(LISTED_MAX));
+    let text = listed(first.iter().map(person), first.len());
+    if others.is_empty() {
+        return text;
+    }
+    let names: Vec<&str> = others.iter().map(|one| one.nick.as_str()).collect();
+    format!("{text}\n  and {} more: {}", others.len(), names.join(", "))
+}
+
+fn person(person: &Participant) -> String {
+    let rank = match person.rank {
+        Rank::Founder => " (founder)",
+        Rank::Op => " (moderator)",
+        Rank::Member => "",
+    };
+    let place = match person.servers.as_slice() {
+        [] => "away".to_owned(),
+        servers => {
+            format!("at {}", servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", "))
+        }
+    };
+    format!("  {}{rank}, {place}", person.nick)
+}
+
+/// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
+pub(crate) fn nick_changed(nick: &str, taken: Option<&str>) -> String {
+    match taken {
+        Some(taken) => format!("The name {taken} is taken. You are now known as {nick}."),
+        None => format!("You are now known as {nick}."),
+    }
+}
+
+/// The room list.
+pub(crate) fn rooms(rooms: &[RoomInfo]) -> String {
+    listed(rooms.iter().map(room), rooms.len())
+}
+
+fn room(room: &RoomInfo) -> String {
+    let topic = if room.topic.is_empty() { String::new() } else { format!(": {}", room.topic) };
+    let people =
+        if room.participants == 1 { "1 person" } else { &format!("{} people", room.participants) };
+    format!("  {}, {people}{topic}", room.name)
+}
+
+/// A room's topic, with who set it and when (in Unix milliseconds) if known.
+pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms: u64) -> String {
+    const HOUR_MS: u64 = 3_600_000;
+    let Some((nick, at_ms)) = set else { return format!("Topic of {room}: {topic}") };
+    // Use relative times, because the time zone is unknown here.
+    let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
+        0 => "less than an hour ago".to_owned(),
+        1 => "an hour ago".to_owned(),
+        hours @ 2..24 => format!("{hours} hours ago"),
+        24..48 => "a day ago".to_owned(),
+        hours => format!("{} days ago", hours / 24),
+    };
+    format!("Topic of {room}, set by {nick} {when}: {topic}")
+}
+
+/// The servers, as one of them sees them.
+pub(crate) fn servers(status: &Status) -> String {
+    let mut lines = vec![format!("  {}: {} (connected)", status.server, status.state)];
+    for link in &status.links {
+        let behind = if link.behind > 0 {
+            format!(", {} events behind", link.behind)
+        } else {
+            String::new()
+        };
+        lines.push(format!("  {}: {}{behind}", link.server, link.state));
+    }
+    format!("Servers:\n{}", lines.join("\n"))
+}
+
+/// The pinned messages.
+pub(crate) fn pinned(lines: &[Line]) -> String {
+    if lines.is_empty() {
+        return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
+    }
+    let one = |line: &Line| {
+        let entry = entry_text::entry(EntryId(0), line, None)?;
+        Some(format!("  {}: {}", entry.who.map(|(_, nick)| nick).unwrap_or_default(), entry.text))
+    };
+    format!("pinned:\n{}", listed(lines.iter().filter_map(one), lines.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::AccountId;
+
+    use super::*;
+
+    fn participant(nick: &str, rank: Rank, servers: &[&str]) -> Participant {
+        let (account, nick) = (AccountId::new(1), nick.to_owned());
+        let servers = servers.iter().map(|name| Slot::new(*name).unwrap()).collect();
+        Participant { account, nick, rank, member: true, servers }
+    }
+
+    #[test]
+    fn participants_are_sorted_by_presence_rank_and_name() {
+        let all = vec![
+            participant("ann", Rank::Founder, &[]),
+            participant("cid", Rank::Member, &["s1"]),
+            participant("Bob", Rank::Member, &["s1", "s2"]),
+            participant("dan", Rank::Op, &["s2"]),
+        ];
+        let told =
+            "  dan (moderator), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
+        assert_eq!(people(all), told);
+    }
+
+    #[test]
+    fn topic_shows_author_and_age() {
+        let by = |when| format!("Topic of deck, set by cook {when}: soup");
+        for (hours, when) in [
+            (0, "less than an hour ago"),
+            (1, "an hour ago"),
+            (23, "23 hours ago"),
+            (24, "a day ago"),
+            (49, "2 days ago"),
+        ] {
+            let now_ms = 5 + hours * 3_600_000;
+            assert_eq!(topic("deck", "soup", Some(("cook".into(), 5)), now_ms), by(when));
+        }
+        assert_eq!(topic("deck", "soup", None, 5), "Topic of deck: soup");
+    }
+
+    #[test]
+    fn large_room_names_everyone() {
+        let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
+        let told = people((1..=2000).map(name).collect());
+        assert_eq!(told.lines().count(), LISTED_MAX + 1);
+        assert!(told.contains("\n  and 1800 more: p0201, p0202, ") && told.ends_with(", p2000"));
+    }
+}

@@ -1,0 +1,418 @@
+//! The input grammar shared by all front ends. It accepts the commands of irssi, WeeChat, Slack,
+//! Discord and Teams, and never takes a possible message for a command.
+
+mod table;
+
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::event::Rank;
+use chatty_core::types::message_style::Manner;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::strings::invisible::is_invisible;
+
+use crate::account::user_commands::{self, AccountCommand};
+use crate::commands::moderation::{self, ModerationCommand};
+use crate::commands::nearest::nearest;
+pub(crate) use table::{ALSO, OPS, OWNER, rows_of, takes_room, unknown_command};
+pub use table::{COMMANDS, Command, commands};
+use table::{all_words, canonical_command, truncated, usage};
+
+/// A parsed line of input. Room names come without their `#`, and nicknames without their `@`.
+/// Where both are allowed, nicknames keep the `@`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ParsedInput {
+    /// Empty or only whitespace.
+    Nothing,
+    /// A message for the active conversation.
+    Text(String),
+    /// A message sent as an action or notice: `/me waves`.
+    Marked(Manner, String),
+    /// Open a room, joining it if necessary: `/join tea`.
+    Room(String),
+    /// `#tea` alone: opens that room if it is in the list, and is a message otherwise.
+    Hashtag(String),
+    /// Leave the active or named conversation.
+    Leave(Option<String>),
+    /// Close the active conversation if it is a direct one: `/q` or `/query` alone.
+    Close,
+    /// Open a direct conversation, and send the text if there is one: `/msg`, `/query`, `/dm`.
+    Person(String, Option<String>),
+    /// Send a message to another room and switch to it: `/msg #tea hello`.
+    In(String, String),
+    /// Go away with this reason, which may be empty, or come back if `None`.
+    Away(Option<String>),
+    /// Change the nickname.
+    Nick(String),
+    /// Show or set the topic. An empty one removes it.
+    Topic(Option<String>),
+    /// Kick a user from the active room, with a reason.
+    Kick(String, String),
+    /// Grant or revoke the moderator role in the active room.
+    Role(String, Rank),
+    /// Create a room, even if the name is an old name of another room.
+    CreateRoom(String),
+    /// Rename the active room.
+    Rename(String),
+    /// Delete a room and all its messages. The room must be named.
+    Delete(String),
+    /// List the participants of the active or named room.
+    Who(Option<String>),
+    /// List the rooms.
+    Rooms,
+    /// List the pinned messages.
+    Pins,
+    /// Pin or unpin the last message, or the last one that contains this text.
+    Pin(Option<String>, Switch),
+    /// Mute or unmute the active or named conversation.
+    Mute(Option<String>, Switch),
+    /// Ignore or unignore a user. `None` lists the ignored users.
+    Ignore(Option<String>, Switch),
+    /// Add or remove a highlight word. `None` lists them.
+    Highlight(Option<String>, Switch),
+    /// Switch to a listed conversation by number or name.
+    SwitchTo(String),
+    /// Clear local responses from the screen.
+    Clear,
+    /// Moderate the active room, or create a private one.
+    Moderation(ModerationCommand),
+    /// Admit a user to another room.
+    Admit(String, String),
+    /// A command about a user or the user's own account.
+    Account(AccountCommand),
+    /// Register the account with this name and password.
+    Register(String, Option<Secret>),
+    /// Log in to the account with this name.
+    Login(String, Option<Secret>),
+    /// Claim ownership of the cluster with this link.
+    Own(String),
+    /// Create an invitation to the active room for this many users.
+    Link(Option<String>),
+    /// Create an invitation to the cluster only.
+    ClusterLink(Option<String>),
+    /// Accept this invitation.
+    Accept(String),
+    /// List invitations, or revoke those that these arguments name.
+    Invitations(String),
+    /// Set the chat's name; `None`: show it.
+    ChatName(Option<String>),
+    /// List all users of the cluster.
+    ClusterUsers,
+    /// List all rooms of the cluster.
+    ClusterRooms,
+    /// Suspend a user, with a reason.
+    Suspend(String, String),
+    /// Show the servers' status.
+    Status,
+    /// Help, on one command or on all.
+    Help(Option<String>),
+    /// Quit the program.
+    Quit,
+    /// Invalid input, with a message that says what to do.
+    Invalid(String),
+}
+
+/// The offset at which a password starts in a line being typed. A front end masks the rest, and
+/// keeps the line out of its history. It is found even if the command is misspelt or a space
+/// follows the slash.
+pub fn password_at(line: &str) -> Option<usize> {
+    let after = line.trim_start_matches(is_invisible).strip_prefix('/')?;
+    let (typed, rest) = after.trim_start_matches(is_invisible).split_once(char::is_whitespace)?;
+    let typed = typed.trim_matches(is_invisible);
+    if typed.contains('/') {
+        return None; // `//login is a command` is a text.
+    }
+    let near = || nearest(typed, all_words().map(|(word, _)| word)).and_then(canonical_command);
+    let named = rest.trim_start().split_once(char::is_whitespace);
+    let password = match (canonical_command(typed).or_else(near), named) {
+        _ if is_irc_login(typed) => rest,
+        (Some("password"), _) => rest,
+        (Some("register" | "login"), Some((_, password))) => password,
+        // On IRC the password comes first, so a single word may be either.
+        (Some("register" | "login"), None) => rest,
+        (Some("msg"), Some((name, words))) if is_nickserv(name) => words,
+        _ => return None,
+    };
+    Some(line.len() - password.trim_start().len())
+}
+
+/// IRC users send their passwords to this name. Here it is not a service, and anyone could take it.
+const NICKSERV: &str = "nickserv";
+
+/// IRC commands that take a password. None of them exists here.
+const IRC_LOGINS: &[&str] = &[
+    NICKSERV,
+    "ns",
+    "chanserv",
+    "cs",
+    "identify",
+    "id",
+    "auth",
+    "authenticate",
+    "sasl",
+    "oper",
+    "ghost",
+    "recover",
+    "regain",
+    "setpass",
+];
+
+fn is_irc_login(typed: &str) -> bool {
+    IRC_LOGINS.iter().any(|name| typed.eq_ignore_ascii_case(name))
+        || nearest(typed, ["identify", NICKSERV].into_iter()).is_some()
+}
+
+fn is_nickserv(name: &str) -> bool {
+    // Also `NickServ@services.example.org`.
+    let name = name.trim_start_matches('@').split('@').next().unwrap_or_default();
+    name.trim_end_matches([':', ',']).eq_ignore_ascii_case(NICKSERV)
+}
+
+/// The error for a line that is not a command but may contain a password.
+const PERHAPS_A_PASSWORD: &str = "Not sent, because it may contain a password. To log in: /login \
+                                  NAME PASS. To send it as a message, start with two slashes.";
+
+/// Parses a line of input, in linear time.
+pub fn parse(line: &str) -> ParsedInput {
+    let mut said = parse_trimmed(line);
+    // Trailing spaces are part of a password, as they are at a prompt or in a form.
+    if let ParsedInput::Register(_, Some(password))
+    | ParsedInput::Login(_, Some(password))
+    | ParsedInput::Account(AccountCommand::Password(Some(password))) = &mut said
+    {
+        let spaces = line[line.trim_end().len()..].split(['\r', '\n']).next().unwrap_or_default();
+        *password = Secret::new(format!("{}{spaces}", password.reveal()));
+    }
+    said
+}
+
+fn parse_trimmed(line: &str) -> ParsedInput {
+    let line = line.trim_end();
+    // Pasted text may contain invisible characters.
+    let bare = line.trim_start_matches(is_invisible);
+    let said = match bare.strip_prefix('/') {
+        // Anything that is not a command is a message, but a typo must not send a password.
+        Some(after) => after_slash(after).or_else(|| {
+            password_at(bare).map(|_| ParsedInput::Invalid(PERHAPS_A_PASSWORD.to_owned()))
+        }),
+        None if bare.is_empty() => Some(ParsedInput::Nothing),
+        None => hashtag(bare.trim_end_matches(is_invisible)),
+    };
+    said.unwrap_or_else(|| ParsedInput::Text(line.trim_start_matches(['\r', '\n']).to_owned()))
+}
+
+/// `#name` and nothing else, if it could be the name of a room.
+fn hashtag(bare: &str) -> Option<ParsedInput> {
+    let name = bare.strip_prefix('#').filter(|name| !name.is_empty())?;
+    (!name.contains(is_invisible)).then(|| ParsedInput::Hashtag(name.to_owned()))
+}
+
+/// Parses a line that starts with a slash. `None` means that it is a message, including the slash.
+fn after_slash(after: &str) -> Option<ParsedInput> {
+    if after.is_empty() {
+        return Some(ParsedInput::Help(None));
+    }
+    if after.starts_with('/') {
+        // `//text` sends `/text`, but `// a comment` and a line of slashes are sent unchanged.
+        let text = after.trim_start_matches('/');
+        let is_escaped = !text.is_empty() && !text.starts_with(char::is_whitespace);
+        return is_escaped.then(|| ParsedInput::Text(after.to_owned()));
+    }
+    if let Some((first, _)) = after.split_once('\n') {
+        // Multi-line input is a message. But a direct message or a password must not be sent to a
+        // room.
+        let is_said = matches!(
+            command(first),
+            Some(
+                ParsedInput::Marked(..)
+                    | ParsedInput::Person(..)
+                    | ParsedInput::Register(..)
+                    | ParsedInput::Login(..)
+                    | ParsedInput::Account(AccountCommand::Password(_))
+            )
+        );
+        let whole = command(after);
+        return whole.filter(|whole| is_said || matches!(whole, ParsedInput::In(..)));
+    }
+    command(after)
+}
+
+fn command(after: &str) -> Option<ParsedInput> {
+    let (typed, rest) = split(after);
+    if after.starts_with(char::is_whitespace) || typed.contains('/') {
+        return None;
+    }
+    let typed = typed.trim_matches(is_invisible);
+    if rest.is_empty() && ["q", "query"].iter().any(|word| typed.eq_ignore_ascii_case(word)) {
+        return Some(ParsedInput::Close);
+    }
+    if let Some(command) = canonical_command(typed) {
+        return Some(parse_arguments(command, rest).unwrap_or_else(ParsedInput::Invalid));
+    }
+    let folder = typed.trim_end_matches(|c: char| c.is_ascii_punctuation());
+    if FOLDERS.contains(&folder) || !typed.starts_with(char::is_alphabetic) {
+        return None;
+    }
+    let why = unknown_command(typed);
+    if is_irc_login(typed) {
+        // Don't suggest a way to send a password.
+        return Some(ParsedInput::Invalid(why));
+    }
+    Some(ParsedInput::Invalid(format!(
+        "{why} To send it as a message, start with two slashes: //{}",
+        truncated(typed)
+    )))
+}
+
+/// Common directory names, so that `/etc` is not taken for a mistyped command.
+const FOLDERS: [&str; 19] = [
+    "bin", "boot", "dev", "etc", "home", "lib", "media", "mnt", "opt", "proc", "root", "run",
+    "sbin", "srv", "sys", "tmp", "usr", "var", "Users",
+];
+
+/// Parses a known command's arguments, or returns an error message.
+fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
+    let (first, more) = split(rest);
+    let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    Ok(match command {
+        "me" | "notice" => {
+            let manner = if command == "me" { Manner::Done } else { Manner::Notice };
+            ParsedInput::Marked(manner, some(rest).ok_or_else(|| incomplete(command))?)
+        }
+        "say" => ParsedInput::Marked(Manner::Said, some(rest).ok_or_else(|| incomplete(command))?),
+        "shrug" => {
+            ParsedInput::Marked(Manner::Said, format!(r"{rest} ¯\_(ツ)_/¯").trim().to_owned())
+        }
+        "msg" if is_nickserv(first) => return Err(unknown_command(NICKSERV)),
+        "msg" if first.starts_with('#') && more.is_empty() => {
+            ParsedInput::Room(room(command, first)?)
+        }
+        "msg" if first.starts_with('#') => ParsedInput::In(room(command, first)?, more.to_owned()),
+        "msg" => ParsedInput::Person(required_nick(command, first)?, some(more)),
+        "join" if first.starts_with('@') => {
+            ParsedInput::Person(required_nick(command, first)?, None)
+        }
+        // On IRC a channel key can follow `#room`. Rooms have none here.
+        "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
+            let name = rest.split_whitespace().collect::<Vec<&str>>().join("-");
+            return Err(format!("Names can't contain spaces. Try /{command} {}", truncated(&name)));
+        }
+        "join" => ParsedInput::Room(room(command, first)?),
+        "nick" => ParsedInput::Nick(required_nick(command, first)?),
+        "new" => ParsedInput::CreateRoom(room(command, first)?),
+        "rename" => ParsedInput::Rename(room(command, first)?),
+        "delete" => ParsedInput::Delete(room(command, first)?),
+        "win" => match first {
+            "" => return Err(incomplete(command)),
+            "close" => ParsedInput::Leave(None),
+            "clear" => ParsedInput::Clear,
+            "goto" => ParsedInput::SwitchTo(room(command, more)?),
+            _ => ParsedInput::SwitchTo(room(command, first)?),
+        },
+        "clear" => ParsedInput::Clear,
+        "leave" => ParsedInput::Leave(optional_target(command, first)?),
+        "who" => ParsedInput::Who(optional_target(command, first)?),
+        "rooms" => ParsedInput::Rooms,
+        "topic" if rest == "-delete" => ParsedInput::Topic(Some(String::new())),
+        "topic" => ParsedInput::Topic(some(rest)),
+        "pins" => ParsedInput::Pins,
+        "pin" => ParsedInput::Pin(some(rest), Switch::On),
+        "unpin" => ParsedInput::Pin(some(rest), Switch::Off),
+        "kick" => ParsedInput::Kick(required_nick(command, first)?, more.to_owned()),
+        "op" => ParsedInput::Role(required_nick(command, first)?, Rank::Op),
+        "deop" => ParsedInput::Role(required_nick(command, first)?, Rank::Member),
+        "away" => ParsedInput::Away(Some(rest.to_owned())),
+        "back" => ParsedInput::Away(None),
+        "mute" => ParsedInput::Mute(optional_target(command, first)?, Switch::On),
+        "unmute" => ParsedInput::Mute(optional_target(command, first)?, Switch::Off),
+        "ignore" if first.is_empty() => ParsedInput::Ignore(None, Switch::On),
+        "ignore" => ParsedInput::Ignore(Some(required_nick(command, first)?), Switch::On),
+        "unignore" => ParsedInput::Ignore(Some(required_nick(command, first)?), Switch::Off),
+        "highlight" => ParsedInput::Highlight(some(rest), Switch::On),
+        "unhighlight" => ParsedInput::Highlight(some(rest), Switch::Off),
+        "room" if first.starts_with(['+', '-']) && !more.is_empty() => mode(first, more)?,
+        "invite" if !more.is_empty() => {
+            ParsedInput::Admit(required_nick(command, first)?, room(command, split(more).0)?)
+        }
+        "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "transfer"
+        | "group" => ParsedInput::Moderation(moderation::parse_command(command, rest)?),
+        "password" | "devices" | "logout" | "whois" | "unsuspend" | "reset-password" | "free"
+        | "appoint" => ParsedInput::Account(user_commands::parse_command(command, rest)?),
+        // The usual error would repeat the word, which may be a password.
+        "register" | "login" if first.starts_with('#') => return Err(incomplete(command)),
+        "register" => {
+            ParsedInput::Register(required_nick(command, first)?, some(more).map(Secret::new))
+        }
+        "login" => ParsedInput::Login(required_nick(command, first)?, some(more).map(Secret::new)),
+        "own" => ParsedInput::Own(some(rest).ok_or_else(|| incomplete(command))?),
+        "accept" => ParsedInput::Accept(some(rest).ok_or_else(|| incomplete(command))?),
+        "link" if first == "cluster" => ParsedInput::ClusterLink(some(split(more).0)),
+        "link" => ParsedInput::Link(some(first)),
+        "invitations" => ParsedInput::Invitations(rest.to_owned()),
+        "chatname" => ParsedInput::ChatName(some(rest)),
+        "people" if first == "rooms" => ParsedInput::ClusterRooms,
+        "people" => ParsedInput::ClusterUsers,
+        "suspend" => ParsedInput::Suspend(required_nick(command, first)?, more.to_owned()),
+        "status" => ParsedInput::Status,
+        "help" => ParsedInput::Help(some(first)),
+        "quit" => ParsedInput::Quit,
+        _ => return Err(unknown_command(command)),
+    })
+}
+
+/// Translates IRC's `/mode +o bob` and similar. All other modes are room settings.
+fn mode(mode: &str, whom: &str) -> Result<ParsedInput, String> {
+    let (nick, _) = split(whom);
+    Ok(match mode {
+        "+o" => ParsedInput::Role(required_nick("op", nick)?, Rank::Op),
+        "-o" => ParsedInput::Role(required_nick("deop", nick)?, Rank::Member),
+        "+b" => ParsedInput::Moderation(moderation::parse_command("ban", whom)?),
+        "-b" => ParsedInput::Moderation(moderation::parse_command("unban", whom)?),
+        _ => ParsedInput::Moderation(moderation::parse_command("room", mode)?),
+    })
+}
+
+/// A required room argument.
+fn room(command: &str, typed: &str) -> Result<String, String> {
+    optional_target(command, typed)?.ok_or_else(|| incomplete(command))
+}
+
+/// An optional conversation argument.
+pub(crate) fn optional_target(command: &str, typed: &str) -> Result<Option<String>, String> {
+    match typed.trim_matches(is_invisible).trim_start_matches('#') {
+        "" if typed.is_empty() => Ok(None),
+        "" | "@" => Err(incomplete(command)),
+        name => Ok(Some(name.to_owned())),
+    }
+}
+
+/// A required nickname argument.
+pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String> {
+    let name = typed.trim_matches(is_invisible);
+    if name.starts_with('#') {
+        return Err(format!(
+            "{} is a room, not a user. Usage: {}",
+            truncated(name),
+            usage(command)
+        ));
+    }
+    // Other programs complete a name to `bob:` or `bob,`.
+    match name.trim_start_matches('@').trim_end_matches([':', ',']) {
+        "" => Err(incomplete(command)),
+        name => Ok(name.to_owned()),
+    }
+}
+
+fn incomplete(command: &str) -> String {
+    format!("Usage: {}", usage(command))
+}
+
+/// The first word, and what follows it.
+pub fn split(text: &str) -> (&str, &str) {
+    let text = text.trim();
+    match text.split_once(char::is_whitespace) {
+        Some((first, rest)) => (first, rest.trim_start()),
+        None => (text, ""),
+    }
+}
+
+#[cfg(test)]
+mod tests;

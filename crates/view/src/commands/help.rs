@@ -1,0 +1,154 @@
+//! Help: for the commands available in the active conversation, for one heading, or for one
+//! command.
+
+use chatty_core::event::Rank;
+use chatty_core::types::strings::invisible::is_invisible;
+
+use crate::commands::grammar::{
+    ALSO, COMMANDS, Command, OPS, OWNER, commands, rows_of, unknown_command,
+};
+
+/// The headings of commands that most users do not need, and who does.
+const SPECIALIST_GROUPS: [(&str, &str); 3] = [
+    (OPS, "commands for room moderators"),
+    (OWNER, "invitations and owner commands"),
+    (ALSO, "irssi, WeeChat, Slack commands"),
+];
+/// Commands that need a room.
+const ROOM_ONLY: &str = "/topic";
+
+/// A row of the help: what to type, and what it does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HelpRow {
+    /// The heading if this is the first row under it, and otherwise empty.
+    pub heading: &'static str,
+    /// One command, or several related ones.
+    pub typed: String,
+    /// What they do.
+    pub does: &'static str,
+}
+
+/// The commands available with this rank. `None` means that no room is active.
+pub fn for_rank(rank: Option<Rank>) -> Vec<HelpRow> {
+    let offered: Vec<&str> = commands(rank.unwrap_or(Rank::Member)).collect();
+    let fits = |command: &&Command| {
+        let word = command.usage.split([' ', ',']).next().unwrap_or_default();
+        let is_offered = offered.contains(&word) || word.starts_with("//");
+        let is_aside = [OWNER, ALSO].contains(&command.group);
+        is_offered && !is_aside && (rank.is_some() || word != ROOM_ONLY)
+    };
+    let mut told = to_rows(COMMANDS.iter().filter(fits));
+    for (group, does) in SPECIALIST_GROUPS {
+        if told.iter().all(|told| told.heading != group) {
+            let typed = format!("/help {}", group.to_lowercase());
+            told.push(HelpRow { heading: "", typed, does });
+        }
+    }
+    told
+}
+
+/// The commands under a heading that only some users need.
+pub fn specialist_group(heading: &str) -> Option<Vec<HelpRow>> {
+    let is_asked = |(group, _): &&(&str, &str)| group.to_lowercase() == heading.to_lowercase();
+    SPECIALIST_GROUPS.iter().find(is_asked).map(|(group, _)| under(group))
+}
+
+/// All commands under a heading, ignoring case.
+fn under(heading: &str) -> Vec<HelpRow> {
+    let heading = heading.to_lowercase();
+    to_rows(COMMANDS.iter().filter(|command| command.group.to_lowercase() == heading))
+}
+
+/// Help on one command, or on all under a heading.
+pub(crate) fn about(asked: &str) -> String {
+    let typed = asked.trim_matches(is_invisible).trim_start_matches('/');
+    let rows = rows_of(typed);
+    if rows.is_empty() {
+        let rows = under(typed);
+        return if rows.is_empty() { unknown_command(typed) } else { text(&rows) };
+    }
+    rows.into_iter().map(explained).collect::<Vec<_>>().join("\n")
+}
+
+fn explained(row: &Command) -> String {
+    let mut help = format!("{}\n{}\nExample: {}", row.usage, row.what, row.example);
+    for (at, (word, _)) in row.also.iter().enumerate() {
+        help.push_str(if at == 0 { "\nAliases: /" } else { ", /" });
+        help.push_str(word);
+    }
+    help
+}
+
+fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
+    let mut group = "";
+    let told = commands.map(|command| {
+        let heading = if command.group == group { "" } else { command.group };
+        group = command.group;
+        HelpRow { heading, typed: command.usage.to_owned(), does: command.what }
+    });
+    told.collect()
+}
+
+/// Formats rows in columns, for a front end without its own help screen. It must be shown as
+/// [`crate::Span::Block`].
+pub(crate) fn text(told: &[HelpRow]) -> String {
+    let row = |HelpRow { heading, typed, does }: &HelpRow| {
+        format!("{heading:<7}{typed:<38}{does}").trim_end().to_owned()
+    };
+    told.iter().map(row).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(told: Vec<HelpRow>) -> Vec<String> {
+        let word = |told: HelpRow| told.typed.split([' ', ',']).next().unwrap().to_owned();
+        told.into_iter().map(word).collect()
+    }
+
+    /// The commands that are listed only for the higher rank.
+    fn more(rank: Option<Rank>, less: Option<Rank>) -> Vec<String> {
+        let less = words(for_rank(less));
+        words(for_rank(rank)).into_iter().filter(|word| !less.contains(word)).collect()
+    }
+
+    #[test]
+    fn help_matches_rank_in_active_conversation() {
+        assert_eq!(more(Some(Rank::Member), None), ["/topic"]);
+        assert_eq!(more(Some(Rank::Founder), Some(Rank::Op)), ["/transfer", "/delete"]);
+        let for_ops = more(Some(Rank::Op), Some(Rank::Member));
+        assert!(for_ops.contains(&"/kick".to_owned()) && !for_ops.contains(&"/own".to_owned()));
+    }
+
+    #[test]
+    fn specialist_commands_are_listed_by_heading() {
+        assert!(words(specialist_group("ops").unwrap()).contains(&"/ban".to_owned()));
+        assert!(words(specialist_group("OWNER").unwrap()).contains(&"/suspend".to_owned()));
+        assert_eq!(specialist_group("join"), None);
+        assert!(about("talk").starts_with("Talk   /me TEXT"));
+    }
+
+    #[test]
+    fn the_help_fits_a_small_terminal() {
+        let help = text(&for_rank(Some(Rank::Member)));
+        assert!(help.lines().count() <= 22, "two rows are the prompt's:\n{help}");
+        let all =
+            SPECIALIST_GROUPS.map(|(heading, _)| text(&under(heading))).join("\n") + "\n" + &help;
+        assert!(all.lines().all(|line| line.chars().count() <= 80), "{all}");
+        // Each usage is followed by a space.
+        let is_told = |row: &Command| all.contains(&format!("{} ", row.usage));
+        assert!(COMMANDS.iter().all(is_told), "{all}");
+    }
+
+    #[test]
+    fn the_help_on_one_command_has_an_example() {
+        let join = "/join ROOM\njoin or create a room\nExample: /join tea\nAliases: /j, /open";
+        for asked in ["join", "/JOIN", "j"] {
+            assert_eq!(about(asked), join);
+        }
+        assert_eq!(about("joni"), "Unknown command /joni. Did you mean /join?");
+        let ways = ["/appoint NICK [ROOM]\n", "\n/appoint NICK as inviter\n"];
+        assert!(ways.iter().all(|way| about("appoint").contains(way)), "{}", about("appoint"));
+    }
+}

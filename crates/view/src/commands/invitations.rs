@@ -1,0 +1,126 @@
+//! Creating, listing and revoking invitations, and the chat's name.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::admin::chat_name::{ChatInfo, SetChatName};
+use chatty_core::chat::features::invite::{
+    CreatedInvitation, InvitationInfo, InvitationList, Invite, LISTED_MAX, ListInvitations,
+    RevokeInvitations,
+};
+use chatty_core::id::RoomId;
+use chatty_core::session::Fact;
+use chatty_core::types::secret::Secret;
+
+use crate::commands::format::listed;
+use crate::model::{AccountState, ConversationId, EntryKind};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+const HOUR_MS: u64 = 3_600_000;
+/// An invitation that is created here is valid for a week.
+const VALID_MS: u64 = 7 * 24 * HOUR_MS;
+
+/// Reads what follows `/invitations`. Nothing asks for the list.
+fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
+    match arguments.split_once(char::is_whitespace) {
+        None if arguments.is_empty() => Ok(None),
+        Some(("revoke" | "--revoke", which)) => which.parse().map(Some),
+        _ => Err("Type /invitations for the list, then /invitations revoke ID. A link or \"all\" works too."
+            .into()),
+    }
+}
+
+/// Stores an update about invitations or the chat. Returns whether it was one.
+pub(crate) fn store(state: &mut AccountState, fact: &Fact) -> bool {
+    if let Some(created) = CreatedInvitation::read(fact) {
+        state.links = created.links;
+        state.created_invitation = created.info.as_ref().map(Into::into);
+    } else if let Some(piece) = InvitationList::read(fact) {
+        if piece.is_first {
+            state.listed.clear();
+        }
+        state.listed.extend(piece.invitations);
+        state.listed.truncate(LISTED_MAX);
+        state.invitations = state.listed.iter().map(Into::into).collect();
+    } else if let Some(info) = ChatInfo::read(fact) {
+        state.is_owner = info.is_owner;
+        state.chat = info.into();
+    } else {
+        return false;
+    }
+    true
+}
+
+impl View {
+    /// The request for a new invitation to a room, or only to the chat.
+    pub(crate) fn new_invitation(&self, room: Option<RoomId>, people: u32) -> Invite {
+        Invite { room, until_ms: self.clock_ms().saturating_add(VALID_MS), people }
+    }
+
+    /// Shows the links that `/link` created.
+    pub(crate) fn show_links(&mut self, conv: ConversationId) {
+        let links: Vec<&str> = self.account_state.links.iter().map(Secret::reveal).collect();
+        let mut text = format!(
+            "Share one of these invitation links. They expire in a week:\n{}",
+            links.join("\n")
+        );
+        if let Some(created) = &self.account_state.created_invitation {
+            if !created.admits_newcomers {
+                text += "\nWhere guests are not allowed, they need an account already.";
+            }
+            text += &format!("\nTo revoke it: /invitations revoke {}", created.id);
+        }
+        self.show_note(conv, EntryKind::Info, text);
+    }
+
+    /// Runs `/invitations`.
+    pub(crate) fn run_invitations(&mut self, conv: ConversationId, arguments: &str) {
+        match parse(arguments) {
+            Ok(None) => {
+                self.request_feature(conv, RequestPurpose::Invitations, &ListInvitations {})
+            }
+            Ok(Some(which)) => {
+                self.request_feature(
+                    conv,
+                    RequestPurpose::Done(which.confirmation().into()),
+                    &which,
+                );
+            }
+            Err(why) => self.show_note(conv, EntryKind::Error, why),
+        }
+    }
+
+    /// Shows the list that `/invitations` asked for.
+    pub(crate) fn show_invitations(&mut self, conv: ConversationId) {
+        let (all, now_ms) = (&self.account_state.listed, self.clock_ms());
+        let text = if all.is_empty() {
+            "You have no active invitations.".to_owned()
+        } else {
+            let lines = listed(all.iter().map(|info| line(info, now_ms)), all.len());
+            format!("Active invitations (/invitations revoke ID revokes one):\n{lines}")
+        };
+        self.show_note(conv, EntryKind::Info, text);
+    }
+
+    /// Runs `/chatname`.
+    pub(crate) fn run_chat_name(&mut self, conv: ConversationId, new: Option<String>) {
+        if let Some(name) = new {
+            let done = RequestPurpose::Done(format!("This chat is now called {name}."));
+            self.request_feature(conv, done, &SetChatName { name });
+            return;
+        }
+        let text = match &self.account_state.chat.name {
+            Some(name) => format!("This chat is called {name}."),
+            None => "This chat has no name. The owner can set one with /chatname NAME.".into(),
+        };
+        self.show_note(conv, EntryKind::Info, text);
+    }
+}
+
+fn line(info: &InvitationInfo, now_ms: u64) -> String {
+    let left = match info.expires_ms.saturating_sub(now_ms).div_ceil(HOUR_MS) {
+        0 | 1 => "under an hour".to_owned(),
+        hours @ 2..48 => format!("{hours} hours"),
+        hours => format!("{} days", hours.div_ceil(24)),
+    };
+    format!("  {}  {info}, expires in {left}", info.id)
+}

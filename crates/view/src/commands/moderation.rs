@@ -1,0 +1,280 @@
+//! Commands for moderating a room or creating a private one, and the requests that they send.
+
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::moderation::admit::AdmitUser;
+use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
+use chatty_core::chat::features::moderation::quiet::SetReadOnly;
+use chatty_core::chat::features::moderation::transfer::TransferRoom;
+use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::policy::{
+    Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
+};
+use chatty_core::chat::features::user_ref::UserRef;
+use chatty_core::id::RoomId;
+
+use crate::commands::grammar::{required_nick, split};
+use crate::model::{ConversationId, EntryKind};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+/// The notice for a user who makes a room public.
+const NOW_PUBLIC_NOTICE: &str =
+    "Everyone can now read this room, including its earlier messages. /room private undoes this.";
+
+/// A command about the active room, except for [`ModerationCommand::CreateGroup`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ModerationCommand {
+    /// Ban a user for this many milliseconds (0 means permanently), with a reason.
+    Ban(String, u64, String),
+    /// Lift a user's ban.
+    Unban(String),
+    /// Make a user read-only, or lift that.
+    Quiet(String, Switch),
+    /// Admit a user.
+    Admit(String),
+    /// Make a user the founder.
+    Transfer(String),
+    /// Change a room setting, or show the settings if `None`.
+    Room(Option<RoomSetting>),
+    /// Create a private room with these users.
+    Group(Vec<String>),
+}
+
+/// One of the [`RoomRules`] of a room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RoomSetting {
+    /// Who can join.
+    Join(Door),
+    /// Who sees it in the directory.
+    Listing(Listing),
+    /// Who can post.
+    Writers(Writers),
+}
+
+/// Parses a command of this group with its arguments, or returns an error message.
+pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationCommand, String> {
+    let (first, more) = split(rest);
+    let nick = || required_nick(command, first);
+    Ok(match command {
+        "ban" => {
+            let (time, why) = split(more);
+            match parse_duration_ms(time) {
+                Some(for_ms) => ModerationCommand::Ban(nick()?, for_ms, why.to_owned()),
+                None => ModerationCommand::Ban(nick()?, 0, more.to_owned()),
+            }
+        }
+        "unban" => ModerationCommand::Unban(nick()?),
+        "quiet" => ModerationCommand::Quiet(nick()?, Switch::On),
+        "unquiet" => ModerationCommand::Quiet(nick()?, Switch::Off),
+        "invite" => ModerationCommand::Admit(nick()?),
+        "transfer" => ModerationCommand::Transfer(nick()?),
+        "group" => {
+            nick()?;
+            let people = rest.split_whitespace().map(|name| required_nick(command, name));
+            ModerationCommand::Group(people.collect::<Result<_, _>>()?)
+        }
+        "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
+        _ => ModerationCommand::Room(parse_setting(rest)),
+    })
+}
+
+/// Parses a room setting, given by its name or as an IRC mode.
+pub(crate) fn parse_setting(said: &str) -> Option<RoomSetting> {
+    let said = said.to_lowercase();
+    let said = said.strip_prefix("writers ").unwrap_or(&said);
+    Some(match said.trim() {
+        "public" | "open" | "-i" => RoomSetting::Join(Door::Open),
+        "invited" | "closed" | "private" | "+i" => RoomSetting::Join(Door::Invited),
+        "listed" | "-s" | "-p" => RoomSetting::Listing(Listing::Listed),
+        "hidden" | "secret" | "+s" | "+p" => RoomSetting::Listing(Listing::Hidden),
+        "all" | "-m" => RoomSetting::Writers(Writers::All),
+        "members" => RoomSetting::Writers(Writers::Members),
+        "registered" | "+r" => RoomSetting::Writers(Writers::Registered),
+        "ops" | "moderators" | "moderated" | "+m" => RoomSetting::Writers(Writers::Ops),
+        _ => return None,
+    })
+}
+
+/// Parses `30m`, `2h`, `7d` or `2w` into milliseconds. Returns `None` for anything else.
+pub fn parse_duration_ms(text: &str) -> Option<u64> {
+    let (at, unit) = text.char_indices().next_back()?;
+    let minutes: u64 = match unit {
+        'm' => 1,
+        'h' => 60,
+        'd' => 24 * 60,
+        'w' => 7 * 24 * 60,
+        _ => return None,
+    };
+    let count: u64 = text[..at].parse().ok()?;
+    (count > 0).then(|| count.saturating_mul(minutes * 60_000))
+}
+
+/// Describes a room's settings.
+fn describe_rules(name: &str, rules: RoomRules) -> String {
+    let door = match rules.door {
+        Door::Open => "public",
+        Door::Invited => "private",
+    };
+    let listing = match rules.listing {
+        Listing::Listed => "listed",
+        Listing::Hidden => "hidden",
+    };
+    let writers = match rules.writers {
+        Writers::All => "anyone in it can post",
+        Writers::Members => "only members can post",
+        Writers::Registered => "only registered users can post",
+        Writers::Ops => "only moderators can post",
+    };
+    format!("{name} is {door} and {listing}; {writers}")
+}
+
+impl View {
+    pub(crate) fn run_moderation(&mut self, front: ConversationId, order: ModerationCommand) {
+        let room = match (front, &order) {
+            (ConversationId::Room(room), _) => room,
+            // Creating a group needs no room.
+            (ConversationId::Person(_), ModerationCommand::Group(_)) => Default::default(),
+            (ConversationId::Person(_), _) => return self.show_needs_room(front),
+        };
+        match order {
+            ModerationCommand::Ban(nick, for_ms, reason) => {
+                let text = format!("Banned {nick}. Use /unban {nick} to lift the ban.");
+                let sentence = BanAction::Banned { for_ms, reason };
+                let ban = Ban { room, whom: UserRef::Nick(nick), sentence };
+                self.request_feature(front, RequestPurpose::Done(text), &ban);
+            }
+            ModerationCommand::Unban(nick) => {
+                let text = format!("Unbanned {nick}.");
+                let ban = Ban { room, whom: UserRef::Nick(nick), sentence: BanAction::Lifted };
+                self.request_feature(front, RequestPurpose::Done(text), &ban);
+            }
+            ModerationCommand::Quiet(nick, to) => {
+                let text = match to {
+                    Switch::On => {
+                        format!("{nick} is now read-only. Use /unquiet {nick} to undo this.")
+                    }
+                    Switch::Off => format!("{nick} can post again."),
+                };
+                let quiet = SetReadOnly { room, whom: UserRef::Nick(nick), to };
+                self.request_feature(front, RequestPurpose::Done(text), &quiet);
+            }
+            ModerationCommand::Admit(nick) => self.admit(front, room, nick),
+            ModerationCommand::Transfer(nick) => {
+                let hand_over = TransferRoom { room, to: UserRef::Nick(nick) };
+                self.request_feature(front, RequestPurpose::Nothing, &hand_over);
+            }
+            ModerationCommand::Room(Some(rule)) => {
+                // No confirmation is needed, because everyone in the room receives the new
+                // settings.
+                let mut asked = RequestPurpose::Nothing;
+                let mut set = SetRoom { room, door: None, listing: None, writers: None };
+                match rule {
+                    RoomSetting::Join(door) => {
+                        set.door = Some(door);
+                        if door == Door::Open && !self.is_public(front) {
+                            asked = RequestPurpose::Done(NOW_PUBLIC_NOTICE.into());
+                        }
+                    }
+                    RoomSetting::Listing(listing) => set.listing = Some(listing),
+                    RoomSetting::Writers(writers) => set.writers = Some(writers),
+                }
+                self.request_feature(front, asked, &set);
+            }
+            ModerationCommand::Room(None) => self.show_rules(front),
+            ModerationCommand::Group(people) => {
+                let people = people.into_iter().map(UserRef::Nick).collect();
+                self.request_feature(
+                    front,
+                    RequestPurpose::Group,
+                    &CreateGroup { name: None, people },
+                );
+                self.type_ahead("the new room".into());
+            }
+        }
+    }
+
+    /// Admits a user to a room, and confirms in the conversation where it was requested.
+    pub(crate) fn admit(&mut self, front: ConversationId, room: RoomId, nick: String) {
+        let text = format!("{nick} can now join, and is notified if online.");
+        let let_in = AdmitUser { room, whom: UserRef::Nick(nick) };
+        self.request_feature(front, RequestPurpose::Done(text), &let_in);
+    }
+
+    /// Whether a room is known to be public.
+    pub(crate) fn is_public(&self, conv: ConversationId) -> bool {
+        let rules = self.conversations.get(&conv).and_then(|conversation| conversation.rules);
+        rules.is_some_and(|rules| rules.door == Door::Open)
+    }
+
+    fn show_rules(&mut self, conv: ConversationId) {
+        let Some(conversation) = self.conversations.get(&conv) else { return };
+        let text = describe_rules(&conversation.name, conversation.rules.unwrap_or_default());
+        let how = "To change it: /room public, private, listed, hidden, all, members, registered or moderated";
+        self.show_note(conv, EntryKind::Info, format!("{text}. {how}"));
+    }
+
+    /// Handles an update of a room's settings.
+    pub(crate) fn on_room_details(&mut self, is: RoomDetails) {
+        let RoomDetails { room, name, rules, to_you } = is;
+        match to_you {
+            RoomRelation::Joinable { by } => {
+                self.show_in_active(
+                    EntryKind::Info,
+                    format!("{by} invited you to {name}: /join {name}"),
+                );
+            }
+            RoomRelation::Open => {
+                let conv = ConversationId::Room(room);
+                self.on_room_renamed(conv, &name);
+                let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+                let before = conversation.rules.replace(rules);
+                if before.is_some_and(|before| before != rules) {
+                    self.show_note(conv, EntryKind::Info, describe_rules(&name, rules));
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ban_takes_optional_duration_and_reason() {
+        for (rest, for_ms, why) in [
+            ("bob", 0, ""),
+            ("@bob 2h", 7_200_000, ""),
+            ("bob 30m too loud", 1_800_000, "too loud"),
+            ("bob too loud", 0, "too loud"),
+            ("bob 0m", 0, "0m"),
+        ] {
+            let ban = ModerationCommand::Ban("bob".into(), for_ms, why.into());
+            assert_eq!(parse_command("ban", rest), Ok(ban), "{rest}");
+        }
+    }
+
+    #[test]
+    fn room_settings_accept_irc_modes() {
+        for (ours, theirs, rule) in [
+            ("invited", "+i", RoomSetting::Join(Door::Invited)),
+            ("Hidden", "+s", RoomSetting::Listing(Listing::Hidden)),
+            ("writers ops", "+m", RoomSetting::Writers(Writers::Ops)),
+        ] {
+            assert_eq!(
+                [ours, theirs].map(|said| parse_command("room", said)),
+                [Ok(ModerationCommand::Room(Some(rule))), Ok(ModerationCommand::Room(Some(rule)))]
+            );
+        }
+        assert_eq!(parse_command("room", "what"), Ok(ModerationCommand::Room(None)));
+    }
+
+    #[test]
+    fn group_needs_members() {
+        assert_eq!(
+            parse_command("group", "@bob cid"),
+            Ok(ModerationCommand::Group(vec!["bob".into(), "cid".into()]))
+        );
+        assert!(parse_command("group", "").is_err());
+    }
+}

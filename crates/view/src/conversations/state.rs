@@ -1,0 +1,184 @@
+//! One conversation: its timeline, unread counts, members and draft.
+
+use std::collections::BTreeMap;
+
+use chatty_core::chat::features::room::policy::{Door, RoomRules};
+use chatty_core::chat::features::timeline::conversations::{ReadUpto, UNREAD_COUNT_MAX};
+use chatty_core::client::{Ticket, named};
+use chatty_core::event::Rank;
+use chatty_core::id::{AccountId, Log, RoomId};
+use chatty_core::session::{Mode, by_id};
+use chatty_core::time::{Key, Time};
+
+use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, Timeline};
+use crate::conversations::topic::RoomTopic;
+use crate::model::{ConversationId, MemberList};
+use crate::view::Divider;
+
+/// The view's state of one room or direct conversation.
+#[derive(Clone, Debug)]
+pub(crate) struct Conversation {
+    pub(crate) name: String,
+    /// Whether its ID came from a server and is not a guess: see `rooms.rs`.
+    pub(crate) has_its_id: bool,
+    pub(crate) topic: RoomTopic,
+    pub(crate) pins: u16,
+    pub(crate) lines: Timeline,
+    pub(crate) members: MemberList,
+    /// The room's settings, or `None` until a server sends them.
+    pub(crate) rules: Option<RoomRules>,
+    /// The join policy according to the conversation list.
+    pub(crate) join_policy: Door,
+    /// The user's rank, or `None` until a server sends it.
+    pub(crate) rank: Option<Rank>,
+    /// Why the user cannot post; empty if they can.
+    pub(crate) read_only_reason: String,
+    pub(crate) draft: String,
+    /// Whether the user has been asked to confirm this draft.
+    pub(crate) is_confirming: bool,
+    pub(crate) status: ConversationStatus,
+    /// How to open it. A join requested while offline happens as soon as a server responds.
+    pub(crate) mode: Mode,
+    /// Whether the room did not exist when the user opened it.
+    pub(crate) is_newly_created: bool,
+    pub(crate) counts: UnreadCounts,
+    /// The account's read position, if the unread count may be incomplete.
+    pub(crate) read_upto: Option<ReadUpto>,
+    /// The key up to which the user has seen it on screen.
+    pub(crate) read: Option<Key>,
+    /// The read position last reported to the servers, and when.
+    pub(crate) marked: Option<(Key, Time)>,
+    /// The last unseen message that arrived late, before `read`.
+    pub(crate) late: Option<Key>,
+    /// Where the unread messages started when it became active.
+    pub(crate) divider: Option<Divider>,
+    /// The last message that caused a notification.
+    pub(crate) notified_at: Option<Key>,
+    /// The last message that any server reported in the conversation list.
+    pub(crate) last: Option<Key>,
+    /// How many entries it retains while it isn't active.
+    pub(crate) entries_max: usize,
+    /// When it was last active. The least recently active is closed first.
+    pub(crate) visited: u64,
+    /// The newest ticket when a server last listed it. `None` if it was never listed or is gone.
+    pub(crate) listed_at: Option<Ticket>,
+    /// The latest follow request at the time that the member list was requested.
+    pub(crate) watched: Ticket,
+}
+
+/// This session's relationship to a conversation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum ConversationStatus {
+    /// It is listed, but nothing of it is loaded.
+    Listed,
+    /// Its history is loading.
+    Opening,
+    /// It receives live events.
+    Open,
+    /// The user was removed or left on another device, for this reason.
+    Removed(String),
+}
+
+/// A conversation's unread counts, from the servers, or from this session if they do not count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct UnreadCounts {
+    pub(crate) unread: u8,
+    pub(crate) mentions: u8,
+    pub(crate) first: Option<Key>,
+    pub(crate) newest: Option<Key>,
+}
+
+impl UnreadCounts {
+    /// Counts one more message.
+    pub(crate) fn add(&mut self, key: Key, calls: bool) {
+        self.unread = self.unread.saturating_add(1).min(UNREAD_COUNT_MAX);
+        self.mentions = self.mentions.saturating_add(u8::from(calls)).min(UNREAD_COUNT_MAX);
+        self.first = Some(self.first.map_or(key, |first| first.min(key)));
+    }
+
+    /// Marks everything as read.
+    pub(crate) const fn clear(&mut self) {
+        (self.unread, self.mentions, self.first) = (0, 0, None);
+    }
+}
+
+impl Conversation {
+    /// Whether it is someone else's private room without any message, so that no unread count points to it.
+    pub(crate) fn is_empty_group(&self) -> bool {
+        self.join_policy == Door::Invited && self.rank != Some(Rank::Founder) && self.last.is_none()
+    }
+
+    pub(crate) fn new(name: String) -> Self {
+        Self {
+            name,
+            has_its_id: false,
+            topic: RoomTopic::default(),
+            pins: 0,
+            lines: Timeline::default(),
+            members: MemberList::default(),
+            rules: None,
+            join_policy: Door::Open,
+            rank: None,
+            read_only_reason: String::new(),
+            draft: String::new(),
+            is_confirming: false,
+            status: ConversationStatus::Listed,
+            mode: Mode::Watch,
+            is_newly_created: false,
+            counts: UnreadCounts::default(),
+            read_upto: None,
+            read: None,
+            marked: None,
+            late: None,
+            divider: None,
+            notified_at: None,
+            last: None,
+            entries_max: INACTIVE_ENTRIES_MAX,
+            visited: 0,
+            listed_at: None,
+            watched: Ticket::default(),
+        }
+    }
+
+    /// How to refer to this room in a request, so that the server does not pick another with the
+    /// same name.
+    pub(crate) fn room_reference(&self, room: RoomId) -> String {
+        // Its name may belong to another room by now without a server having said so.
+        if self.has_its_id { by_id(room, &self.name) } else { named(room, &self.name) }
+    }
+
+    /// Whether seeing everything up to this key includes all late messages.
+    pub(crate) fn has_late(&self, upto: Key) -> bool {
+        self.late.is_some_and(|late| late <= upto)
+    }
+
+    /// The keys to mark as read: the last seen but unmarked entry of each log, because logs are not
+    /// ordered relative to each other.
+    pub(crate) fn to_mark(&self) -> Vec<Key> {
+        let Some(read) = self.read else { return Vec::new() };
+        let marked = self.marked.map(|(key, _)| key);
+        let mut last: BTreeMap<Log, Key> = BTreeMap::new();
+        for entry in self.lines.newest_first() {
+            let Some(key) = entry.key.filter(|key| *key <= read) else { continue };
+            if marked.is_some_and(|marked| key < marked) {
+                break;
+            }
+            last.entry(key.event().log).or_insert(key);
+        }
+        last.into_values().collect()
+    }
+}
+
+/// Joins two drafts of one conversation with a line break.
+pub(crate) fn join_drafts(half: String, more: String) -> String {
+    let gap = if half.is_empty() || more.is_empty() { "" } else { "\n" };
+    half + gap + &more
+}
+
+/// The room ID under which a conversation is stored.
+pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
+    match conv {
+        ConversationId::Room(room) => room,
+        ConversationId::Person(other) => RoomId::direct(me, other),
+    }
+}

@@ -1,0 +1,413 @@
+//! A conversation's timeline, ordered by key whatever the arrival order.
+//!
+//! A message is identified by its author and message ID, so it appears once even if its key
+//! changes. Outgoing messages follow all other entries until they have a key.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Bound;
+
+use chatty_core::client::Ticket;
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, Mid};
+use chatty_core::time::Key;
+
+use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
+
+/// The maximum number of entries loaded for the active conversation. Beyond it the far end is
+/// evicted, and refetched on demand.
+pub(crate) const ACTIVE_ENTRIES_MAX: usize = 5000;
+/// The maximum number of entries for any other conversation.
+pub(crate) const INACTIVE_ENTRIES_MAX: usize = 200;
+
+/// An entry's position: an event's key, or for a local note the key of the last entry at that time
+/// and a counter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct EntryPosition(Key, u64);
+
+/// A timeline entry before rendering.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RawEntry {
+    pub(crate) id: EntryId,
+    pub(crate) kind: EntryKind,
+    /// Its author, with their nickname at the time.
+    pub(crate) who: Option<(AccountId, String)>,
+    pub(crate) mid: Option<Mid>,
+    /// Its key, or `None` for local notes.
+    pub(crate) key: Option<Key>,
+    pub(crate) time_ms: u64,
+    pub(crate) text: String,
+    pub(crate) state: DeliveryState,
+    /// Whether its server found a mention of the user in it.
+    pub(crate) mentions_me: bool,
+}
+
+/// The loaded entries of one conversation.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Timeline {
+    placed: BTreeMap<EntryPosition, RawEntry>,
+    /// Outgoing messages, in the order sent.
+    outgoing: VecDeque<(Ticket, RawEntry)>,
+    ids: BTreeMap<EntryId, EntryPosition>,
+    by_identity: BTreeMap<(AccountId, Mid), EntryPosition>,
+    last_note: u64,
+    above: OlderEntries,
+    below: NewerEntries,
+}
+
+/// What precedes the first loaded entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum OlderEntries {
+    #[default]
+    Unloaded,
+    Loading,
+    Nothing,
+}
+
+/// What follows the last loaded entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum NewerEntries {
+    /// Only outgoing messages.
+    #[default]
+    Nothing,
+    /// Entries that were evicted to make room for older ones. Live entries are not inserted.
+    Evicted,
+    /// Evicted entries, while the newest page loads. That page will not hold live entries, so they
+    /// are inserted.
+    Loading,
+}
+
+/// The result of searching for an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum EntryLocation {
+    /// There is none.
+    Nowhere,
+    /// It precedes all loaded entries.
+    OlderEntries,
+    /// It is this loaded entry.
+    Here(EntryId),
+}
+
+/// A range of entries, oldest first.
+pub(crate) struct Window<'a> {
+    pub(crate) lines: Vec<&'a RawEntry>,
+    pub(crate) older: HistoryState,
+    pub(crate) newer: usize,
+}
+
+impl Timeline {
+    /// Inserts a live entry, unless that would leave a gap, in which case it loads with its page
+    /// later. Returns whether it was new.
+    pub(crate) fn insert_live(&mut self, key: Key, entry: RawEntry) -> bool {
+        if self.position_of(key, &entry).is_none() {
+            let is_below = self.below == NewerEntries::Evicted
+                && self.newest().is_some_and(|newest| newest < key);
+            if self.is_above_loaded(key) || is_below {
+                return true;
+            }
+        }
+        self.insert(key, entry)
+    }
+
+    /// Inserts an entry at its key. Returns whether it was new.
+    pub(crate) fn insert(&mut self, key: Key, mut entry: RawEntry) -> bool {
+        let held = self.position_of(key, &entry).and_then(|before| self.take(before));
+        let is_new = held.is_none();
+        if let Some(held) = held {
+            entry.id = held.id;
+            // An unconfirmed message turns out to have been sent.
+            if !matches!(held.state, DeliveryState::Unconfirmed(_)) {
+                entry.state = held.state;
+            }
+        }
+        entry.key = Some(key);
+        self.put(EntryPosition(key, 0), entry);
+        is_new
+    }
+
+    /// Moves a message to an earlier key, if it is here under a later one. Returns whether anything changed.
+    pub(crate) fn move_up(&mut self, message: Identity, key: Key, time_ms: u64) -> bool {
+        let place = self.by_identity.get(&(message.account, message.mid)).copied();
+        let place = place.filter(|place| key < place.0 && place.1 == 0 && !self.has(key));
+        let Some(place) = place else { return false };
+        // Before the loaded entries it would hide a gap. It comes back with its page.
+        let is_above = self.is_above_loaded(key);
+        if let Some(entry) = self.take(place).filter(|_| !is_above) {
+            self.put(EntryPosition(key, 0), RawEntry { key: Some(key), time_ms, ..entry });
+        }
+        true
+    }
+
+    /// Whether unloaded entries may lie between this key and the first loaded one.
+    fn is_above_loaded(&self, key: Key) -> bool {
+        self.above != OlderEntries::Nothing && self.oldest().is_some_and(|oldest| key < oldest)
+    }
+
+    /// The position of this entry, if it is loaded.
+    fn position_of(&self, key: Key, entry: &RawEntry) -> Option<EntryPosition> {
+        let identity = entry.who.as_ref().map(|(account, _)| *account).zip(entry.mid);
+        let place = identity.and_then(|identity| self.by_identity.get(&identity).copied());
+        place.or_else(|| self.has(key).then_some(EntryPosition(key, 0)))
+    }
+
+    /// Appends a local note after all positioned entries.
+    pub(crate) fn note(&mut self, entry: RawEntry) {
+        let last = self.placed.last_key_value().map_or(Key::MIN, |(place, _)| place.0);
+        self.last_note += 1;
+        self.put(EntryPosition(last, self.last_note), entry);
+    }
+
+    /// Moves notes from before the first event to the end, because nobody would see them at the
+    /// top.
+    pub(crate) fn lower_notes(&mut self) {
+        let early = self.placed.range(..=EntryPosition(Key::MIN, u64::MAX));
+        let early: Vec<EntryPosition> = early.map(|(place, _)| *place).collect();
+        for place in early {
+            if let Some(entry) = self.take(place) {
+                self.note(entry);
+            }
+        }
+    }
+
+    /// Appends an outgoing message.
+    pub(crate) fn push_outgoing(&mut self, ticket: Ticket, entry: RawEntry) {
+        self.outgoing.push_back((ticket, entry));
+    }
+
+    /// Removes the outgoing message with this ticket.
+    pub(crate) fn take_outgoing(&mut self, ticket: Ticket) -> Option<RawEntry> {
+        let at = self.outgoing.iter().position(|(own, _)| *own == ticket)?;
+        self.outgoing.remove(at).map(|(_, entry)| entry)
+    }
+
+    /// A positioned message, by its author and message ID.
+    pub(crate) fn message_mut(&mut self, account: AccountId, mid: Mid) -> Option<&mut RawEntry> {
+        let place = self.by_identity.get(&(account, mid))?;
+        self.placed.get_mut(place)
+    }
+
+    /// Any positioned entry.
+    pub(crate) fn get(&self, id: EntryId) -> Option<&RawEntry> {
+        self.placed.get(self.ids.get(&id)?)
+    }
+
+    pub(crate) fn remove(&mut self, id: EntryId) -> Option<RawEntry> {
+        let place = self.ids.get(&id).copied()?;
+        self.take(place)
+    }
+
+    fn put(&mut self, place: EntryPosition, entry: RawEntry) {
+        self.ids.insert(entry.id, place);
+        if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
+            self.by_identity.insert((*account, mid), place);
+        }
+        self.placed.insert(place, entry);
+    }
+
+    fn take(&mut self, place: EntryPosition) -> Option<RawEntry> {
+        let entry = self.placed.remove(&place)?;
+        self.ids.remove(&entry.id);
+        if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
+            self.by_identity.remove(&(*account, mid));
+        }
+        Some(entry)
+    }
+
+    /// Removes all entries that have a key from a server.
+    pub(crate) fn clear(&mut self) {
+        self.forget(|_| true);
+        (self.above, self.below) = (OlderEntries::Unloaded, NewerEntries::Nothing);
+    }
+
+    fn forget(&mut self, is_gone: impl Fn(Key) -> bool) {
+        let gone = self.placed.iter().filter(|(_, entry)| entry.key.is_some_and(&is_gone));
+        let gone: Vec<EntryPosition> = gone.map(|(place, _)| *place).collect();
+        for place in gone {
+            self.take(place);
+        }
+    }
+
+    /// Inserts the newest page, oldest first, and sets what precedes it. Later loaded entries stay:
+    /// they arrived since, or the server lacks them. Earlier ones may have gaps, so they are
+    /// dropped and refetched.
+    pub(crate) fn replace_newest(&mut self, newest: Vec<(Key, RawEntry)>, above: OlderEntries) {
+        if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
+            self.forget(|key| key < *first);
+        }
+        (self.above, self.below) = (above, NewerEntries::Nothing);
+        for (key, entry) in newest {
+            self.insert(key, entry);
+        }
+    }
+
+    /// Whether an entry has this key.
+    pub(crate) fn has(&self, key: Key) -> bool {
+        self.placed.contains_key(&EntryPosition(key, 0))
+    }
+
+    /// The key of the last entry.
+    pub(crate) fn newest(&self) -> Option<Key> {
+        self.placed.values().rev().find_map(|entry| entry.key)
+    }
+
+    /// The key of the first entry.
+    pub(crate) fn oldest(&self) -> Option<Key> {
+        self.placed.values().find_map(|entry| entry.key)
+    }
+
+    pub(crate) const fn above(&self) -> OlderEntries {
+        self.above
+    }
+
+    pub(crate) const fn set_above(&mut self, above: OlderEntries) {
+        self.above = above;
+    }
+
+    pub(crate) const fn below(&self) -> NewerEntries {
+        self.below
+    }
+
+    pub(crate) const fn set_below(&mut self, below: NewerEntries) {
+        self.below = below;
+    }
+
+    /// The positioned entries, newest first.
+    pub(crate) fn newest_first(&self) -> impl Iterator<Item = &RawEntry> {
+        self.placed.values().rev()
+    }
+
+    /// Evicts entries over the limit: the oldest, or the newest while the user reads far back.
+    pub(crate) fn trim(&mut self, max: usize, keep: KeepEnd) {
+        while self.placed.len() > max {
+            let end = match keep {
+                KeepEnd::Newest => self.placed.first_key_value(),
+                KeepEnd::Oldest => self.placed.last_key_value(),
+            };
+            let Some(place) = end.map(|(place, _)| *place) else { return };
+            self.take(place);
+            match keep {
+                KeepEnd::Newest => self.above = OlderEntries::Unloaded,
+                KeepEnd::Oldest => self.below = NewerEntries::Evicted,
+            }
+        }
+    }
+
+    /// Evicts entries from the end that is further from `seen`, the lowest entry on screen.
+    pub(crate) fn trim_around(&mut self, max: usize, seen: Option<EntryId>) {
+        if self.placed.len() <= max {
+            return;
+        }
+        let seen = seen.and_then(|line| self.ids.get(&line));
+        let is_far_above =
+            seen.is_some_and(|seen| self.placed.range(*seen..).nth(max / 2).is_some());
+        self.trim(max, if is_far_above { KeepEnd::Oldest } else { KeepEnd::Newest });
+    }
+
+    /// The entry that is `by` entries after `from`, or after the start.
+    pub(crate) fn entry_after(
+        &self,
+        from: Option<EntryId>,
+        by: usize,
+        wanted: impl Fn(&RawEntry) -> bool,
+    ) -> Option<EntryId> {
+        let from = match from {
+            Some(id) => Bound::Excluded(*self.ids.get(&id)?),
+            None => Bound::Unbounded,
+        };
+        let below = self.placed.range((from, Bound::Unbounded)).map(|(_, entry)| entry);
+        below.filter(|entry| wanted(entry)).nth(by.saturating_sub(1)).map(|entry| entry.id)
+    }
+
+    /// The first wanted entry at or after a key.
+    pub(crate) fn first_from(&self, key: Key, wanted: impl Fn(&RawEntry) -> bool) -> EntryLocation {
+        if self.above != OlderEntries::Nothing && self.oldest().is_none_or(|oldest| key < oldest) {
+            return EntryLocation::OlderEntries;
+        }
+        let mut below = self.placed.range(EntryPosition(key, 0)..).map(|(_, entry)| entry);
+        let first = below.find(|entry| entry.key.is_some() && wanted(entry));
+        first.map_or(EntryLocation::Nowhere, |entry| EntryLocation::Here(entry.id))
+    }
+
+    /// The first wanted entry after the last read one.
+    pub(crate) fn first_below(
+        &self,
+        is_read: impl Fn(Key) -> bool,
+        wanted: impl Fn(&RawEntry) -> bool,
+    ) -> EntryLocation {
+        let mut first = EntryLocation::Nowhere;
+        for entry in self.newest_first() {
+            if entry.key.is_some_and(&is_read) {
+                return first;
+            }
+            if entry.key.is_some() && wanted(entry) {
+                first = EntryLocation::Here(entry.id);
+            }
+        }
+        if self.above == OlderEntries::Nothing { first } else { EntryLocation::OlderEntries }
+    }
+
+    /// The key up to which everything has been seen if this entry is on screen: the last key before
+    /// the next wanted entry. Notes have no key, and outgoing messages follow all others.
+    pub(crate) fn seen_upto(&self, id: EntryId, wanted: impl Fn(&RawEntry) -> bool) -> Option<Key> {
+        let end = match self.ids.get(&id) {
+            Some(place) => {
+                let mut below = self.placed.range((Bound::Excluded(*place), Bound::Unbounded));
+                let next = below.find(|(_, entry)| wanted(entry)).map(|(next, _)| *next);
+                next.map_or(Bound::Unbounded, Bound::Excluded)
+            }
+            None if self.outgoing.iter().any(|(_, entry)| entry.id == id) => Bound::Unbounded,
+            None => return None,
+        };
+        let mut seen = self.placed.range((Bound::Unbounded, end)).rev();
+        seen.find_map(|(_, entry)| entry.key)
+    }
+
+    /// Whether one entry precedes another. Outgoing messages follow all others.
+    pub(crate) fn is_above(&self, line: EntryId, other: EntryId) -> bool {
+        match (self.ids.get(&line), self.ids.get(&other)) {
+            (Some(line), Some(other)) => line < other,
+            (line, _) => line.is_some(),
+        }
+    }
+
+    /// Up to `count` wanted entries, ending at `upto` or at the newest.
+    pub(crate) fn window(
+        &self,
+        count: usize,
+        upto: Option<EntryId>,
+        wanted: impl Fn(&RawEntry) -> bool,
+    ) -> Window<'_> {
+        let upto = upto.and_then(|id| self.ids.get(&id).copied());
+        let own = self.outgoing.iter().map(|(_, entry)| entry);
+        let mut lines: Vec<&RawEntry> = Vec::new();
+        let mut newer = 0;
+        match upto {
+            None => lines.extend(own.rev().take(count)),
+            Some(upto) => {
+                let below = self.placed.range((Bound::Excluded(upto), Bound::Unbounded));
+                newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();
+            }
+        }
+        let last = upto.unwrap_or(EntryPosition(Key::MAX, u64::MAX));
+        let mut above =
+            self.placed.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
+        lines.extend(above.by_ref().take(count.saturating_sub(lines.len())));
+        let older = match self.above {
+            _ if above.next().is_some() => HistoryState::Loaded,
+            OlderEntries::Unloaded => HistoryState::Unloaded,
+            OlderEntries::Loading => HistoryState::Loading,
+            OlderEntries::Nothing => HistoryState::Complete,
+        };
+        lines.reverse();
+        Window { lines, older, newer }
+    }
+}
+
+/// Which end of the timeline to keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KeepEnd {
+    Newest,
+    Oldest,
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,118 @@
+//! A room's topic. Topic events arrive in any order, and the latest wins.
+
+use chatty_core::chat::features::TopicLine;
+use chatty_core::event::Body;
+use chatty_core::session::{Line, Page};
+use chatty_core::time::Key;
+
+use crate::model::ConversationId;
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+/// The topic of a room, as far as it is known here.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RoomTopic {
+    text: String,
+    set: TopicSource,
+}
+
+/// The event that set the topic.
+#[derive(Clone, Copy, Debug)]
+enum TopicSource {
+    /// An event that was not received. Holds the key of the first entry loaded with the room, if
+    /// any.
+    Unseen(Option<Key>),
+    /// This event, unless a server soon reports a later one.
+    By(Key),
+}
+
+impl Default for TopicSource {
+    fn default() -> Self {
+        Self::Unseen(None)
+    }
+}
+
+impl RoomTopic {
+    /// The topic of a room that was opened with these entries.
+    pub(crate) fn of(text: &str, lines: &[Line]) -> Self {
+        Self { text: text.to_owned(), set: TopicSource::Unseen(lines.first().map(Line::key)) }
+    }
+
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Applies a topic event. If it is unknown whether the current topic is newer, the likelier one
+    /// stays until a server confirms.
+    fn apply_live(&mut self, line: Key, text: String) -> OrderKnown {
+        match self.set {
+            TopicSource::By(at) => {
+                if at < line {
+                    (self.text, self.set) = (text, TopicSource::By(line));
+                }
+                OrderKnown::Yes
+            }
+            TopicSource::Unseen(first) => {
+                if first.is_none_or(|first| first < line) {
+                    (self.text, self.set) = (text, TopicSource::By(line));
+                }
+                OrderKnown::No
+            }
+        }
+    }
+
+    /// Applies the event that a server reports as having set the current topic.
+    fn apply_confirmed(&mut self, line: Key, text: String) {
+        let is_older = matches!(self.set, TopicSource::By(at) if line < at);
+        if !is_older {
+            (self.text, self.set) = (text, TopicSource::By(line));
+        }
+    }
+}
+
+/// Whether it is known which of two topics was set later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum OrderKnown {
+    Yes,
+    No,
+}
+
+impl View {
+    /// Updates a room's topic, if this event sets it.
+    pub(crate) fn on_topic(&mut self, line: &Line) {
+        let conv = ConversationId::Room(line.event.room);
+        let Some(Body::Topic(set)) = line.event.body() else { return };
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        if conversation.topic.apply_live(line.key(), set.text) == OrderKnown::No {
+            self.request_topic_event(conv);
+        }
+    }
+
+    /// Asks the server which event set a room's topic. With a server too old to answer, the
+    /// likelier topic stays until the room is reopened.
+    pub(crate) fn request_topic_event(&mut self, conv: ConversationId) {
+        if let ConversationId::Room(room) = conv {
+            self.cancel_topic_request(conv);
+            self.request_feature(conv, RequestPurpose::TopicAuthor, &TopicLine { room });
+        }
+    }
+
+    /// Drops a pending topic request, because its response would be older than the reopened room's
+    /// state.
+    pub(crate) fn cancel_topic_request(&mut self, conv: ConversationId) {
+        let before =
+            self.requests.iter().find(|(_, asked)| **asked == (conv, RequestPurpose::TopicAuthor));
+        if let Some(ticket) = before.map(|(ticket, _)| *ticket) {
+            self.requests.remove(&ticket);
+        }
+    }
+
+    pub(crate) fn on_topic_event(&mut self, conv: ConversationId, page: &Page) {
+        let Some(line) = page.lines.last() else { return };
+        if let Some(Body::Topic(set)) = line.event.body()
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+        {
+            conversation.topic.apply_confirmed(line.key(), set.text);
+        }
+    }
+}

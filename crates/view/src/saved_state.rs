@@ -1,0 +1,141 @@
+//! State that survives a restart: drafts, the active conversation, and names to show until a server
+//! sends them.
+//!
+//! Unacknowledged messages are stored by the client state machine, in its journal.
+
+use chatty_core::id::{AccountId, RoomId};
+use serde::{Deserialize, Serialize};
+
+use crate::model::ConversationId;
+
+/// The first byte of the saved state. Any other value means another version, which is ignored.
+const VERSION: u8 = 1;
+
+/// The view's state between runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct SavedState {
+    /// The active conversation and its name.
+    pub(crate) active: Option<(ConversationId, String)>,
+    /// Each draft, after its conversation and that conversation's name.
+    pub(crate) drafts: Vec<(ConversationId, String, String)>,
+    /// See [`SavedNames`].
+    pub(crate) names: SavedNames,
+    /// Direct conversations that the user closed. Earlier releases do not write this either.
+    pub(crate) closed_directs: Vec<AccountId>,
+    /// Groups without messages that the user has opened. Earlier releases neither write nor read this.
+    pub(crate) opened_groups: Vec<RoomId>,
+}
+
+/// Names needed to display and send messages when starting offline. They follow the original
+/// fields, so earlier releases neither read nor write them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SavedNames {
+    /// The user's last nickname.
+    pub(crate) me: String,
+    /// The names of the most recent direct conversation partners.
+    pub(crate) people: Vec<(AccountId, String)>,
+    /// Rooms whose IDs came from a server and were not guessed from their names.
+    pub(crate) rooms: Vec<RoomId>,
+}
+
+#[derive(Serialize, Deserialize)]
+enum SavedConversationId {
+    Room(RoomId),
+    Person(AccountId),
+}
+
+#[derive(Serialize, Deserialize)]
+struct SavedDrafts {
+    front: Option<(SavedConversationId, String)>,
+    drafts: Vec<(SavedConversationId, String, String)>,
+}
+
+impl From<ConversationId> for SavedConversationId {
+    fn from(conv: ConversationId) -> Self {
+        match conv {
+            ConversationId::Room(room) => Self::Room(room),
+            ConversationId::Person(account) => Self::Person(account),
+        }
+    }
+}
+
+impl From<SavedConversationId> for ConversationId {
+    fn from(of: SavedConversationId) -> Self {
+        match of {
+            SavedConversationId::Room(room) => Self::Room(room),
+            SavedConversationId::Person(account) => Self::Person(account),
+        }
+    }
+}
+
+impl SavedState {
+    /// Decodes the output of [`Self::write`]. Anything else yields the empty state.
+    pub(crate) fn read(bytes: &[u8]) -> Self {
+        let Some((&VERSION, body)) = bytes.split_first() else { return Self::default() };
+        let Ok((SavedDrafts { front, drafts }, rest)) = postcard::take_from_bytes(body) else {
+            return Self::default();
+        };
+        let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (taken_off, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        Self {
+            active: front.map(|(conv, name)| (conv.into(), name)),
+            drafts: drafts
+                .into_iter()
+                .map(|(conv, name, text)| (conv.into(), name, text))
+                .collect(),
+            names,
+            closed_directs: taken_off,
+            opened_groups: postcard::from_bytes(rest).unwrap_or_default(),
+        }
+    }
+
+    pub(crate) fn write(self) -> Vec<u8> {
+        let front = self.active.map(|(conv, name)| (conv.into(), name));
+        let drafts = self.drafts.into_iter().map(|(conv, name, text)| (conv.into(), name, text));
+        let written = SavedDrafts { front, drafts: drafts.collect() };
+        chatty_core::types::to_bytes(&(
+            VERSION,
+            written,
+            self.names,
+            self.closed_directs,
+            self.opened_groups,
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn saved_state_round_trips() {
+        let (room, person) =
+            (ConversationId::Room(RoomId::new(1)), ConversationId::Person(AccountId::new(2)));
+        let kept = SavedState {
+            active: Some((room, "deck".into())),
+            drafts: vec![(person, "cook".into(), "is there".into())],
+            names: SavedNames { me: "bosun".into(), people: vec![], rooms: vec![RoomId::new(1)] },
+            closed_directs: vec![AccountId::new(3)],
+            opened_groups: vec![RoomId::new(4)],
+        };
+        assert_eq!(SavedState::read(&kept.clone().write()), kept);
+    }
+
+    #[test]
+    fn format_is_compatible_with_older_releases() {
+        let front = Some((SavedConversationId::Room(RoomId::new(1)), "deck".to_owned()));
+        let written = SavedDrafts { front, drafts: vec![] };
+        let old = postcard::to_extend(&written, vec![VERSION]).unwrap();
+        let kept = SavedState::read(&old);
+        assert_eq!(kept.active, Some((ConversationId::Room(RoomId::new(1)), "deck".into())));
+        assert!(kept.write().starts_with(&old));
+    }
+
+    #[test]
+    fn undecodable_state_is_empty() {
+        let good = SavedState::default().write();
+        for bytes in [&[][..], &[9, 0, 0], &good[..1], b"\x01\xff\xff\xff\xff"] {
+            assert_eq!(SavedState::read(bytes), SavedState::default(), "{bytes:?}");
+        }
+    }
+}

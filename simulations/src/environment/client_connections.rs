@@ -1,0 +1,255 @@
+//! Simulated client connections. Traffic is delayed with jitter, held while the client is cut off,
+//! and lost when the connection ends.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::client::Conn;
+use chatty_core::id::SessionId;
+use chatty_core::io::Input;
+use chatty_core::session::{Item, Request};
+use chatty_core::time::Time;
+
+use crate::environment::randomness::RandomStream;
+use crate::faults::Fault;
+use crate::injection::effects::FaultSite;
+use crate::world::{Action, World};
+
+/// A client's connection. Its number is the server's session ID.
+#[derive(Clone, Debug)]
+pub(crate) struct ClientConnection {
+    pub(crate) user: usize,
+    pub(crate) conn: Conn,
+    pub(crate) server: usize,
+    pub(crate) run: u64,
+    pub(crate) up_at_server: bool,
+    pub(crate) up_at_client: bool,
+    last_request: Time,
+    last_item: Time,
+    held_items: VecDeque<(Arc<Item>, usize, Time)>,
+    held_requests: VecDeque<(Request, Time)>,
+}
+
+impl World {
+    /// The one-way delay between a client and a server.
+    pub(crate) fn client_delay(&mut self, person: usize) -> u64 {
+        let (least, jitter) = self.swarm.delay_micros;
+        least + self.randomness.of(RandomStream::Client(person)).below(jitter)
+    }
+
+    /// Records that the faults that cut this client off have delayed something.
+    fn record_client_cut_effect(&mut self, person: usize) {
+        for cause in self.users[person].cut.clone() {
+            self.record_effect_of(cause);
+        }
+    }
+
+    /// Whether a client's connection belongs to another server, as the original's connections do
+    /// for a clone.
+    pub(crate) fn is_of_another(&self, line: u64, server: usize) -> bool {
+        self.connections.get(&line).is_some_and(|line| line.server != server)
+    }
+
+    /// Handles a client's connection attempt.
+    pub(crate) fn on_dial(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
+        if self.is_current_edition() && !self.users[person].dials.contains(&conn) {
+            return; // given up
+        }
+        let place = server;
+        let server = self.responder_at(person, server);
+        if self.users[person].is_cut() {
+            self.record_client_cut_effect(person);
+            return self.dial_again(person, conn, place, sent); // nothing answers
+        }
+        let target = &self.servers[server];
+        if target.is_paused(self.time) {
+            self.record_effect(Fault::Pause, FaultSite::Server(server));
+            return self.dial_again(person, conn, place, sent);
+        }
+        if !target.is_alive() {
+            if self.randomness.of(RandomStream::Client(person)).one_in(2) {
+                let delay = self.client_delay(person);
+                return self.later(delay, Action::Disconnected { user: person, conn });
+            }
+            return self.dial_again(person, conn, place, sent);
+        }
+        self.users[person].dials.remove(&conn);
+        if target.expired.is_some() {
+            self.record_certificate_effect(server);
+            let delay = 2 * self.client_delay(person);
+            return self.later(delay, Action::Disconnected { user: person, conn });
+        }
+        let run = target.run;
+        let id = self.next_id();
+        let line = ClientConnection {
+            user: person,
+            conn: Conn(conn),
+            server,
+            run,
+            up_at_server: true,
+            up_at_client: true,
+            last_request: self.time,
+            last_item: self.time,
+            held_items: VecDeque::new(),
+            held_requests: VecDeque::new(),
+        };
+        self.connections.insert(id, line);
+        self.send_input(server, Input::SessionUp(SessionId(id)));
+        self.connected(person, Conn(conn));
+    }
+
+    /// Retransmits an unanswered handshake as QUIC does: after one second, then after two more, and
+    /// so on, until the client gives up.
+    fn dial_again(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
+        if self.is_current_edition() && self.users[person].dials.contains(&conn) {
+            let next = self.time + self.time.since(sent) + Duration::from_secs(1);
+            self.at(next, Action::Dial { user: person, conn, server, sent });
+        }
+    }
+
+    /// The server that answers at this address: the original, or a running copy.
+    fn responder_at(&mut self, person: usize, server: usize) -> usize {
+        let copy = (self.swarm.servers..self.servers.len())
+            .find(|n| self.servers[*n].index == server && self.servers[*n].is_alive());
+        match copy {
+            Some(copy) if self.randomness.of(RandomStream::Client(person)).one_in(2) => copy,
+            _ => server,
+        }
+    }
+
+    pub(crate) fn connection_of(&self, person: usize, conn: Conn) -> Option<u64> {
+        let mut lines = self.connections.iter().rev();
+        lines.find(|(_, line)| line.user == person && line.conn == conn).map(|(id, _)| *id)
+    }
+
+    pub(crate) fn send_request(&mut self, id: u64, request: Request) {
+        let person = self.connections.get(&id).map_or(0, |line| line.user);
+        let delay = self.client_delay(person);
+        let sent = self.time;
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        line.last_request = line.last_request.max(sent + Duration::from_micros(delay));
+        let at = line.last_request;
+        self.at(at, Action::Request { connection: id, request, sent });
+    }
+
+    pub(crate) fn on_request(&mut self, id: u64, request: Request, sent: Time) {
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        if self.users[line.user].is_cut() || !line.held_requests.is_empty() {
+            line.held_requests.push_back((request, sent));
+            let person = line.user;
+            return self.record_client_cut_effect(person);
+        }
+        let (person, server) = (line.user, line.server);
+        self.trace_request(person, server, sent, &request);
+        self.session_input(id, |session| Input::Request(session, request));
+    }
+
+    pub(crate) fn send_item(&mut self, id: u64, item: &Arc<Item>, cost: usize) {
+        let person = self.connections.get(&id).map_or(0, |line| line.user);
+        let delay = self.client_delay(person);
+        let time = self.time;
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        let reader = &mut self.users[person];
+        if line.up_at_client
+            && matches!(**item, Item::Sent(_))
+            && let Some(strike) = reader.loses_answer.take()
+        {
+            let conn = line.conn.0;
+            self.later(0, Action::Disconnected { user: person, conn });
+            self.later(0, Action::SessionDown { connection: id });
+            self.record_injected(strike);
+            return;
+        }
+        let takes = if reader.slow.1 > time { reader.slow.0 } else { 0 };
+        line.last_item = line.last_item.max(time + Duration::from_micros(delay));
+        line.last_item = line.last_item + Duration::from_micros(takes);
+        let at = line.last_item;
+        self.at(at, Action::Item { connection: id, item: item.clone(), cost, sent: time });
+        if takes > 0 {
+            self.record_effect(Fault::SlowClient, FaultSite::Client(person));
+        }
+    }
+
+    pub(crate) fn on_item(
+        &mut self,
+        id: u64,
+        item: &Arc<Item>,
+        cost: usize,
+        sent: Time,
+    ) -> Result<(), String> {
+        let Some(line) = self.connections.get_mut(&id) else { return Ok(()) };
+        if self.users[line.user].is_cut() || !line.held_items.is_empty() {
+            line.held_items.push_back((item.clone(), cost, sent));
+            let person = line.user;
+            self.record_client_cut_effect(person);
+            return Ok(());
+        }
+        let (person, conn, up) = (line.user, line.conn, line.up_at_client);
+        let server = line.server;
+        self.trace_item(person, server, sent, item);
+        self.session_input(id, |session| Input::Drained(session, cost));
+        if up { self.deliver_item(person, conn, (**item).clone()) } else { Ok(()) }
+    }
+
+    /// Closes a session from the server's side, after its queued items.
+    pub(crate) fn close_connection(&mut self, id: u64) {
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        line.up_at_server = false;
+        let (person, conn, at) = (line.user, line.conn.0, line.last_item);
+        self.at(at.max(self.time), Action::Disconnected { user: person, conn });
+        self.deliver_session_down(id);
+    }
+
+    fn deliver_session_down(&mut self, id: u64) {
+        let Some(line) = self.connections.get(&id) else { return };
+        let (server, run) = (line.server, line.run);
+        if self.servers[server].run == run {
+            self.send_input(server, Input::SessionDown(SessionId(id)));
+        }
+    }
+
+    /// Handles a client dropping its connection. The server is notified, or notices after the idle
+    /// timeout.
+    pub(crate) fn client_hung_up(&mut self, id: u64) {
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        line.up_at_client = false;
+        let person = line.user;
+        let cut = self.users[person].is_cut();
+        let delay = if cut { 10_000_000 } else { self.client_delay(person) };
+        self.later(delay, Action::SessionDown { connection: id });
+    }
+
+    pub(crate) fn on_session_down(&mut self, id: u64) {
+        let Some(line) = self.connections.get_mut(&id) else { return };
+        if std::mem::replace(&mut line.up_at_server, false) {
+            self.deliver_session_down(id);
+        }
+        self.connections.remove(&id);
+    }
+
+    /// Delivers everything that was held, in order, once a client is reachable again.
+    pub(crate) fn release_connections(&mut self, person: usize) {
+        let ids: Vec<u64> =
+            self.connections.iter().filter(|(_, l)| l.user == person).map(|(id, _)| *id).collect();
+        for id in ids {
+            let Some(line) = self.connections.get_mut(&id) else { continue };
+            let items = std::mem::take(&mut line.held_items);
+            let requests = std::mem::take(&mut line.held_requests);
+            for (item, cost, sent) in items {
+                self.at(self.time, Action::Item { connection: id, item, cost, sent });
+            }
+            for (request, sent) in requests {
+                self.at(self.time, Action::Request { connection: id, request, sent });
+            }
+        }
+    }
+
+    fn session_input(&mut self, line: u64, input: impl FnOnce(SessionId) -> Input) {
+        let Some(held) = self.connections.get(&line) else { return };
+        let (server, run, up) = (held.server, held.run, held.up_at_server);
+        if up && self.servers[server].run == run {
+            self.send_input(server, input(SessionId(line)));
+        }
+    }
+}

@@ -1,0 +1,427 @@
+//! Simulated links between servers. Frames are ordered within a class, delayed with jitter, held
+//! while a route is blocked (the transport retransmits), and lost when the connection ends. Client
+//! connections are in `client_connections.rs`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::id::LinkId;
+use chatty_core::io::{Input, Peer};
+use chatty_core::time::Time;
+use chatty_core::wire::frame::{Class, Frame};
+
+use crate::environment::randomness::RandomStream;
+use crate::faults::Fault;
+use crate::injection::effects::{Cause, FaultSite};
+use crate::world::{Action, World};
+
+/// The faults on the route from one server to another, and when they end.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RouteFaults {
+    /// Packet loss: its strength and end.
+    pub(crate) loss: (u8, Time),
+    /// Added latency: its strength and end.
+    pub(crate) slow: (u8, Time),
+    /// Reduced bandwidth: its strength and end.
+    pub(crate) narrow: (u8, Time),
+    /// When the last queued byte leaves a bandwidth-limited route.
+    busy_until: Time,
+}
+
+impl RouteFaults {
+    /// When the faults have ended and the backlog has been sent.
+    pub(crate) fn degraded_until(&self) -> Time {
+        self.loss.1.max(self.slow.1).max(self.narrow.1).max(self.busy_until)
+    }
+}
+
+/// The initial retransmission timeout, which then doubles. It is two round trips of a slow network.
+const RESEND_MICROS: u64 = 25_000;
+
+/// What one server sends to another.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Payload {
+    /// A frame that all versions know.
+    Frame(Arc<Frame>),
+    /// A frame of a kind that only a newer version knows, and the injection that sent it.
+    Unknown(u8, Arc<[u8]>, usize),
+}
+
+/// A held frame with its class, cost and send time.
+type Held = (Class, Payload, usize, Time);
+
+/// A connection between two servers.
+#[derive(Clone, Debug)]
+pub(crate) struct ServerLink {
+    pub(crate) ends: [usize; 2],
+    pub(crate) runs: [u64; 2],
+    pub(crate) up: [bool; 2],
+    /// Whether each end has come up yet. Frames that arrive earlier are held.
+    was_up: [bool; 2],
+    /// When the last frame of each class arrives at each end.
+    last: [[Time; 4]; 2],
+    held: [VecDeque<Held>; 2],
+}
+
+impl World {
+    /// The one-way delay from one server to another.
+    fn delay(&mut self, from: usize, to: usize) -> u64 {
+        let (least, jitter) = self.swarm.delay_micros;
+        let times = self.delay_factors.get(&(from, to)).copied().unwrap_or(1);
+        times * (least + self.randomness.of(RandomStream::Route(from, to)).below(jitter))
+    }
+
+    /// The extra delay of a frame on a degraded route.
+    fn extra_delay(&mut self, from: usize, to: usize, cost: usize) -> u64 {
+        let now = self.time;
+        let Some(way) = self.routes.get_mut(&(from, to)) else { return 0 };
+        let rng = self.randomness.of(RandomStream::Route(from, to));
+        let mut micros = 0;
+        let [mut lost, mut slow, mut narrow] = [false; 3];
+        if way.loss.1 > now {
+            // Up to 60% of packets are lost.
+            let mut resend = RESEND_MICROS;
+            while rng.below(100) < u64::from(way.loss.0) * 6 / 10 && micros < 3_000_000 {
+                micros += resend;
+                resend *= 2;
+            }
+            lost = micros > 0;
+        }
+        if way.slow.1 > now {
+            let longer = u64::from(way.slow.0) * 2000;
+            micros += longer + rng.below(longer);
+            slow = true;
+        }
+        if way.narrow.1 > now {
+            // From 200 bytes per millisecond down to two.
+            let rate = 202 - 2 * u64::from(way.narrow.0.min(100));
+            let bytes = cost.max(40) as u64;
+            let from = way.busy_until.max(now);
+            way.busy_until = from + Duration::from_micros(1000 * bytes / rate);
+            micros += u64::try_from(way.busy_until.since(now).as_micros()).unwrap_or(u64::MAX);
+            narrow = true;
+        }
+        let faults = [(lost, Fault::Loss), (slow, Fault::SlowLink), (narrow, Fault::NarrowLink)];
+        for (_, fault) in faults.into_iter().filter(|(is_bad, _)| *is_bad) {
+            self.record_effect(fault, FaultSite::Route(from, to));
+        }
+        micros
+    }
+
+    pub(crate) fn is_blocked(&self, from: usize, to: usize) -> bool {
+        self.blocked.contains_key(&(from, to))
+    }
+
+    /// Records that the faults that block this route have delayed something.
+    fn record_cut_effect(&mut self, from: usize, to: usize) {
+        for cause in self.blocked.get(&(from, to)).cloned().unwrap_or_default() {
+            self.record_effect_of(cause);
+        }
+    }
+
+    fn side(cable: &ServerLink, server: usize) -> usize {
+        usize::from(cable.ends[1] == server)
+    }
+
+    /// One of a server's links. A clone processes its inbox but has none of the original's links.
+    fn link_of(&mut self, id: u64, server: usize) -> Option<&mut ServerLink> {
+        self.links.get_mut(&id).filter(|cable| cable.ends.contains(&server))
+    }
+
+    /// Connects the servers that have no link and can reach each other.
+    pub(crate) fn redial(&mut self) {
+        self.later(100_000, Action::Redial);
+        for a in 0..self.servers.len() {
+            for b in a + 1..self.servers.len() {
+                let can = |world: &Self, n: usize| {
+                    world.servers[n].is_alive() && !world.servers[n].is_paused(world.time)
+                };
+                let reachable = can(self, a)
+                    && can(self, b)
+                    && !self.is_blocked(a, b)
+                    && !self.is_blocked(b, a);
+                let linked = self.links.values().any(|cable| {
+                    cable.ends == [a, b]
+                        && cable.runs == [self.servers[a].run, self.servers[b].run]
+                        && cable.up == [true, true]
+                });
+                if self.servers[a].index == self.servers[b].index {
+                    continue; // a disk and its copy do not link
+                }
+                let fit = self.certificates_fit(a, b);
+                if !linked && can(self, a) && can(self, b) {
+                    self.record_cut_effect(a, b);
+                    self.record_cut_effect(b, a);
+                    if reachable && !fit {
+                        self.record_certificate_effect(a);
+                        self.record_certificate_effect(b);
+                    }
+                }
+                if reachable
+                    && !linked
+                    && fit
+                    && self.randomness.of(RandomStream::Route(a, b)).one_in(2)
+                    && self.accepts_link(a, b)
+                    && self.accepts_link(b, a)
+                {
+                    self.connect(a, b);
+                }
+            }
+        }
+    }
+
+    /// A server's link to another run that uses the same disk as `newcomer`.
+    fn rival(&self, at: usize, newcomer: usize, but: u64) -> Option<(u64, usize)> {
+        if self.servers.len() == self.swarm.servers {
+            return None; // nothing was ever copied
+        }
+        self.links.iter().find_map(|(id, cable)| {
+            let side = cable.ends.iter().position(|end| *end == at)?;
+            let other = cable.ends[1 - side];
+            let is_rival = *id != but
+                && other != newcomer
+                && self.servers[other].index == self.servers[newcomer].index
+                && cable.up[side]
+                && cable.runs[side] == self.servers[at].run;
+            is_rival.then_some((*id, other))
+        })
+    }
+
+    /// Whether a server accepts a link from `newcomer`. If a run of the same disk is linked, it
+    /// does so only if that run doesn't answer the driver's ping.
+    fn accepts_link(&mut self, at: usize, newcomer: usize) -> bool {
+        let Some((id, other)) = self.rival(at, newcomer, 0) else { return true };
+        if self.is_one_run(other, newcomer) {
+            // The dialling side has no link. If it is the same run, the newer connection replaces
+            // the link immediately.
+            let replaced = self.randomness.of(RandomStream::Route(at, newcomer)).one_in(4);
+            if replaced {
+                self.replace_link(id, at);
+            }
+            return replaced;
+        }
+        let answers = self.servers[other].is_alive()
+            && !self.servers[other].is_paused(self.time)
+            && !self.is_blocked(at, other)
+            && !self.is_blocked(other, at)
+            && self.links.get(&id).is_some_and(|cable| {
+                let side = Self::side(cable, other);
+                cable.up[side] && cable.runs[side] == self.servers[other].run
+            });
+        if !answers {
+            self.notify_link(id, at, Input::LinkDown(LinkId(id)));
+        }
+        !answers
+    }
+
+    /// Whether two machines are the same run of one server.
+    fn is_one_run(&self, a: usize, b: usize) -> bool {
+        self.servers[a].origin == self.servers[b].origin
+    }
+
+    /// Drops a link that one end is replacing.
+    fn replace_link(&mut self, id: u64, at: usize) {
+        self.notify_link(id, at, Input::LinkDown(LinkId(id)));
+        self.hang_up(id, at);
+    }
+
+    fn connect(&mut self, a: usize, b: usize) {
+        let old: Vec<u64> =
+            self.links.iter().filter(|(_, c)| c.ends == [a, b]).map(|(id, _)| *id).collect();
+        for id in old {
+            for end in [a, b] {
+                self.notify_link(id, end, Input::LinkDown(LinkId(id)));
+            }
+            self.links.remove(&id);
+        }
+        let id = self.next_id();
+        let runs = [self.servers[a].run, self.servers[b].run];
+        self.links.insert(
+            id,
+            ServerLink {
+                ends: [a, b],
+                runs,
+                up: [false, false],
+                was_up: [false, false],
+                last: [[self.time; 4]; 2],
+                held: Default::default(),
+            },
+        );
+        for (from, to) in [(b, a), (a, b)] {
+            let delay = self.delay(from, to);
+            self.later(delay, Action::LinkUp { link: id, to });
+        }
+    }
+
+    pub(crate) fn on_link_up(&mut self, id: u64, to: usize) {
+        let Some(cable) = self.links.get_mut(&id) else { return };
+        let side = Self::side(cable, to);
+        let other = cable.ends[1 - side];
+        let alive = self.servers[to].run == cable.runs[side]
+            && self.servers[to].is_alive()
+            && self.servers[other].run == cable.runs[1 - side];
+        if !alive {
+            return;
+        }
+        let rival = self.rival(to, other, id);
+        if let Some((rival, _)) = rival.filter(|(_, rival)| self.is_one_run(*rival, other)) {
+            self.replace_link(rival, to);
+        } else if rival.is_some() {
+            // Two runs of one disk connected at once. The first one answers, so this one is
+            // refused.
+            return self.hang_up(id, to);
+        }
+        let Some(cable) = self.links.get_mut(&id) else { return };
+        (cable.up[side], cable.was_up[side]) = (true, true);
+        let far = &self.servers[other];
+        let peer = Peer {
+            slot: far.slot.clone(),
+            generation: far.generation,
+            server: far.id,
+            origin: far.origin,
+            standing: far.standing,
+            minor: far.minor,
+        };
+        self.send_input(to, Input::LinkUp(LinkId(id), peer));
+        if !self.blocked.contains_key(&(other, to)) {
+            self.release_frames(id, to);
+        }
+    }
+
+    /// Delivers a link's input to a server, if that end is up in its current run.
+    pub(crate) fn notify_link(&mut self, id: u64, to: usize, input: Input) {
+        let Some(cable) = self.links.get_mut(&id) else { return };
+        let side = Self::side(cable, to);
+        if !cable.up[side] || cable.runs[side] != self.servers[to].run {
+            return;
+        }
+        if matches!(input, Input::LinkDown(_)) {
+            cable.up[side] = false;
+        }
+        self.send_input(to, input);
+    }
+
+    pub(crate) fn on_link_down(&mut self, id: u64, to: usize) {
+        self.notify_link(id, to, Input::LinkDown(LinkId(id)));
+    }
+
+    /// Closes a server's end of a link. The peer is notified if the route isn't blocked.
+    pub(crate) fn hang_up(&mut self, id: u64, server: usize) {
+        let Some(cable) = self.link_of(id, server) else { return };
+        let side = Self::side(cable, server);
+        let other = cable.ends[1 - side];
+        cable.up[side] = false;
+        if !self.is_blocked(server, other) {
+            let delay = self.delay(server, other);
+            self.later(delay, Action::LinkDown { link: id, to: other });
+        }
+    }
+
+    pub(crate) fn send_payload(
+        &mut self,
+        id: u64,
+        from: usize,
+        class: Class,
+        said: Payload,
+        cost: usize,
+    ) {
+        let time = self.time;
+        let Some(cable) = self.link_of(id, from) else {
+            self.delay(from, from);
+            return;
+        };
+        let side = Self::side(cable, from);
+        let (to, up) = (cable.ends[1 - side], cable.up[side]);
+        let delay = self.delay(from, to);
+        if !up {
+            return;
+        }
+        let delay = delay + self.extra_delay(from, to, cost);
+        let Some(cable) = self.links.get_mut(&id) else { return };
+        let nth = Class::ALL.iter().position(|c| *c == class).unwrap_or(0);
+        let last = &mut cable.last[1 - side][nth];
+        *last = (*last).max(time + Duration::from_micros(delay));
+        let at = *last;
+        self.at(at, Action::Frame { link: id, to, class, payload: said, cost, sent: time });
+    }
+
+    pub(crate) fn on_frame(
+        &mut self,
+        id: u64,
+        to: usize,
+        class: Class,
+        said: Payload,
+        cost: usize,
+        sent: Time,
+    ) -> Result<(), String> {
+        let Some(cable) = self.links.get_mut(&id) else { return Ok(()) };
+        let side = Self::side(cable, to);
+        let (from, up) = (cable.ends[1 - side], cable.up[side]);
+        let waits = self.blocked.contains_key(&(from, to)) || !cable.was_up[side];
+        if waits || !cable.held[side].is_empty() {
+            cable.held[side].push_back((class, said, cost, sent));
+            self.record_cut_effect(from, to);
+            return Ok(());
+        }
+        self.trace_payload(from, to, sent, &said);
+        match said {
+            Payload::Frame(frame) => {
+                self.notify_link(id, from, Input::Wrote(LinkId(id), class, cost));
+                self.notify_link(id, to, Input::Frame(LinkId(id), (*frame).clone()));
+                Ok(())
+            }
+            Payload::Unknown(kind, body, nth) if up => self.on_unknown(kind, &body, nth),
+            Payload::Unknown(..) => Ok(()),
+        }
+    }
+
+    /// Drops a slow link's send queue at its owner's request.
+    pub(crate) fn drop_queue(&mut self, id: u64, from: usize, class: Class) {
+        if let Some(cable) = self.link_of(id, from) {
+            let side = Self::side(cable, from);
+            cable.held[1 - side].retain(|(of, ..)| *of != class);
+        }
+    }
+
+    pub(crate) fn block(&mut self, from: usize, to: usize, cause: Cause) {
+        self.blocked.entry((from, to)).or_default().push(cause);
+        self.record_partition();
+    }
+
+    /// Removes one cause of a blocked route. If it was the last, the held frames arrive in order.
+    pub(crate) fn unblock(&mut self, from: usize, to: usize, cause: Cause) {
+        if let Some(causes) = self.blocked.get_mut(&(from, to)) {
+            remove_cause(causes, cause);
+            if !causes.is_empty() {
+                return;
+            }
+            self.blocked.remove(&(from, to));
+            self.record_partition();
+        }
+        let ids: Vec<u64> = self.links.keys().copied().collect();
+        for id in ids {
+            let Some(cable) = self.links.get_mut(&id) else { continue };
+            let side = Self::side(cable, to);
+            if cable.ends[side] == to && cable.ends[1 - side] == from && cable.was_up[side] {
+                self.release_frames(id, to);
+            }
+        }
+    }
+
+    /// Delivers the held frames now, in order.
+    fn release_frames(&mut self, id: u64, to: usize) {
+        let Some(cable) = self.links.get_mut(&id) else { return };
+        let side = Self::side(cable, to);
+        for (class, said, cost, sent) in std::mem::take(&mut cable.held[side]) {
+            self.at(self.time, Action::Frame { link: id, to, class, payload: said, cost, sent });
+        }
+    }
+}
+
+/// Removes one occurrence of a cause.
+pub(crate) fn remove_cause(causes: &mut Vec<Cause>, cause: Cause) {
+    if let Some(at) = causes.iter().position(|other| *other == cause) {
+        causes.remove(at);
+    }
+}

@@ -1,0 +1,90 @@
+//! A server's certificate expires. New connections to and from it fail, and existing ones stay. An
+//! isolated server then checks its clock against the certificate.
+
+use chatty_core::io::Input;
+
+use super::FaultStep;
+use crate::schedule::Injection;
+use crate::world::{Action, World};
+
+/// Injections stronger than this also break the server's links.
+const ISOLATING_STRENGTH: u8 = 50;
+/// The validity of a renewed certificate.
+const RENEWED_MS: u64 = 90 * 24 * 3600 * 1000;
+
+/// An expired certificate.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Expired {
+    /// The expiry time in Unix milliseconds.
+    expires_ms: u64,
+    injection: usize,
+}
+
+impl World {
+    pub(super) fn expire(&mut self, nth: usize, strike: &Injection) -> bool {
+        let n = strike.server;
+        if !self.servers[n].is_alive() || self.servers[n].expired.is_some() {
+            return false;
+        }
+        let ends_ms = self.now_of(n).wall_ms - 1;
+        self.servers[n].expired = Some(Expired { expires_ms: ends_ms, injection: nth });
+        self.servers[n].outside_from = None;
+        self.send_certificate(n);
+        if strike.strength > ISOLATING_STRENGTH {
+            self.reset(|ends| ends.contains(&n));
+        }
+        self.later(strike.micros(), Action::FaultStep(FaultStep::Renew(n, nth)));
+        true
+    }
+
+    /// Reports the certificate's validity period to the server, as the driver does.
+    pub(crate) fn send_certificate(&mut self, n: usize) {
+        if let Some(Expired { expires_ms: ends_ms, .. }) = self.servers[n].expired {
+            self.send_input(n, Input::Certificate(0, ends_ms));
+        }
+    }
+
+    pub(super) fn renew(&mut self, n: usize, nth: usize) {
+        if self.servers[n].expired.take_if(|expired| expired.injection == nth).is_some() {
+            let ends_ms = self.now_of(n).wall_ms + RENEWED_MS;
+            self.send_input(n, Input::Certificate(0, ends_ms));
+        }
+    }
+
+    /// Whether two servers accept each other's certificates. A server whose own has expired cannot
+    /// tell whether its clock is wrong, so it accepts another expired one (decision 0010).
+    pub(crate) fn certificates_fit(&self, a: usize, b: usize) -> bool {
+        self.servers[a].expired.is_some() == self.servers[b].expired.is_some()
+    }
+
+    /// Records that a certificate prevented a connection.
+    pub(crate) fn record_certificate_effect(&mut self, n: usize) {
+        self.record_effect_of(self.servers[n].expired.map(|expired| expired.injection));
+    }
+
+    /// Checks that a server writes nothing if it has no quorum and its certificate has expired by
+    /// its clock.
+    pub(crate) fn check_expired_writes_nothing(&mut self, n: usize) -> Result<(), String> {
+        let now = self.now_of(n);
+        let run = self.servers[n].run;
+        let links = self.links.values().filter(|cable| {
+            let side = cable.ends.iter().position(|end| *end == n);
+            side.is_some_and(|side| cable.up[side] && cable.runs[side] == run)
+        });
+        let alone = (links.count() + 1) * 2 <= self.swarm.servers;
+        let server = &mut self.servers[n];
+        let outside = server.expired.is_some_and(|expired| now.wall_ms > expired.expires_ms);
+        let Some(replica) = server.replica.as_ref().filter(|_| alone && outside) else {
+            server.outside_from = None;
+            return Ok(());
+        };
+        let next = replica.broadcast().next_seq();
+        if *server.outside_from.get_or_insert(next) != next {
+            return Err(format!(
+                "{} is alone, its certificate has ended by its clock, and it took a write",
+                server.slot
+            ));
+        }
+        Ok(())
+    }
+}

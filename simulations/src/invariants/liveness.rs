@@ -1,0 +1,200 @@
+//! Liveness checks, run ten times per simulated second. Eventual convergence proves little, because
+//! repair by `Have` and `Want` would hide a broken push path forever.
+//!
+//! - *Fed*: if a log's origin is reachable and some peer can push the log to a server, as many
+//!   links push it as that server wants.
+//! - *Spread*: without faults, what one disk holds soon reaches all disks.
+//! - *Reached*: a client that some server would accept soon attaches (`reachability.rs`).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use chatty_core::id::{LinkId, Log};
+use chatty_core::time::Time;
+use chatty_core::vector::Vector;
+
+use crate::environment::server_links::RouteFaults;
+use crate::invariants::reachability::ClientReachability;
+use crate::world::World;
+
+/// How long a log may have too few feeds while the candidate links stay the same. A silent feed is
+/// detected after 2 s (or by the next pong, half a second), and one replacement link is asked per
+/// second.
+const STARVED_MAX: Duration = Duration::from_millis(3500);
+/// The extra time allowed for each feed after the first.
+const NEXT_FEED: Duration = Duration::from_secs(1);
+/// How long an event may take to reach every disk without faults. It is well below the 5 s after
+/// which a digest repairs whatever everything else missed.
+const SPREAD_MAX: Duration = Duration::from_secs(4);
+
+/// How long a link's backlog takes to clear after the link recovers.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
+/// In larger worlds, the checks would take longer than the simulation.
+const WATCHED_SERVERS_MAX: usize = 8;
+
+/// The conditions that are not met yet, and since when.
+#[derive(Debug, Default)]
+pub(crate) struct LivenessMonitor {
+    /// The logs that too few links push to a server, with the start time and the candidate links.
+    starved: BTreeMap<(usize, Log), (Time, Vec<u64>)>,
+    /// The events that some disk held at that time. There have been no faults since.
+    must_spread: Option<(Time, Vector)>,
+    /// Each client's recent connectivity.
+    pub(crate) reach: Vec<ClientReachability>,
+}
+
+impl World {
+    /// Runs the liveness checks.
+    ///
+    /// # Errors
+    /// A description of what took too long.
+    pub(crate) fn check_liveness(&mut self) -> Result<(), String> {
+        if !self.is_watched() {
+            return Ok(());
+        }
+        if self.is_current_edition() {
+            self.check_reachability()?;
+        }
+        if self.is_degraded() {
+            (self.liveness.starved, self.liveness.must_spread) = Default::default();
+            return Ok(());
+        }
+        self.check_fed()?;
+        self.check_spread()
+    }
+
+    /// Whether a non-obvious fault is delaying everything, or recently did: degraded links, slow
+    /// servers or duplicated disks.
+    fn is_degraded(&self) -> bool {
+        let ways = self.routes.values().map(RouteFaults::degraded_until);
+        let servers = self.servers.iter().map(|server| server.sluggish.1);
+        let until = ways.chain(servers).max().unwrap_or_default();
+        let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired());
+        copied
+            || !self.open_forks().is_empty()
+            || until > Time::default() && self.time < until + RECOVERY_TIME
+    }
+
+    /// Whether the world is small enough for continuous checks.
+    pub(crate) fn is_watched(&self) -> bool {
+        self.servers.len() <= WATCHED_SERVERS_MAX
+    }
+
+    fn is_awake(&self, n: usize) -> bool {
+        self.servers[n].is_alive() && !self.servers[n].is_paused(self.time)
+    }
+
+    /// The connections on which a server receives from running peers, with those peers.
+    fn inbound_links(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
+        self.links.iter().filter_map(move |(id, cable)| {
+            let [a, b] = cable.ends;
+            let other = if a == n { b } else { a };
+            let hears = (a == n || b == n)
+                && cable.up == [true, true]
+                && cable.runs == [self.servers[a].run, self.servers[b].run]
+                && self.is_awake(other)
+                && !self.is_blocked(other, n);
+            hears.then_some((*id, other))
+        })
+    }
+
+    /// Those of them that work in both directions.
+    fn working_links(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
+        self.inbound_links(n).filter(move |(_, other)| !self.is_blocked(n, *other))
+    }
+
+    /// All servers that are connected to this one, directly or indirectly.
+    fn reachable_from(&self, n: usize) -> BTreeSet<usize> {
+        let (mut near, mut new) = (BTreeSet::from([n]), vec![n]);
+        while let Some(n) = new.pop() {
+            new.extend(
+                self.working_links(n).map(|(_, other)| other).filter(|other| near.insert(*other)),
+            );
+        }
+        near
+    }
+
+    fn check_fed(&mut self) -> Result<(), String> {
+        let mut before = std::mem::take(&mut self.liveness.starved);
+        let awake: Vec<usize> = (0..self.servers.len()).filter(|n| self.is_awake(*n)).collect();
+        for n in awake.iter().copied() {
+            let working: Vec<(u64, usize)> = self.working_links(n).collect();
+            let near = self.reachable_from(n);
+            for m in awake.iter().copied().filter(|m| *m != n && near.contains(m)) {
+                let log = Log::of(self.servers[m].origin);
+                // A run without events has nothing to push, and some servers don't know of it.
+                let knows = |(_, other): &&(u64, usize)| {
+                    let replica = self.servers[*other].replica.as_ref();
+                    replica.is_some_and(|replica| replica.durable().upto(log) > 0)
+                };
+                let links: Vec<(u64, usize)> = working.iter().filter(knows).copied().collect();
+                let wanted = self.swarm.feeds.max().min(links.len());
+                let pushes = |(id, other): &(u64, usize)| {
+                    let replica = self.servers[*other].replica.as_ref();
+                    replica.is_some_and(|replica| replica.broadcast().pushes(LinkId(*id), log))
+                };
+                // A peer that doesn't hear this server keeps pushing until it notices.
+                let feeds = self.inbound_links(n).filter(pushes).count();
+                if feeds >= wanted {
+                    continue;
+                }
+                let ids: Vec<u64> = links.iter().map(|(id, _)| *id).collect();
+                let since = match before.remove(&(n, log)) {
+                    Some((since, same)) if same == ids => since,
+                    _ => self.time,
+                };
+                let patience = STARVED_MAX + NEXT_FEED * (wanted.max(1) - 1) as u32;
+                if self.time.since(since) > patience {
+                    return Err(format!(
+                        "{} is pushed log {log} by {feeds} of {} links for {patience:?}, and wants \
+                         {wanted}",
+                        self.servers[n].slot,
+                        links.len()
+                    ));
+                }
+                self.liveness.starved.insert((n, log), (since, ids));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_spread(&mut self) -> Result<(), String> {
+        let all = self.swarm.servers;
+        let well = (0..all).all(|n| {
+            let server = &self.servers[n];
+            self.is_awake(n)
+                && server.slow_micros == 0
+                && !server.full
+                && self.working_links(n).count() == all - 1
+        });
+        if !well {
+            self.liveness.must_spread = None;
+            return Ok(());
+        }
+        let Some((since, owed)) = self.liveness.must_spread.take() else {
+            let mut owed = Vector::new();
+            for replica in self.servers.iter().filter_map(|server| server.replica.as_ref()) {
+                owed.join(replica.durable());
+            }
+            self.liveness.must_spread = Some((self.time, owed));
+            return Ok(());
+        };
+        if self.time.since(since) <= SPREAD_MAX {
+            self.liveness.must_spread = Some((since, owed));
+            return Ok(());
+        }
+        for server in self.originals() {
+            let Some(replica) = &server.replica else { continue };
+            if let Some((log, upto)) =
+                owed.iter().find(|(log, upto)| replica.durable().upto(*log) < *upto)
+            {
+                return Err(format!(
+                    "nothing is wrong for {SPREAD_MAX:?}, and {} holds {} of {upto} events of {log}",
+                    server.slot,
+                    replica.durable().upto(log)
+                ));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,6 @@
+//! The safety and liveness checks that run on a simulated world.
+
+pub(crate) mod convergence;
+pub(crate) mod liveness;
+pub mod reachability;
+pub(crate) mod server_claims;

@@ -1,0 +1,108 @@
+//! Checks that a running client that is not cut off attaches soon, if any server would accept it.
+//!
+//! The deadline follows from the client's own timing. It may consider its server alive for the
+//! whole silence timeout. A server that failed it, or didn't answer a dial, is retried after a
+//! backoff (or the pending dial is retransmitted, which is sooner). Every other server may be tried
+//! first, for a second if it is silent. And the server that accepts the client may take the whole
+//! attach timeout.
+
+use std::time::Duration;
+
+use chatty_core::client::Timing;
+use chatty_core::session::ServerState;
+use chatty_core::time::Time;
+
+use crate::server::slot_of;
+use crate::world::World;
+
+/// An allowance for network delay and the interval between checks.
+const SLACK: Duration = Duration::from_millis(500);
+
+/// When a client last had a server.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ClientReachability {
+    /// When it was last attached to a live server, or was unable to attach at all.
+    served: Time,
+    /// For each server, when it last had the client or was last unable to accept it.
+    free: Vec<Time>,
+}
+
+impl World {
+    /// Runs the reachability check.
+    ///
+    /// # Errors
+    /// A description of the client that has been without a server for too long.
+    pub(crate) fn check_reachability(&mut self) -> Result<(), String> {
+        let now = self.time;
+        let takes: Vec<bool> = (0..self.swarm.servers).map(|n| self.accepts_clients(n)).collect();
+        let nothing = ClientReachability { served: now, free: vec![now; takes.len()] };
+        self.liveness.reach.resize(self.users.len(), nothing.clone());
+        for (p, person) in self.users.iter().enumerate() {
+            let reach = &mut self.liveness.reach[p];
+            if !person.is_running() || person.is_cut() || person.slow.1 > now {
+                reach.clone_from(&nothing);
+                continue;
+            }
+            let slot = person.client().server();
+            let at = (0..takes.len()).find(|n| slot == Some(&slot_of(*n)));
+            if at.is_some_and(|n| self.servers[n].is_alive() && !self.servers[n].is_paused(now)) {
+                reach.served = now;
+            }
+            for (n, free) in reach.free.iter_mut().enumerate() {
+                if !takes[n] || at == Some(n) {
+                    *free = now;
+                }
+            }
+            let late = reach
+                .free
+                .iter()
+                .position(|free| now > attach_deadline(reach.served, *free, takes.len()));
+            if let Some(n) = late {
+                return Err(format!(
+                    "person{p} has had no server for {:?}, and {} would have taken it for {:?}",
+                    now.since(reach.served),
+                    self.servers[n].slot,
+                    now.since(reach.free[n])
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a client that dials this server gets attached.
+    fn accepts_clients(&self, n: usize) -> bool {
+        let server = &self.servers[n];
+        let ready = server.replica.as_ref().is_some_and(|r| r.state() == ServerState::Ready);
+        // A copy of a server may answer at its address.
+        let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired());
+        ready
+            && server.is_alive()
+            && !server.is_paused(self.time)
+            && !server.full
+            && server.slow_micros == 0
+            && server.sluggish.1 <= self.time
+            && server.expired.is_none()
+            && !copied
+    }
+}
+
+/// When a client must be attached, given when it was last served and since when one of `servers`
+/// servers would have accepted it.
+fn attach_deadline(served: Time, free: Time, servers: usize) -> Time {
+    let timing = Timing::default();
+    let has_turn = (served + timing.silence).max(free + timing.backoff_max);
+    has_turn + turns(&timing, servers) + SLACK
+}
+
+/// The longest time until the client has tried the other servers and attached to the available one.
+fn turns(timing: &Timing, servers: usize) -> Duration {
+    let others = u32::try_from(servers).unwrap_or(u32::MAX).saturating_sub(1);
+    timing.beside * others + timing.attach
+}
+
+/// The longest that a client may be without a server if one of `servers` would accept it, whatever
+/// happened before.
+pub fn longest_outage(servers: usize) -> Duration {
+    let timing = Timing::default();
+    timing.silence + timing.backoff_max + turns(&timing, servers)
+}

@@ -1,0 +1,199 @@
+//! Records what a run's clients did and received as a history for the checker.
+//!
+//! Direct messages are omitted. Nobody else receives them, and `user.rs` checks them.
+
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use chatty_core::client::{Attached, Failure, MessageState, Ticket};
+use chatty_core::event::{Body, Event};
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::kit::WALL_MS;
+use chatty_core::session::{Line, Page};
+use chatty_core::time::{Key, Time};
+
+use crate::history::{self, ClientOp, History, Op, OpKind, SeenMessage};
+use crate::injection::clones::ForkOutcome;
+use crate::server::slot_of;
+use crate::user::{BUSY_ROOM, room_name};
+use crate::world::{self, World};
+
+fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
+    let identity = event.identity()?;
+    let mut hash = DefaultHasher::new();
+    (event.kind, &event.body, event.wall_ms).hash(&mut hash);
+    let (account, mid): (AccountId, _) = (identity.account, identity.mid);
+    Some(SeenMessage { account, mid, key, body: hash.finish() })
+}
+
+/// The operation for a received timeline entry.
+pub(crate) fn line(line: &Line, late: bool) -> Option<ClientOp> {
+    let (room, key) = (line.event.room, line.key());
+    match line.event.body() {
+        Some(Body::Msg(_)) => {
+            Some(ClientOp::Saw { room, line: seen_message(&line.event, key)?, late })
+        }
+        Some(Body::Join(_)) => Some(ClientOp::Joined { room, account: line.event.actor, key }),
+        Some(Body::Kick(kick)) => Some(ClientOp::Kicked { room, account: kick.account, key }),
+        _ => None,
+    }
+}
+
+/// The operation for a page that was read.
+pub(crate) fn page(room: RoomId, asked: Time, page: &Page) -> ClientOp {
+    let lines =
+        page.lines.iter().filter_map(|line| seen_message(&line.event, line.key())).collect();
+    ClientOp::Read { room, asked, before: None, lines, more: page.more, complete: page.complete }
+}
+
+/// The operation for an attach.
+pub(crate) fn attached(attached: &Attached) -> ClientOp {
+    let server = (0..).take(64).find(|n| slot_of(*n) == attached.server).unwrap_or(usize::MAX);
+    let stale = attached.stale.iter().map(|(origin, _)| *origin).collect();
+    ClientOp::Attached { account: attached.account, server, stale }
+}
+
+/// The operation for a message that reached a durability level.
+pub(crate) fn answered(state: &MessageState) -> ClientOp {
+    let server = (0..).take(64).find(|n| slot_of(*n) == state.server).unwrap_or(usize::MAX);
+    let (ticket, mid, key, level) = (state.ticket.0, state.mid, state.key, state.level);
+    ClientOp::Answered { ticket, mid, key, level, server }
+}
+
+/// The operation for a message that failed, definitely or not.
+pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> ClientOp {
+    let (ticket, why) = (ticket.0, failure.to_string());
+    match failure {
+        Failure::Refused(..) => ClientOp::Refused { ticket, why },
+        Failure::Unsure(..) | Failure::TimedOut | Failure::Ended => {
+            ClientOp::Indeterminate { ticket, why }
+        }
+    }
+}
+
+impl World {
+    /// The public rooms.
+    fn public_rooms(&self) -> impl Iterator<Item = (RoomId, String)> + use<> {
+        let names = (0..self.swarm.rooms).map(room_name).chain([BUSY_ROOM.to_string()]);
+        names.map(|name| (RoomId::public(&name), name))
+    }
+
+    /// The empty history of a new world.
+    pub(crate) fn new_history(&self) -> History {
+        History {
+            servers: self.servers.iter().map(|server| server.slot.to_string()).collect(),
+            sessions: (0..self.users.len()).map(|n| format!("person{n}")).collect(),
+            rooms: self.public_rooms().collect(),
+            began_ms: WALL_MS,
+            ..History::default()
+        }
+    }
+
+    fn record_op(&mut self, what: OpKind) {
+        self.history.ops.push(Op { at: self.time, what });
+    }
+
+    /// Moves a client's pending operations into the history.
+    pub(crate) fn record_client_ops(&mut self, p: usize) {
+        let session = self.users[p].session;
+        for mut did in std::mem::take(&mut self.users[p].recorded_ops) {
+            // A client that has seen one run of a cloned machine cannot know that it lacks the
+            // other's events.
+            if let ClientOp::Attached { server, stale, .. } = &mut did {
+                stale.extend(self.unseen_forks(*server).iter().map(|log| log.origin));
+            }
+            self.trace_client_op(p, &did);
+            self.record_op(OpKind::Client(session, did));
+        }
+    }
+
+    /// Starts a new session for a restarted client.
+    pub(crate) fn new_session(&mut self, p: usize) -> usize {
+        let name = format!("person{p}, life {}", self.history.sessions.len());
+        self.history.sessions.push(name);
+        self.history.sessions.len() - 1
+    }
+
+    pub(crate) fn record_down(&mut self, n: usize) {
+        self.trace_server(n, "dies");
+        if n < self.swarm.servers {
+            self.record_op(OpKind::Down(n));
+        }
+    }
+
+    pub(crate) fn record_up(&mut self, n: usize) {
+        self.trace_server(n, "starts");
+        if n < self.swarm.servers {
+            self.record_op(OpKind::Up(n));
+        }
+    }
+
+    pub(crate) fn record_disk_lost(&mut self, n: usize) {
+        self.trace_server(n, "has another disk");
+        self.record_op(OpKind::DiskLost(n));
+    }
+
+    /// Records which servers can reach each other, directly or indirectly. One direction is enough.
+    pub(crate) fn record_partition(&mut self) {
+        let all = self.swarm.servers;
+        let mut side: Vec<usize> = (0..all).collect();
+        let there: Vec<usize> =
+            (0..self.servers.len()).filter(|n| !self.servers[*n].is_retired()).collect();
+        for a in &there {
+            for b in &there {
+                let (a, b) = (*a, *b);
+                let (from, to) = (side[self.servers[a].index], side[self.servers[b].index]);
+                if from != to && !self.is_blocked(a, b) {
+                    side.iter_mut().filter(|of| **of == from).for_each(|of| *of = to);
+                }
+            }
+        }
+        let sides: BTreeSet<usize> = side.iter().copied().collect();
+        let members = |of: &usize| (0..all).filter(|n| side[*n] == *of).collect::<BTreeSet<_>>();
+        if sides.len() > 1 {
+            let cut = OpKind::Cut(sides.iter().map(members).collect());
+            self.cut = true;
+            self.record_op(cut);
+        } else if std::mem::take(&mut self.cut) {
+            self.record_op(OpKind::Healed);
+        }
+    }
+
+    /// Checks the history against the guarantees. `Err` is the first violation.
+    pub(crate) fn check_history(&mut self) -> Result<(), world::Failure> {
+        let rooms: Vec<(RoomId, String)> = self.public_rooms().collect();
+        for n in 0..self.swarm.servers {
+            for (room, _) in &rooms {
+                let lines = self.servers[n].disk.timeline(*room);
+                let lines =
+                    lines.iter().filter_map(|e| seen_message(&e.event, e.event.key(e.log.origin)));
+                self.record_op(OpKind::Final(n, *room, lines.collect()));
+            }
+        }
+        // A retention cutoff hides older messages immediately. If its disk is lost before it
+        // replicates, the next cutoff may be lower, and the hidden messages reappear.
+        let highest = |room| self.servers.iter().map(|server| server.highest_cutoff_ms(room)).max();
+        let floors = rooms.iter().map(|(room, _)| (*room, highest(*room).unwrap_or_default()));
+        let floors = floors.collect();
+        self.history.forget_below(&floors);
+        let twins = self.forked_messages();
+        if !twins.is_empty() {
+            self.history.forget(|room, mid| twins.get(&(*room, mid)) != Some(&ForkOutcome::Wiped));
+            // A client that heard one of the two runs believes that it has the other's messages
+            // too.
+            self.history.may_be_undelivered = twins.into_keys().collect();
+        }
+        self.history.forked_runs = self.cloned().collect();
+        let history::Verdict { violations: broken, exercised: judged } =
+            history::evaluate(&self.history);
+        self.exercised = judged;
+        match broken.first() {
+            Some(violation) => {
+                let more = broken.len() - 1;
+                let rest = if more > 0 { format!(" (and {more} more)") } else { String::new() };
+                Err(world::Failure { what: format!("{violation}{rest}"), at: violation.at })
+            }
+            None => Ok(()),
+        }
+    }
+}

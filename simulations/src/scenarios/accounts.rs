@@ -1,0 +1,215 @@
+//! Scenarios on admission by token and by invitation.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
+use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::admin::owner::ClaimOwnership;
+use chatty_core::chat::features::admin::suspend::{Suspend, Term};
+use chatty_core::chat::features::invite::{InvitationIs, Invite, UseInvitation};
+use chatty_core::id::{ClusterId, DeviceId, RoomId};
+use chatty_core::kit;
+use chatty_core::session::Item;
+use chatty_core::token::TokenKey;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::OwnerPass;
+
+use super::context::ScenarioContext;
+use super::names::{PASSWORD, register};
+use super::room_access::make_private;
+use super::visitors::{Guest, Visitor};
+use super::{ScenarioResult, ScenarioStop};
+
+const HOUR_MS: u64 = 3_600_000;
+
+impl ScenarioContext<'_> {
+    /// Checks that a server rejects this token.
+    fn expect_token_rejected(&mut self, n: usize, token: &[u8], whose: &str) -> ScenarioResult {
+        let who = self.connect(n);
+        self.attach(who, None, token);
+        match self.attach_result(who)? {
+            Ok(_) => Err(self.violation(format!("{whose} got in at {}", self.server_name(n)))),
+            Err(_) => Ok(()),
+        }
+    }
+
+    /// Checks that a server that knows of the revocation has ended this session.
+    fn expect_disconnected(&self, who: Visitor, n: usize, whose: &str) -> ScenarioResult {
+        if self.is_connected(who) {
+            return Err(self.violation(format!("{whose} stays at {}", self.server_name(n))));
+        }
+        Ok(())
+    }
+
+    /// Logs in on a device named "phone" and attaches. Returns the session and its token.
+    pub(super) fn log_in(&mut self, n: usize, name: &str) -> ScenarioResult<(Visitor, Vec<u8>)> {
+        let (who, request, mid) = (self.connect(n), self.request_id(), self.mid());
+        let (password, device) = (Secret::new(PASSWORD), "phone".into());
+        let login = Login { name: name.into(), password, device };
+        self.request(who, kit::feature_request(request, mid, &login));
+        // If the login is refused, no such update arrives, and the scenario is aborted.
+        let logged_in = self.wait_for_item(who, |item| match item {
+            Item::Fact(fact) => LoggedIn::read(fact),
+            _ => None,
+        })?;
+        self.attach(who, None, &logged_in.token);
+        self.attach_result(who)?.map_err(|_| ScenarioStop::Inconclusive)?;
+        Ok((who, logged_in.token))
+    }
+
+    /// The ID of a user's phone. It must be their first request for the device list.
+    pub(super) fn phone_of(&mut self, whose: &Guest) -> ScenarioResult<DeviceId> {
+        self.ask_feature(whose.id, &ListDevices {})?;
+        self.wait_for_item(whose.id, |item| match item {
+            Item::Fact(fact) => {
+                let devices = DeviceList::read(fact)?.devices;
+                devices.into_iter().find(|device| device.name == "phone").map(|device| device.id)
+            }
+            _ => None,
+        })
+    }
+
+    /// Makes a user the cluster's owner by redeeming a link.
+    pub(super) fn claim_ownership(&mut self, who: &Guest) -> ScenarioResult {
+        let pass = OwnerPass { made_ms: self.wall_ms(), number: self.request_id().0 };
+        let secret = pass.seal(&TokenKey::new([1; 32]), ClusterId::new(1));
+        self.perform(who.id, &ClaimOwnership { secret }).map(drop)
+    }
+
+    /// Makes a room private and creates an invitation to it for this many users.
+    fn create_invitation(
+        &mut self,
+        host: &Guest,
+        room: RoomId,
+        people: u32,
+    ) -> ScenarioResult<UseInvitation> {
+        self.perform(host.id, &make_private(room))?;
+        let until_ms = self.wall_ms() + HOUR_MS;
+        self.perform(host.id, &Invite { room: Some(room), until_ms, people })?;
+        let secret = self.wait_for_item(host.id, |item| match item {
+            Item::Fact(fact) => InvitationIs::read(fact).map(|invitation| invitation.secret),
+            _ => None,
+        })?;
+        Ok(UseInvitation { secret })
+    }
+}
+
+/// Once a server knows that an account has a password, it rejects the account's guest tokens. Once
+/// it knows that a device was revoked, it rejects that device's tokens, even if it was cut off at
+/// the time.
+pub(super) fn a_device_is_taken_back(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let ann = stage.guest(a)?;
+    stage.perform(ann.id, &register(&ann.nick))?;
+    stage.wait_for_sync(&[a, b])?;
+    stage.expect_token_rejected(b, &ann.token, "a guest's token of before the password")?;
+    let (phone, token) = stage.log_in(b, &ann.nick)?;
+    stage.wait_for_sync(&[a, b])?;
+    let device = stage.phone_of(&ann)?;
+    stage.cut_off(b);
+    let taken_back = stage.perform(ann.id, &RevokeDevice { device })?;
+    stage.pause(300)?;
+    stage.heal();
+    stage.wait_for_events(b, taken_back)?;
+    stage.expect_disconnected(phone, b, "a device that was taken back")?;
+    stage.expect_token_rejected(b, &token, "a device that was taken back")
+}
+
+/// A phone is lost, and its owner logs in on a new one with the same name, at a server that doesn't
+/// know of the revocation. That must not readmit the lost phone.
+pub(super) fn a_lost_device_is_named_again(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let ann = stage.guest(a)?;
+    stage.perform(ann.id, &register(&ann.nick))?;
+    stage.wait_for_sync(&[a, b])?;
+    stage.cut_off(b);
+    let (_, lost) = stage.log_in(a, &ann.nick)?;
+    let device = stage.phone_of(&ann)?;
+    stage.perform(ann.id, &RevokeDevice { device })?;
+    stage.log_in(b, &ann.nick)?;
+    stage.heal();
+    stage.wait_for_sync(&[a, b])?;
+    stage.expect_token_rejected(a, &lost, "a lost phone")?;
+    stage.expect_token_rejected(b, &lost, "a lost phone")
+}
+
+/// Once a server knows that an account is suspended, it ends the account's sessions and refuses new
+/// ones.
+pub(super) fn somebody_is_suspended(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let (owner, guest) = (stage.guest(a)?, stage.guest(b)?);
+    stage.wait_for_sync(&[a, b])?;
+    stage.claim_ownership(&owner)?;
+    let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
+    let suspended = stage.perform(owner.id, &Suspend { account, term, reason })?;
+    stage.wait_for_events(b, suspended)?;
+    stage.expect_disconnected(guest.id, b, "somebody who is suspended")?;
+    stage.expect_token_rejected(b, &guest.token, "somebody who is suspended")
+}
+
+/// A single-use invitation admits one user, or one on each side of a partition.
+pub(super) fn an_invitation_is_used(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let [host, first, second] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
+    let (room, _) = stage.create_room(&host)?;
+    let asked = stage.create_invitation(&host, room, 1)?;
+    stage.wait_for_sync(&[a, b])?;
+    let is_cut = stage.rng.one_in(2);
+    if is_cut {
+        stage.cut_off(b);
+    }
+    let used = stage.perform(first.id, &asked)?;
+    if !is_cut {
+        stage.wait_for_events(b, used)?;
+    }
+    let answer = stage.ask_feature(second.id, &asked)?;
+    match (is_cut, answer) {
+        (false, Item::Refused(_)) => Ok(()),
+        (false, _) => Err(stage.violation("an invitation for one let in two".into())),
+        (true, Item::RoomOpened(_)) => {
+            stage.heal();
+            stage.wait_for_sync(&[a, b])?;
+            stage.expect_members([a, b], room, [&first, &second])
+        }
+        (true, _) => Err(ScenarioStop::Inconclusive),
+    }
+}
+
+/// Uses on both sides of a partition add up after it heals.
+pub(super) fn an_invitation_is_used_up(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let [host, first] = [stage.guest(a)?, stage.guest(a)?];
+    let [second, late] = [stage.guest(b)?, stage.guest(b)?];
+    let (room, _) = stage.create_room(&host)?;
+    let asked = stage.create_invitation(&host, room, 2)?;
+    stage.wait_for_sync(&[a, b])?;
+    stage.cut_off(b);
+    stage.perform(first.id, &asked)?;
+    stage.perform(second.id, &asked)?;
+    stage.heal();
+    stage.wait_for_sync(&[a, b])?;
+    stage.expect_members([a, b], room, [&first, &second])?;
+    match stage.ask_feature(late.id, &asked)? {
+        Item::Refused(_) => Ok(()),
+        _ => Err(stage.violation("an invitation for two let in three".into())),
+    }
+}
+
+impl ScenarioContext<'_> {
+    /// Checks that these servers consider these users members of a room.
+    fn expect_members(
+        &self,
+        servers: [usize; 2],
+        room: RoomId,
+        people: [&Guest; 2],
+    ) -> ScenarioResult {
+        for n in servers {
+            let rooms = self.rooms(n)?;
+            if let Some(out) = people.iter().find(|guest| !rooms.is_member(room, guest.account)) {
+                let what =
+                    format!("{} was let in, and is not there by {}", out.nick, self.server_name(n));
+                return Err(self.violation(what));
+            }
+        }
+        Ok(())
+    }
+}

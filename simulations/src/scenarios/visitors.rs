@@ -1,0 +1,340 @@
+//! Visitors: bare sessions at chosen servers. Their requests and answers have no network delay.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::chat::features::{Close, Feature, Open};
+use chatty_core::event::Body;
+use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use chatty_core::io::Input;
+use chatty_core::kit;
+use chatty_core::session::{
+    Attach, CLIENT_MINOR, CloseMode, Code, Direct, Item, Level, Line, Mode, Refused, Request, Send,
+    Target, Welcome,
+};
+use chatty_core::vector::Vector;
+
+use super::context::{LogPosition, ScenarioContext};
+use super::{ScenarioResult, ScenarioStop};
+use crate::world::World;
+
+/// How often a request to a busy server is retried.
+const TRIES: usize = 30;
+
+/// A visitor, identified by their session ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Visitor(u64);
+
+/// A visitor with an account.
+#[derive(Clone, Debug)]
+pub(super) struct Guest {
+    pub(super) id: Visitor,
+    pub(super) account: AccountId,
+    pub(super) nick: String,
+    pub(super) token: Vec<u8>,
+}
+
+/// All visitors of a world.
+#[derive(Debug, Default)]
+pub(crate) struct Visitors(BTreeMap<u64, VisitorSession>);
+
+/// A visitor's server and the items that they have received.
+#[derive(Debug)]
+struct VisitorSession {
+    server: usize,
+    run: u64,
+    up: bool,
+    received: Vec<Arc<Item>>,
+}
+
+impl World {
+    /// Delivers an item to a session if it is a visitor's, and returns whether it is.
+    pub(crate) fn deliver_to_visitor(
+        &mut self,
+        n: usize,
+        session: u64,
+        item: &Arc<Item>,
+        cost: usize,
+    ) -> bool {
+        let Some(visit) = self.visitors.0.get_mut(&session) else { return false };
+        // A clone of the visitor's server has no connection to them.
+        if visit.server == n {
+            visit.received.push(Arc::clone(item));
+            self.send_input(n, Input::Drained(SessionId(session), cost));
+        }
+        true
+    }
+
+    /// Handles a server ending a visitor's session.
+    pub(crate) fn end_visit(&mut self, n: usize, session: u64) {
+        if let Some(visit) = self.visitors.0.get_mut(&session)
+            && visit.server == n
+            && std::mem::take(&mut visit.up)
+        {
+            self.send_input(n, Input::SessionDown(SessionId(session)));
+        }
+    }
+
+    /// Disconnects all visitors.
+    pub(super) fn end_visits(&mut self) {
+        for (session, visit) in std::mem::take(&mut self.visitors.0) {
+            if visit.up && self.servers[visit.server].run == visit.run {
+                self.send_input(visit.server, Input::SessionDown(SessionId(session)));
+            }
+        }
+    }
+}
+
+impl ScenarioContext<'_> {
+    fn visit_of(&self, who: Visitor) -> Option<&VisitorSession> {
+        self.world.visitors.0.get(&who.0)
+    }
+
+    /// Whether the visitor's session is alive.
+    pub(super) fn is_connected(&self, who: Visitor) -> bool {
+        self.visit_of(who).is_some_and(|visit| {
+            let server = &self.world.servers[visit.server];
+            visit.up && server.is_alive() && server.run == visit.run
+        })
+    }
+
+    /// Connects a new visitor to a server.
+    pub(super) fn connect(&mut self, n: usize) -> Visitor {
+        let session = self.world.next_id();
+        let run = self.world.servers[n].run;
+        let visit = VisitorSession { server: n, run, up: true, received: Vec::new() };
+        self.world.visitors.0.insert(session, visit);
+        self.world.send_input(n, Input::SessionUp(SessionId(session)));
+        Visitor(session)
+    }
+
+    /// Sends a request.
+    pub(super) fn request(&mut self, who: Visitor, request: Request) {
+        let here = self.visit_of(who).map(|visit| visit.server).filter(|_| self.is_connected(who));
+        if let Some(n) = here {
+            self.world.send_input(n, Input::Request(SessionId(who.0), request));
+        }
+    }
+
+    /// A unique request ID.
+    pub(super) fn request_id(&mut self) -> RequestId {
+        RequestId(self.world.next_id())
+    }
+
+    /// A unique ID for a change or a message, with the true time.
+    pub(super) fn mid(&mut self) -> Mid {
+        let unique = self.world.next_id();
+        Mid::at(self.wall_ms(), unique.into())
+    }
+
+    /// The true time in Unix milliseconds.
+    pub(super) fn wall_ms(&self) -> u64 {
+        kit::WALL_MS + self.world.time.as_micros() / 1000
+    }
+
+    fn find<T>(&self, who: Visitor, pick: impl Fn(&Item) -> Option<T>) -> Option<T> {
+        self.visit_of(who)?.received.iter().find_map(|item| pick(item))
+    }
+
+    /// Waits for the first matching item. The scenario is inconclusive if the session ends first.
+    pub(super) fn wait_for_item<T>(
+        &mut self,
+        who: Visitor,
+        pick: impl Fn(&Item) -> Option<T>,
+    ) -> ScenarioResult<T> {
+        self.until(|stage| stage.find(who, &pick).is_some() || !stage.is_connected(who))?;
+        self.find(who, &pick).ok_or(ScenarioStop::Inconclusive)
+    }
+
+    /// Waits for the answer to a request.
+    pub(super) fn answer(&mut self, who: Visitor, request: RequestId) -> ScenarioResult<Item> {
+        self.wait_for_item(who, |item| (item.request() == request).then(|| item.clone()))
+    }
+
+    /// Sends a request and retries it while the server is busy. The scenario is inconclusive if the
+    /// server is unable to handle it.
+    pub(super) fn ask(
+        &mut self,
+        who: Visitor,
+        ask: impl Fn(RequestId) -> Request,
+    ) -> ScenarioResult<Item> {
+        for _ in 0..TRIES {
+            let request = self.request_id();
+            self.request(who, ask(request));
+            let answer = self.answer(who, request)?;
+            let Item::Refused(refused) = &answer else { return Ok(answer) };
+            if is_server_problem(refused) {
+                return Err(ScenarioStop::Inconclusive);
+            }
+            if refused.code != Code::Busy {
+                return Ok(answer);
+            }
+            self.advance(Duration::from_millis(refused.retry_ms.into()))?;
+        }
+        Err(ScenarioStop::Inconclusive)
+    }
+
+    /// The same for a feature request, which keeps its ID across retries.
+    pub(super) fn ask_feature<F: Feature>(
+        &mut self,
+        who: Visitor,
+        feature: &F,
+    ) -> ScenarioResult<Item> {
+        let mid = self.mid();
+        self.ask(who, |request| kit::feature_request(request, mid, feature))
+    }
+
+    /// Performs an action that should be allowed. Returns the server's log position afterwards.
+    pub(super) fn perform<F: Feature>(
+        &mut self,
+        who: Visitor,
+        feature: &F,
+    ) -> ScenarioResult<LogPosition> {
+        match self.ask_feature(who, feature)? {
+            Item::Done(_) | Item::RoomOpened(_) => self.log_position_at(who),
+            _ => Err(ScenarioStop::Inconclusive),
+        }
+    }
+
+    /// Opens a room.
+    pub(super) fn open_room(
+        &mut self,
+        who: Visitor,
+        room: &str,
+        mode: Mode,
+    ) -> ScenarioResult<Item> {
+        self.ask(who, |request| Request::from(Open { request, room: room.into(), last: 5, mode }))
+    }
+
+    /// Creates a room by joining it. Returns its ID and name.
+    pub(super) fn create_room(&mut self, who: &Guest) -> ScenarioResult<(RoomId, String)> {
+        let name = format!("vault{}", self.request_id().0);
+        match self.open_room(who.id, &name, Mode::Join)? {
+            Item::RoomOpened(opened) => Ok((opened.room.id, name)),
+            _ => Err(ScenarioStop::Inconclusive),
+        }
+    }
+
+    /// Sends a message with this ID to a room.
+    pub(super) fn send_to_room(
+        &mut self,
+        who: Visitor,
+        room: &str,
+        text: &str,
+        mid: Mid,
+    ) -> ScenarioResult<Item> {
+        self.send_message(who, &Target::Room(room.into()), text, mid)
+    }
+
+    /// Sends a message to a room or a user, under that id.
+    pub(super) fn send_message(
+        &mut self,
+        who: Visitor,
+        to: &Target,
+        text: &str,
+        mid: Mid,
+    ) -> ScenarioResult<Item> {
+        self.ask(who, |request| {
+            let (to, text) = (to.clone(), text.into());
+            Request::Send(Send { request, to, mid, text, level: Level::Stored })
+        })
+    }
+
+    /// Whether the visitor has ever received a message with this text.
+    pub(super) fn has_received(&self, who: Visitor, text: &str) -> bool {
+        let says = |line: &Line| match line.event.body() {
+            Some(Body::Msg(message)) => message.text == text,
+            Some(Body::Direct(message)) => message.text == text,
+            _ => false,
+        };
+        let shows = |item: &Item| entries_of(item).iter().any(says).then_some(());
+        self.find(who, shows).is_some()
+    }
+
+    /// The name that the visitor was last told they have.
+    pub(super) fn reported_name(&self, who: Visitor) -> Option<&str> {
+        self.visit_of(who)?.received.iter().rev().find_map(|item| name_in(item))
+    }
+
+    /// Leaves a room, which ends the membership.
+    pub(super) fn leave_room(&mut self, who: Visitor, room: &str) -> ScenarioResult {
+        let mode = CloseMode::Leave;
+        let leaves = |request| Request::from(Close { request, room: room.into(), mode });
+        match self.ask(who, leaves)? {
+            Item::Done(_) => Ok(()),
+            _ => Err(ScenarioStop::Inconclusive),
+        }
+    }
+
+    /// Sends the attach request.
+    pub(super) fn attach(&mut self, who: Visitor, nick: Option<&str>, token: &[u8]) {
+        let attach = Attach {
+            minor: CLIENT_MINOR,
+            token: token.to_vec(),
+            nick: nick.map(str::to_string),
+            cursor: Vector::new(),
+            rooms: Vec::new(),
+            direct: Direct::Ignore,
+        };
+        self.request(who, Request::Attach(attach));
+    }
+
+    /// Waits for the answer to the attach request.
+    pub(super) fn attach_result(
+        &mut self,
+        who: Visitor,
+    ) -> ScenarioResult<Result<Welcome, Refused>> {
+        let at_the_door = |item: &Item| match item {
+            Item::Welcome(welcome) => Some(Ok(welcome.clone())),
+            Item::Refused(refused) if refused.request == RequestId(0) => Some(Err(refused.clone())),
+            _ => None,
+        };
+        match self.wait_for_item(who, at_the_door)? {
+            Err(refused) if refused.code == Code::Busy || is_server_problem(&refused) => {
+                Err(ScenarioStop::Inconclusive)
+            }
+            told => Ok(told),
+        }
+    }
+
+    /// Attaches a new guest with a unique name to a server.
+    pub(super) fn guest(&mut self, n: usize) -> ScenarioResult<Guest> {
+        let id = self.connect(n);
+        let nick = format!("visitor{}", id.0);
+        self.attach(id, Some(&nick), &[]);
+        let Ok(welcome) = self.attach_result(id)? else { return Err(ScenarioStop::Inconclusive) };
+        Ok(Guest { id, account: welcome.account, nick: welcome.nick, token: welcome.token })
+    }
+
+    /// The current log position of the visitor's server.
+    fn log_position_at(&self, who: Visitor) -> ScenarioResult<LogPosition> {
+        let visit = self.visit_of(who).filter(|_| self.is_connected(who));
+        visit.map(|visit| self.log_position(visit.server)).ok_or(ScenarioStop::Inconclusive)
+    }
+}
+
+/// The timeline entries in an item.
+fn entries_of(item: &Item) -> &[Line] {
+    match item {
+        Item::Event(shown) => std::slice::from_ref(&shown.line),
+        Item::Moved(moved) => std::slice::from_ref(&moved.shown.line),
+        Item::Page(page) => &page.lines,
+        Item::RoomOpened(opened) => &opened.lines,
+        _ => &[],
+    }
+}
+
+/// The name that an item assigns to its recipient.
+fn name_in(item: &Item) -> Option<&str> {
+    match item {
+        Item::Welcome(welcome) => Some(&welcome.nick),
+        Item::Named(named) => Some(&named.nick),
+        _ => None,
+    }
+}
+
+/// Whether a refusal is caused by the server's state rather than by the request.
+fn is_server_problem(refused: &Refused) -> bool {
+    [Code::NotReady, Code::ClockSkew, Code::Storage].contains(&refused.code)
+}

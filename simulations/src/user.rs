@@ -1,0 +1,299 @@
+//! A simulated user: the real client state machine, what its program sends (`actions.rs`) and
+//! receives (`events.rs`), and the guarantees that a program relies on (`guarantees.rs`).
+//!
+//! In the current edition, the user also has a front end. The real [`chatty_view::View`] owns the
+//! client, the program makes requests alongside it, and `ui_actions.rs` simulates the user's
+//! interaction. `snapshot_checks.rs` compares what the view shows with what it received.
+
+mod actions;
+mod drive;
+mod front_end;
+mod ui_actions;
+mod crashes;
+mod guarantees;
+mod snapshot_checks;
+mod events;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_core::client::{Client, Config, Conn, Journal, Note, Roam, Ticket};
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
+use chatty_core::rng::Rng;
+use chatty_core::session::{Direct, Level, ServerAddr};
+use chatty_core::time::{Key, Time};
+
+use crate::experiments::load_balancing::ConnectionHistory;
+use crate::faults::Swarm;
+use crate::history::ClientOp;
+use crate::injection::effects::Cause;
+use crate::server::{addr_of, slot_of};
+use crate::world::Edition;
+
+use front_end::FrontEnd;
+use ui_actions::UiModel;
+
+/// The name of a room where users only chat, so every member receives everything.
+pub(crate) fn room_name(n: usize) -> String {
+    format!("room{n}")
+}
+
+/// The room where users join, leave, kick and rename. Its shared state must converge.
+pub(crate) const BUSY_ROOM: &str = "square";
+
+/// In one of this many worlds with more than two clients, the last client is a second device of the
+/// first.
+const TWO_DEVICES_ONE_IN: u64 = 3;
+
+/// A message that the user sent.
+#[derive(Clone, Debug)]
+struct SentMessage {
+    text: String,
+    direct: bool,
+    account: Option<AccountId>,
+    mid: Option<Mid>,
+    room: Option<RoomId>,
+    level: Option<Level>,
+    refused: Option<String>,
+    /// Whether its sender had been kicked when they resent it.
+    was_kicked: bool,
+    /// What is known about it since its client crashed.
+    after_crash: CrashOutcome,
+    words: TextOrigin,
+}
+
+/// Whether a message's text is unique.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum TextOrigin {
+    /// No other message has this text.
+    Unique,
+    /// Another device of the account sends the same text.
+    BothDevices,
+}
+
+/// What is known about a message whose client crashed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum CrashOutcome {
+    /// The client has not crashed.
+    NoCrash,
+    /// Its outcome was final before the crash.
+    Settled,
+    /// It may have been posted.
+    Unknown,
+    /// It was not in the journal, so it cannot have been sent.
+    NotJournaled,
+}
+
+/// What a crashing client loses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CrashLoss {
+    /// Only its memory. It restarts from its journal.
+    Memory,
+    /// Everything.
+    All,
+}
+
+/// A simulated user and their client.
+pub(crate) struct SimUser {
+    n: usize,
+    edition: Edition,
+    front_end: FrontEnd,
+    ui_state: UiModel,
+    /// The user whose account this device will share, until it has the token.
+    device_of: Option<usize>,
+    config: Config,
+    rng: Rng,
+    timer_at: Option<Time>,
+    /// The dials that are neither answered nor abandoned.
+    pub(crate) dials: BTreeSet<u64>,
+    /// The faults that cut the client off from its server.
+    pub(crate) cut: Vec<Cause>,
+    rooms: BTreeSet<String>,
+    opened: BTreeSet<String>,
+    asked: bool,
+    last_ticket: u64,
+    opens: BTreeMap<Ticket, String>,
+    reads: BTreeMap<Ticket, (RoomId, Time)>,
+    sent: BTreeMap<Ticket, SentMessage>,
+    /// Which message each request sent.
+    sends: BTreeMap<RequestId, Mid>,
+    /// The messages sent before earlier crashes.
+    sent_before_crash: Vec<SentMessage>,
+    /// The received messages, by identity.
+    received: BTreeMap<RoomId, BTreeMap<Identity, Key>>,
+    kicked: u64,
+    /// How many times the client has crashed.
+    crashes: u64,
+    running: bool,
+    /// The persisted journal, and the batches being written.
+    journal: Option<Journal>,
+    writing: Vec<(u64, Vec<Note>)>,
+    /// How long the client takes per item, and until when.
+    pub(crate) slow: (u64, Time),
+    /// The injection that will drop its next acknowledgement.
+    pub(crate) loses_answer: Option<usize>,
+    /// Its operations since they were last collected for the history.
+    pub(crate) recorded_ops: Vec<ClientOp>,
+    /// Its session index in the history.
+    pub(crate) session: usize,
+    /// The servers that it was attached to.
+    pub(crate) connection_history: ConnectionHistory,
+}
+
+impl SimUser {
+    pub(crate) fn new(n: usize, swarm: &Swarm, rng: &mut Rng, edition: Edition) -> Self {
+        let servers: Vec<ServerAddr> =
+            (0..swarm.servers).map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) }).collect();
+        let first = addr_of(rng.below(swarm.servers as u64) as usize);
+        let mut config = Config {
+            servers,
+            roam: if rng.one_in(2) { Roam::Anywhere } else { Roam::First(first) },
+            nick: Some(format!("person{n}")),
+            direct: Direct::Take,
+            ..Config::default()
+        };
+        let all = swarm.rooms as u64;
+        let mut rooms: BTreeSet<String> =
+            (0..1 + rng.below(all)).map(|_| room_name(rng.below(all) as usize)).collect();
+        if rng.one_in(2) {
+            rooms.insert(BUSY_ROOM.into());
+        }
+        let (seed, own) = (rng.bits(), Rng::new(rng.bits()));
+        if edition == Edition::Current && rng.one_in(2) {
+            config.journal = Some(Journal::default());
+        }
+        let is_second = edition == Edition::Current
+            && n > 1
+            && n + 1 == swarm.clients
+            && Rng::new(!seed).one_in(TWO_DEVICES_ONE_IN);
+        Self {
+            n,
+            edition,
+            front_end: FrontEnd::new(
+                edition,
+                config.clone(),
+                seed,
+                default_room(&rooms),
+                Vec::new(),
+            ),
+            // Use a copy of the generator, so that all other values stay as they were before front
+            // ends were added.
+            ui_state: UiModel::new(own.clone().bits()),
+            device_of: is_second.then_some(0),
+            journal: config.journal.clone(),
+            config,
+            rng: own,
+            timer_at: None,
+            dials: BTreeSet::new(),
+            cut: Vec::new(),
+            rooms,
+            opened: BTreeSet::new(),
+            asked: false,
+            last_ticket: 0,
+            opens: BTreeMap::new(),
+            reads: BTreeMap::new(),
+            sent: BTreeMap::new(),
+            sends: BTreeMap::new(),
+            sent_before_crash: Vec::new(),
+            received: BTreeMap::new(),
+            kicked: 0,
+            crashes: 0,
+            running: true,
+            writing: Vec::new(),
+            slow: (0, Time::default()),
+            loses_answer: None,
+            recorded_ops: Vec::new(),
+            session: n,
+            connection_history: ConnectionHistory::default(),
+        }
+    }
+
+    pub(crate) const fn is_running(&self) -> bool {
+        self.running
+    }
+
+    /// A connection's ID in the world, which is unique across restarts.
+    const fn world_conn(&self, conn: Conn) -> Conn {
+        Conn(self.crashes << 32 | conn.0)
+    }
+
+    /// The client's own ID for a connection, if it belongs to the current process.
+    fn own_conn(&self, conn: u64) -> Option<Conn> {
+        (self.running && conn >> 32 == self.crashes).then_some(Conn(conn & 0xffff_ffff))
+    }
+
+    /// The client state machine.
+    pub(crate) fn client(&self) -> &Client {
+        self.front_end.client()
+    }
+
+    pub(crate) fn account(&self) -> Option<AccountId> {
+        self.client().account()
+    }
+
+    /// How often the user looked at the front end, and how many messages they typed.
+    pub(crate) const fn ui_usage(&self) -> (u64, u64) {
+        (self.ui_state.looks, self.ui_state.typed)
+    }
+
+    pub(crate) fn is_cut(&self) -> bool {
+        !self.cut.is_empty()
+    }
+
+    /// Restarts the front end with its saved state.
+    fn restart_front_end(&mut self, seed: u64) {
+        let (client, kept) = (self.config.clone(), self.ui_state.saved());
+        self.front_end = FrontEnd::new(self.edition, client, seed, default_room(&self.rooms), kept);
+    }
+
+    /// Whether all its rooms are open.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.asked && self.opened == self.rooms && self.ui_state.has_opened_initial_rooms()
+    }
+
+    pub(crate) fn sent(&self) -> u64 {
+        let all = self.sent.values().chain(&self.sent_before_crash);
+        all.filter(|said| said.refused.is_none()).count() as u64
+    }
+
+    /// Whether all its messages are replicated.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.running && self.client().outstanding().1 == 0 && self.client().server().is_some()
+    }
+
+    pub(crate) fn ticket(&mut self) -> Ticket {
+        self.last_ticket += 1;
+        Ticket(self.last_ticket)
+    }
+
+    /// Records a message. Call this before anything that the message causes.
+    fn record_sent(
+        &mut self,
+        ticket: Ticket,
+        text: String,
+        room: Option<RoomId>,
+        words: TextOrigin,
+    ) {
+        if let Some(room) = room {
+            self.recorded_ops.push(ClientOp::Sent { ticket: ticket.0, room });
+        }
+        let said = SentMessage {
+            text,
+            direct: room.is_none(),
+            account: None,
+            mid: None,
+            room: None,
+            level: None,
+            refused: None,
+            was_kicked: false,
+            after_crash: CrashOutcome::NoCrash,
+            words,
+        };
+        self.sent.insert(ticket, said);
+    }
+}
+
+/// The room for a user who is in none.
+fn default_room(rooms: &BTreeSet<String>) -> String {
+    rooms.first().cloned().unwrap_or_else(|| room_name(0))
+}

@@ -1,0 +1,124 @@
+//! What simulated users do: send, read, join and leave.
+
+use chatty_core::client::{Ask, Command, Input, Ticket};
+use chatty_core::id::RoomId;
+use chatty_core::session::{Level, Mode, Target};
+
+use super::{BUSY_ROOM, TextOrigin, room_name};
+use crate::schedule::UserAction;
+use crate::world::World;
+
+impl World {
+    /// Performs a random action as the first edition did, usually sending a message.
+    pub(crate) fn act_first(&mut self, p: usize) -> Result<(), String> {
+        let all = self.users.len() as u64;
+        let rooms = self.swarm.rooms as u64;
+        let person = &mut self.users[p];
+        let does = match person.rng.below(20) {
+            0 => Some(UserAction::Rename(person.rng.below(4))),
+            1 if person.opened.contains(BUSY_ROOM) => {
+                Some(UserAction::Topic(person.rng.below(1000)))
+            }
+            2 => Some(UserAction::Kick(person.rng.below(all) as usize)),
+            3 => Some(UserAction::JoinBusy),
+            _ => None,
+        };
+        if let Some(does) = does {
+            return self.act(p, &does);
+        }
+        let rng = &mut person.rng;
+        let direct = rng.one_in(8);
+        let to = rng.below(if direct { all } else { rooms }) as usize;
+        let level = if rng.one_in(2) { Level::Stored } else { Level::Replicated };
+        let length = rng.below(60) as usize;
+        let does = if direct {
+            UserAction::SendDirect { client: to, level, length }
+        } else {
+            UserAction::Send { room: to, level, length }
+        };
+        self.act(p, &does)
+    }
+
+    /// Performs an action, if the user's client is running.
+    pub(crate) fn act(&mut self, p: usize, does: &UserAction) -> Result<(), String> {
+        if !self.users[p].running || self.try_ui_action(p, does)? {
+            return Ok(());
+        }
+        let now = self.time;
+        let person = &mut self.users[p];
+        let ticket = person.ticket();
+        let ask = match does {
+            UserAction::Send { room, level, length } => {
+                return self.send_with_ticket(
+                    p,
+                    ticket,
+                    Target::Room(room_name(*room)),
+                    *level,
+                    *length,
+                );
+            }
+            UserAction::SendDirect { client, level, length } => {
+                let to = Target::Nick(format!("person{client}"));
+                return self.send_with_ticket(p, ticket, to, *level, *length);
+            }
+            UserAction::Read { room, lines } => {
+                let name = room_name(*room);
+                person.reads.insert(ticket, (RoomId::public(&name), now));
+                Ask::History { of: Target::Room(name), before: None, limit: *lines }
+            }
+            UserAction::Rename(name) => Ask::Nick { nick: format!("name{name}") },
+            UserAction::Topic(topic) => {
+                Ask::Topic { room: BUSY_ROOM.into(), text: Some(format!("topic {topic}")) }
+            }
+            UserAction::Kick(client) => {
+                let nick = format!("person{client}");
+                Ask::Kick { room: BUSY_ROOM.into(), nick, reason: "out".into() }
+            }
+            UserAction::SendBusy { level, length } => {
+                let to = Target::Room(BUSY_ROOM.into());
+                return self.send_with_ticket(p, ticket, to, *level, *length);
+            }
+            UserAction::ReadBusy(lines) => {
+                person.reads.insert(ticket, (RoomId::public(BUSY_ROOM), now));
+                Ask::History { of: Target::Room(BUSY_ROOM.into()), before: None, limit: *lines }
+            }
+            UserAction::JoinBusy => {
+                person.rooms.insert(BUSY_ROOM.into());
+                person.opens.insert(ticket, BUSY_ROOM.into());
+                Ask::Open { room: BUSY_ROOM.into(), last: 5, mode: Mode::Join }
+            }
+        };
+        self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))
+    }
+
+    /// Sends a message of random length.
+    pub(crate) fn send_message(
+        &mut self,
+        p: usize,
+        to: Target,
+        level: Level,
+    ) -> Result<(), String> {
+        let ticket = self.users[p].ticket();
+        let length = self.users[p].rng.below(60) as usize;
+        self.send_with_ticket(p, ticket, to, level, length)
+    }
+
+    fn send_with_ticket(
+        &mut self,
+        p: usize,
+        ticket: Ticket,
+        to: Target,
+        level: Level,
+        length: usize,
+    ) -> Result<(), String> {
+        let person = &mut self.users[p];
+        let text = format!("{}-{}-{}", person.n, ticket.0, "x".repeat(length));
+        let room = match &to {
+            Target::Room(name) => Some(RoomId::public(name)),
+            Target::Nick(_) | Target::Account(_) => None,
+        };
+        person.record_sent(ticket, text.clone(), room, TextOrigin::Unique);
+        self.record_client_ops(p);
+        self.drive(p, Some(Input::Command(Command::Send { ticket, to, text, level })))
+    }
+}

@@ -1,0 +1,194 @@
+//! Drives a client in the simulated world: delivers its inputs and performs its outputs.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
+use chatty_core::client::{Ask, Command, Conn, Input, Output};
+use chatty_core::session::{Code, Item, Mode, Request};
+
+use crate::environment::randomness::RandomStream;
+use crate::environment::server_links::remove_cause;
+use crate::injection::effects::Cause;
+use crate::server::addr_of;
+use crate::world::{Action, World};
+
+/// How long a second device waits before checking again for the account, in microseconds.
+const SECOND_DEVICE_RETRY_MICROS: u64 = 50_000;
+
+impl World {
+    /// Gives a client an input or a timeout, and performs its outputs.
+    pub(crate) fn drive(&mut self, p: usize, input: Option<Input>) -> Result<(), String> {
+        if !self.users[p].running {
+            return Ok(());
+        }
+        let now = self.time;
+        match input {
+            Some(input) => self.users[p].front_end.handle(now, input),
+            None => self.users[p].front_end.handle_timeout(now),
+        }
+        self.perform_client_outputs(p)
+    }
+
+    /// Performs the outputs of a client and its front end.
+    pub(super) fn perform_client_outputs(&mut self, p: usize) -> Result<(), String> {
+        let now = self.time;
+        while let Some(output) = self.users[p].front_end.poll_output() {
+            let output = match output {
+                chatty_view::Output::Net(output) => output,
+                chatty_view::Output::Keep(bytes) => {
+                    self.users[p].ui_state.save(bytes);
+                    continue;
+                }
+                // Simulated users look at the screen on their own schedule.
+                chatty_view::Output::Changed | chatty_view::Output::Notify(_) => continue,
+            };
+            match output {
+                Output::Dial(conn, addr) => {
+                    let conn = self.users[p].world_conn(conn);
+                    let server = (0..self.swarm.servers).find(|n| addr_of(*n) == addr);
+                    let delay = self.client_delay(p);
+                    match server {
+                        Some(server) => {
+                            let conn = conn.0;
+                            self.users[p].dials.insert(conn);
+                            let dial = Action::Dial { user: p, conn, server, sent: now };
+                            self.later(delay, dial);
+                        }
+                        None => return Err(format!("person{p} dialled {addr:?}, which is nobody")),
+                    }
+                }
+                Output::Request(conn, request) => {
+                    if let Request::Send(send) = &request {
+                        self.users[p].sends.insert(send.request, send.mid);
+                    }
+                    let conn = self.users[p].world_conn(conn);
+                    if let Some(line) = self.connection_of(p, conn) {
+                        self.send_request(line, request);
+                    }
+                }
+                Output::Hangup(conn) => {
+                    let conn = self.users[p].world_conn(conn);
+                    self.users[p].dials.remove(&conn.0);
+                    if let Some(line) = self.connection_of(p, conn) {
+                        self.client_hung_up(line);
+                    }
+                }
+                Output::Keep(batch, notes) => self.write_journal(p, batch, notes),
+                // A bare client requested no updates, and a view consumes them itself.
+                Output::Tell(_) => {}
+                Output::Emit(event) => {
+                    self.users[p].connection_history.note(now, &event);
+                    let told = self.users[p].on_event(event);
+                    self.record_client_ops(p);
+                    told?;
+                }
+            }
+        }
+        if let Some(at) = self.users[p].front_end.next_deadline() {
+            let at = at.max(now + std::time::Duration::from_micros(1));
+            if self.users[p].timer_at != Some(at) {
+                self.users[p].timer_at = Some(at);
+                self.at(at, Action::Timer { user: p });
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn on_timer(&mut self, p: usize) -> Result<(), String> {
+        if self.users[p].timer_at.is_some_and(|at| at != self.time) || !self.users[p].running {
+            return Ok(()); // another deadline took its place
+        }
+        if !self.users[p].asked {
+            if !self.adopt_account(p) {
+                self.later(SECOND_DEVICE_RETRY_MICROS, Action::Timer { user: p });
+                return Ok(());
+            }
+            self.users[p].asked = true;
+            let rooms: Vec<String> = self.users[p].rooms.iter().cloned().collect();
+            for room in rooms {
+                let ticket = self.users[p].ticket();
+                self.users[p].opens.insert(ticket, room.clone());
+                let mode = if self.randomness.of(RandomStream::Client(p)).one_in(2) {
+                    Mode::Join
+                } else {
+                    Mode::Watch
+                };
+                let ask = Ask::Open { room: room.clone(), last: 0, mode };
+                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))?;
+                if mode == Mode::Join {
+                    self.open_initial_room(p, room)?;
+                }
+            }
+        }
+        self.users[p].timer_at = None;
+        self.drive(p, None)
+    }
+
+    /// Gives a second device the first device's account. Returns whether the client can start.
+    fn adopt_account(&mut self, p: usize) -> bool {
+        let Some(first) = self.users[p].device_of else { return true };
+        let token = self.users[first].client().token().to_vec();
+        if token.is_empty() {
+            return false; // the first has none yet
+        }
+        let seed = self.randomness.of(RandomStream::Client(p)).bits();
+        let person = &mut self.users[p];
+        person.device_of = None;
+        // It keeps the account's existing name.
+        (person.config.token, person.config.nick) = (token, None);
+        person.restart_front_end(seed);
+        true
+    }
+
+    pub(crate) fn connected(&mut self, p: usize, conn: Conn) {
+        // The handshake's answer has a delay like everything else. A separate timer would only add
+        // an action, so the client is notified now.
+        let _ = self.client_delay(p);
+        let Some(conn) = self.users[p].own_conn(conn.0) else { return };
+        let result = self.drive(p, Some(Input::Connected(conn)));
+        debug_assert!(result.is_ok(), "a connection breaks no promise");
+    }
+
+    pub(crate) fn deliver_item(&mut self, p: usize, conn: Conn, item: Item) -> Result<(), String> {
+        let Some(conn) = self.users[p].own_conn(conn.0) else { return Ok(()) };
+        match &item {
+            Item::Refused(refused) if refused.code == Code::Kicked => {
+                self.users[p].on_kicked(refused.request);
+            }
+            Item::Fact(fact) if fact.number == ConversationsUpdate::NUMBER => {
+                self.users[p].ui_state.is_followed = true;
+            }
+            _ => {}
+        }
+        self.drive(p, Some(Input::Item(conn, item)))
+    }
+
+    pub(crate) fn on_disconnected(&mut self, p: usize, conn: u64) -> Result<(), String> {
+        if let Some(line) = self.connection_of(p, Conn(conn))
+            && let Some(line) = self.connections.get_mut(&line)
+        {
+            line.up_at_client = false;
+        }
+        match self.users[p].own_conn(conn) {
+            Some(conn) => self.drive(p, Some(Input::Disconnected(conn, "gone".into()))),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn on_client_hint(&mut self, p: usize, conn: u64) -> Result<(), String> {
+        match self.users[p].own_conn(conn) {
+            Some(conn) => self.drive(p, Some(Input::Hint(conn))),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn cut_client(&mut self, p: usize, cause: Cause) {
+        self.users[p].cut.push(cause);
+    }
+
+    pub(crate) fn uncut_client(&mut self, p: usize, cause: Cause) {
+        remove_cause(&mut self.users[p].cut, cause);
+        if !self.users[p].is_cut() {
+            self.release_connections(p);
+        }
+    }
+}

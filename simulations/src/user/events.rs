@@ -1,0 +1,135 @@
+//! Handles the events that a user's program receives from its client, and checks the guarantees
+//! that apply immediately.
+
+use chatty_core::client::{Answer, ClientEvent, MessageState, Ticket};
+use chatty_core::event::Body;
+use chatty_core::id::RequestId;
+use chatty_core::session::Line;
+
+use super::SimUser;
+use crate::history::ClientOp;
+use crate::recorder;
+
+impl SimUser {
+    /// Handles an event. `Err` describes the violated guarantee.
+    pub(super) fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
+        match event {
+            ClientEvent::Line { line, late } => {
+                self.recorded_ops.extend(recorder::line(&line, late));
+                self.ui_state.record_entry(&line);
+                self.on_line(&line)
+            }
+            ClientEvent::Direct { line, .. } => self.on_line(&line),
+            ClientEvent::Message(state) => self.on_state(&state),
+            ClientEvent::Answered { ticket, answer } => {
+                self.on_answer(ticket, answer);
+                Ok(())
+            }
+            ClientEvent::Failed { ticket, failure } => {
+                if let Some(said) = self.sent.get_mut(&ticket) {
+                    if said.level.is_some() {
+                        return Err(format!("{:?} was acknowledged, then failed", said.text));
+                    }
+                    said.refused = Some(failure.to_string());
+                    if !said.direct {
+                        self.recorded_ops.push(recorder::failed(ticket, &failure));
+                    }
+                }
+                // During faults, there may be no server for longer than a request's timeout.
+                self.opens.remove(&ticket);
+                self.reads.remove(&ticket);
+                Ok(())
+            }
+            ClientEvent::RoomClosed(closed) => {
+                self.kicked += 1;
+                self.opened.remove(&closed.name);
+                self.rooms.remove(&closed.name);
+                self.recorded_ops.push(ClientOp::Closed(closed.room));
+                Ok(())
+            }
+            ClientEvent::Ended(Some(failure)) => {
+                Err(format!("person{} was turned away for good: {failure}", self.n))
+            }
+            ClientEvent::Attached(attached) => {
+                self.ui_state.is_followed = false;
+                self.recorded_ops.push(recorder::attached(&attached));
+                Ok(())
+            }
+            ClientEvent::Lost { .. } => {
+                self.recorded_ops.push(ClientOp::Lost);
+                Ok(())
+            }
+            ClientEvent::Unreachable { .. }
+            | ClientEvent::Held { .. }
+            | ClientEvent::Named { .. }
+            | ClientEvent::Kept(_)
+            | ClientEvent::Unkept(_)
+            | ClientEvent::Notice(_)
+            | ClientEvent::Ended(None) => Ok(()),
+        }
+    }
+
+    fn on_state(&mut self, state: &MessageState) -> Result<(), String> {
+        let account = self.account();
+        let Some(said) = self.sent.get_mut(&state.ticket) else {
+            return Err(format!("person{} heard of a message it never said", self.n));
+        };
+        said.mid = Some(state.mid);
+        said.room = state.room;
+        said.account = account;
+        if said.level.is_some_and(|level| level > state.level) {
+            return Err(format!("person{}: {:?} became less safe", self.n, said.text));
+        }
+        said.level = Some(state.level);
+        if !said.direct {
+            self.recorded_ops.push(recorder::answered(state));
+        }
+        Ok(())
+    }
+
+    /// Records a refusal because the user was kicked. If the message was stored earlier, the
+    /// program is not told.
+    pub(super) fn on_kicked(&mut self, request: RequestId) {
+        let Some(mid) = self.sends.get(&request) else { return };
+        let said = self.sent.values_mut().filter(|said| said.mid == Some(*mid));
+        said.for_each(|said| said.was_kicked = true);
+    }
+
+    fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
+        match answer {
+            Answer::Opened(opened) => {
+                match self.opens.remove(&ticket) {
+                    Some(room) => {
+                        self.opened.insert(room);
+                    }
+                    // The front end made this request.
+                    None => self.ui_state.opened(&opened),
+                }
+                let (room, since) = (opened.room.id, opened.room.since);
+                self.recorded_ops.push(ClientOp::Opened { room, since });
+            }
+            Answer::Page(page) => {
+                if let Some((room, asked)) = self.reads.remove(&ticket) {
+                    self.recorded_ops.push(recorder::page(room, asked, &page));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn on_line(&mut self, line: &Line) -> Result<(), String> {
+        let Some(identity) = line.identity() else { return Ok(()) };
+        let body = line.event.body();
+        if let Some(Body::Direct(direct)) = &body {
+            let ours = self.account().is_some_and(|a| a == direct.to || a == line.event.actor);
+            if !ours {
+                return Err(format!("person{} was shown another's direct message", self.n));
+            }
+        }
+        let room = self.received.entry(line.event.room).or_default();
+        if room.insert(identity, line.key()).is_some() {
+            return Err(format!("person{} was told {body:?} twice", self.n));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,138 @@
+//! The guarantees after convergence: each user's messages are stored exactly once, and what they
+//! received is accurate.
+
+use std::collections::BTreeSet;
+
+use chatty_core::event::{Body, Identity};
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::Level;
+use chatty_core::store::Entry;
+
+use super::{BUSY_ROOM, CrashOutcome, SentMessage, SimUser, TextOrigin};
+use crate::injection::clones::ForkOutcome;
+use crate::world::World;
+
+impl World {
+    /// Describes what a user is still waiting for, if anything.
+    pub(crate) fn users_pending(&self) -> Option<String> {
+        let Some(waiting) = self.users.iter().find(|person| !person.is_settled()) else {
+            return self.users.iter().find_map(|person| self.delivery_mismatch(person));
+        };
+        let (unanswered, unsafe_) = waiting.client().outstanding();
+        Some(format!(
+            "person{} waits: attached to {:?}, {unanswered} unanswered, {unsafe_} not replicated",
+            waiting.n,
+            waiting.client().server()
+        ))
+    }
+
+    /// Checks that every sent message is stored exactly once and matches its answers.
+    pub(crate) fn check_users(&self) -> Result<(), String> {
+        for person in &self.users {
+            for said in person.sent.values().chain(&person.sent_before_crash) {
+                let account = said.account.or(person.account());
+                self.check_message(said, account)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_message(&self, said: &SentMessage, account: Option<AccountId>) -> Result<(), String> {
+        let disk = &self.servers[0].disk;
+        if said.after_crash == CrashOutcome::NotJournaled && said.mid.is_none() {
+            let is_there = |room| disk.timeline(room).iter().any(|e| has_text(e, &said.text));
+            return if said.words == TextOrigin::Unique && disk.rooms().any(is_there) {
+                Err(format!("{:?} left before it was written down", said.text))
+            } else {
+                Ok(())
+            };
+        }
+        if said.after_crash == CrashOutcome::NotJournaled {
+            return Err(format!("{:?} was acknowledged and is not written down", said.text));
+        }
+        if let Some(why) = &said.refused {
+            if said.direct || why.contains("in time") || why.contains("older than") {
+                return Ok(()); // nobody by that name; or it may have happened or not
+            }
+            if why.contains("removed you from") {
+                return Ok(()); // the history tells of the kick
+            }
+            return Err(format!("{:?} was refused: {why}", said.text));
+        }
+        let (Some(mid), Some(room), Some(account)) = (said.mid, said.room, account) else {
+            return match said.after_crash {
+                CrashOutcome::Unknown => Ok(()),
+                _ => Err(format!("{:?} was never answered", said.text)),
+            };
+        };
+        let identity = Identity { room, account, mid };
+        let lines = disk.timeline(room);
+        let times = lines.iter().filter(|e| e.event.identity() == Some(identity)).count();
+        let due = usize::from(mid.unix_ms() > disk.floor_ms(room));
+        // A sender doesn't resend a message reported as replicated. A message that was only stored
+        // isn't accepted again from a kicked user. The history knows whether that disk was lost.
+        let gone = match said.level {
+            Some(Level::Replicated) => {
+                self.forked_messages().get(&(room, mid)) == Some(&ForkOutcome::Wiped)
+            }
+            _ => said.was_kicked,
+        };
+        if times != due && !((said.after_crash == CrashOutcome::Unknown || gone) && times < due) {
+            return Err(format!("{:?} is {times} times in its room", said.text));
+        }
+        Ok(())
+    }
+
+    /// Describes the messages that a room's member missed or wrongly received.
+    fn delivery_mismatch(&self, person: &SimUser) -> Option<String> {
+        let disk = &self.servers[0].disk;
+        // Users are kicked from the busy room, so they may miss messages there.
+        person.opened.iter().filter(|room| *room != BUSY_ROOM).find_map(|room| {
+            let id = RoomId::public(room);
+            let there: BTreeSet<Identity> =
+                disk.timeline(id).iter().filter_map(|e| e.event.identity()).collect();
+            let floor_ms = disk.floor_ms(id);
+            let told: BTreeSet<Identity> = person
+                .received
+                .get(&id)
+                .into_iter()
+                .flat_map(|t| t.keys().copied())
+                .filter(|identity| identity.mid.unix_ms() > floor_ms)
+                .collect();
+            // A restarted client only receives what was sent since. A message that was only stored
+            // on a lost disk is gone if its sender is too.
+            let twins = self.forked_messages();
+            let made = |identity: &Identity| twins.get(&(identity.room, identity.mid)).copied();
+            // A client that heard one run of a cloned machine believes that it has the other's
+            // messages too. And a message that came with opening its room is not delivered again.
+            let is_due = |id: &&Identity| made(id).is_none() && !person.ui_state.read.contains(*id);
+            let missed = there.difference(&told).filter(is_due).count();
+            let missed = if person.crashes == 0 { missed } else { 0 };
+            let is_wrong = |identity: &&Identity| {
+                !self.orphans.contains(&identity.account)
+                    && made(identity) != Some(ForkOutcome::Wiped)
+            };
+            let wrong = told.difference(&there).filter(is_wrong).count();
+            (missed > 0 || wrong > 0).then(|| {
+                format!(
+                    "person{} at {:?} missed {missed} lines of {room} and was told {wrong} that \
+                     are not there",
+                    person.n,
+                    person.client().server()
+                )
+            })
+        })
+    }
+}
+
+fn has_text(entry: &Entry, text: &str) -> bool {
+    text_of(entry).is_some_and(|said| said == text)
+}
+
+pub(super) fn text_of(entry: &Entry) -> Option<String> {
+    match entry.event.body()? {
+        Body::Msg(message) => Some(message.text),
+        Body::Direct(message) => Some(message.text),
+        _ => None,
+    }
+}

@@ -1,0 +1,301 @@
+//! Checks what the front ends show, both whenever a user looks and after convergence.
+//!
+//! Other checks establish that all members of a room receive the same messages and that those are
+//! on the disks (see `delivery_mismatch` and the history). What remains is that each front end
+//! shows what its client received. Together, these mean that everyone with a room open sees the
+//! same recent messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_core::chat::features::{LegacyRequest as _, Open};
+use chatty_core::client;
+use chatty_core::event::Identity;
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::session::Request;
+use chatty_core::store::register::{Register, RegisterKey};
+use chatty_core::time::Key;
+use chatty_view::{
+    Action, ActiveConversation, ConversationId, DeliveryState, EntryId, EntryKind, Input, Output,
+    TimelineEntry, View, Viewport, Visibility,
+};
+
+use super::SimUser;
+use super::guarantees::text_of;
+use super::ui_actions::NO_ENTRIES;
+use crate::world::World;
+
+/// The viewport of a quick look.
+const GLANCE: Viewport = Viewport::new(8, None);
+/// The viewport for the final comparison.
+const LAST: Viewport = Viewport::new(50, None);
+
+/// The entries of a snapshot that have a position on the servers.
+#[derive(Default)]
+struct VisibleEntries {
+    first: Option<Key>,
+    messages: BTreeSet<Identity>,
+}
+
+impl SimUser {
+    /// Whether a message of this user was refused, initially or when it was resent.
+    fn was_refused(&self, text: &str) -> bool {
+        let is_refused = |said: &super::SentMessage| said.refused.is_some() || said.was_kicked;
+        self.sent
+            .values()
+            .chain(&self.sent_before_crash)
+            .any(|said| said.text == text && is_refused(said))
+    }
+}
+
+/// Whether an output is a request to open a room.
+fn opens_a_room(output: &Output) -> bool {
+    match output {
+        Output::Net(client::Output::Request(_, Request::Open(_))) => true,
+        Output::Net(client::Output::Request(_, Request::Feature(asked))) => {
+            asked.number == Open::NUMBER
+        }
+        _ => false,
+    }
+}
+
+/// Each conversation's name, unread count and mention count.
+type UnreadCounts = BTreeMap<ConversationId, (String, (u8, u8))>;
+
+impl World {
+    /// Checks a user's active conversation and returns its last entry.
+    pub(super) fn check_glance(&self, p: usize) -> Result<Option<EntryId>, String> {
+        let Some(view) = self.users[p].front_end.view() else { return Ok(None) };
+        let Some(front) = view.snapshot(&GLANCE).active else { return Ok(None) };
+        self.check_conversation(p, view, &front)?;
+        Ok(front.entries.last().map(|line| line.id))
+    }
+
+    /// Checks that the entries are in key order, appear once, and were sent to this room, and that
+    /// the composer holds this conversation's draft and no other.
+    fn check_conversation(
+        &self,
+        p: usize,
+        view: &View,
+        front: &ActiveConversation,
+    ) -> Result<VisibleEntries, String> {
+        let (person, room) = (&self.users[p], self.room_of(p, front.id));
+        let wrong = |line: &TimelineEntry, what: &str| {
+            Err(format!("person{p} sees {:?} {what} {}", line.plain_text(), front.name))
+        };
+        let (mut sight, mut last) = (VisibleEntries::default(), None);
+        for line in &front.entries {
+            let Some((key, mid)) = view.place(line.id) else { continue };
+            if last.replace(key).is_some_and(|last| last >= key) {
+                return wrong(line, "below a line that comes after it in");
+            }
+            sight.first.get_or_insert(key);
+            let (Some(who), Some(mid)) = (&line.author, mid) else { continue };
+            let identity = Identity { room, account: who.account, mid };
+            if !sight.messages.insert(identity) {
+                return wrong(line, "twice in");
+            }
+            let was_there = self.servers.iter().any(|server| server.ever_had(&identity));
+            if !was_there && !self.is_expired(room, mid) {
+                return wrong(line, "that was never said in");
+            }
+        }
+        let typed = person.ui_state.drafts.get(&front.id).map_or("", String::as_str);
+        if front.draft != typed && !front.is_draft_pending {
+            return Err(format!(
+                "person{p} finds {:?} in the box of {}, and left {typed:?} there",
+                front.draft, front.name
+            ));
+        }
+        Ok(sight)
+    }
+
+    /// Whether a message is below a retention cutoff that its room has or once had.
+    fn is_expired(&self, room: RoomId, mid: Mid) -> bool {
+        self.servers.iter().any(|server| mid.unix_ms() <= server.highest_cutoff_ms(room))
+    }
+
+    /// Checks every conversation of every user after convergence.
+    pub(crate) fn check_snapshots(&self) -> Result<(), String> {
+        for (p, person) in self.users.iter().enumerate() {
+            let Some(view) = person.front_end.view().filter(|_| person.running) else { continue };
+            let mut view = view.clone();
+            let list = view.snapshot(&NO_ENTRIES).conversations;
+            let is_listed = |conv: &ConversationId| list.iter().any(|entry| entry.id == *conv);
+            if let Some((_, draft)) =
+                person.ui_state.drafts.iter().find(|(conv, _)| !is_listed(conv))
+            {
+                return Err(format!("person{p} typed {draft:?} where there is nothing any more"));
+            }
+            for entry in &list {
+                view.handle(self.time, Input::Action(Action::Open(entry.id)));
+                let outputs = std::iter::from_fn(|| view.poll_output());
+                let is_opened_now = outputs.filter(opens_a_room).count() > 0;
+                let Some(front) = view.snapshot(&LAST).active else { continue };
+                let sight = self.check_conversation(p, &view, &front)?;
+                // A user who was kicked and has rejoined finds the room in their list. Its messages
+                // load when they open it.
+                if !is_opened_now {
+                    self.check_received_are_shown(p, &front, &sight)?;
+                    self.check_topic(p, &view, &front)?;
+                }
+                self.check_delivery_states(p, &view, &front)?;
+            }
+        }
+        self.check_drafts_unsent()
+    }
+
+    /// Checks that a room shows everything received since it was opened, back to the first visible
+    /// entry.
+    fn check_received_are_shown(
+        &self,
+        p: usize,
+        front: &ActiveConversation,
+        sight: &VisibleEntries,
+    ) -> Result<(), String> {
+        let ConversationId::Room(room) = front.id else { return Ok(()) };
+        let told = self.users[p].ui_state.received.get(&room).into_iter().flatten();
+        let is_due = |key: &Key| sight.first.is_none_or(|first| first < *key);
+        // A message that was accepted twice may since have moved to an earlier key, above the first
+        // entry.
+        let has_moved_out = |message: &Identity| {
+            let keys = self.servers.iter().filter_map(|server| server.disk.keys.get(message));
+            keys.flatten().any(|key| sight.first.is_some_and(|first| *key < first))
+        };
+        let is_missing = |(message, key): &(&Identity, &Key)| {
+            is_due(key) && !sight.messages.contains(*message) && !has_moved_out(message)
+        };
+        let missing = told.filter(is_missing);
+        match missing.count() {
+            0 => Ok(()),
+            missing => Err(format!(
+                "person{p} was told {missing} lines of {} that it does not see there",
+                front.name
+            )),
+        }
+    }
+
+    /// Checks that a user who sees the entry that set the current topic also sees that topic in the
+    /// header.
+    fn check_topic(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<(), String> {
+        // A user who is out of a room gets no updates about it.
+        let (ConversationId::Room(room), None) = (front.id, &front.read_only_reason) else {
+            return Ok(());
+        };
+        let disk = &self.servers[0].disk;
+        let register = disk.registers().get(&RegisterKey::Topic(room));
+        let Some(Register::Topic { key: set_at, text }) = register else { return Ok(()) };
+        let set_at = *set_at;
+        let happened = front.entries.iter().filter(|line| line.kind == EntryKind::Event);
+        let happened: BTreeSet<Key> =
+            happened.filter_map(|line| Some(view.place(line.id)?.0)).collect();
+        // A topic that was only on a lost disk is not set on any server.
+        let is_there = |key: &Key| {
+            let event = key.event();
+            let entries = disk.logs().get(&event.log).map_or(&[][..], Vec::as_slice);
+            entries.iter().any(|entry| entry.event.seq == event.seq && entry.event.hlc == key.hlc)
+        };
+        let is_told = happened.contains(&set_at) && happened.range(set_at..).all(is_there);
+        if is_told && front.topic != *text {
+            return Err(format!(
+                "person{p} sees the topic {:?} in {}, and was told that it is {text:?}",
+                front.topic, front.name
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks that nothing is pending: posted messages are replicated, and all others are marked as
+    /// failed.
+    fn check_delivery_states(
+        &self,
+        p: usize,
+        view: &View,
+        front: &ActiveConversation,
+    ) -> Result<(), String> {
+        let (person, room) = (&self.users[p], self.room_of(p, front.id));
+        for line in front.entries.iter().filter(|line| line.delivery != DeliveryState::Replicated) {
+            let text = line.plain_text();
+            let was_refused = person.was_refused(&text);
+            let is_right = match (&line.delivery, view.place(line.id)) {
+                (DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_), _) => was_refused,
+                // It was stored and then refused, or it has expired. Either way its state is no
+                // longer updated.
+                (_, Some((_, mid))) => {
+                    was_refused || mid.is_some_and(|mid| self.is_expired(room, mid))
+                }
+                (_, None) => false,
+            };
+            if !is_right {
+                return Err(format!(
+                    "person{p} sees {text:?} in {} as {:?} when all that was said is settled",
+                    front.name, line.delivery
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that no unsent draft is on a disk.
+    fn check_drafts_unsent(&self) -> Result<(), String> {
+        let mut unsaid: BTreeMap<&str, usize> = BTreeMap::new();
+        for (p, person) in self.users.iter().enumerate() {
+            unsaid.extend(person.ui_state.unsent.iter().map(|text| (text.as_str(), p)));
+        }
+        if unsaid.is_empty() {
+            return Ok(());
+        }
+        let disk = &self.servers[0].disk;
+        for entry in disk.rooms().flat_map(|room| disk.timeline(room)) {
+            if let Some(text) = text_of(&entry)
+                && let Some(p) = unsaid.get(text.as_str())
+            {
+                return Err(format!("{text:?} is there, and person{p} typed it and never said it"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Describes two devices of one account that disagree on unread counts. If no server tracks
+    /// them, each device counts only what it received itself.
+    pub(crate) fn unread_counts_differ(&self) -> Option<String> {
+        let pairs = (0..self.users.len()).flat_map(|q| (0..q).map(move |p| (p, q)));
+        for (p, q) in pairs {
+            let account = self.users[p].account();
+            if account.is_none() || account != self.users[q].account() {
+                continue;
+            }
+            let (Some(here), Some(there)) = (self.unread_counts(p), self.unread_counts(q)) else {
+                continue;
+            };
+            for (conv, (name, new)) in &here {
+                if let Some((_, other)) = there.get(conv).filter(|(_, other)| other != new) {
+                    return Some(format!(
+                        "person{p} and person{q} are one account, and have {new:?} and {other:?} \
+                         lines and calls to see in {name}"
+                    ));
+                }
+            }
+        }
+        None
+    }
+
+    /// The unread and mention counts of each conversation, if the user's server tracks them.
+    fn unread_counts(&self, p: usize) -> Option<UnreadCounts> {
+        let person = &self.users[p];
+        let mut view = person.front_end.view().filter(|_| person.ui_state.is_followed)?.clone();
+        // A visible conversation has no unread messages.
+        view.handle(self.time, Input::Visibility(Visibility::Hidden));
+        let list = view.snapshot(&NO_ENTRIES).conversations.into_iter();
+        Some(list.map(|entry| (entry.id, (entry.name, (entry.unread, entry.mentions)))).collect())
+    }
+
+    /// The room that stores one of a user's conversations.
+    fn room_of(&self, p: usize, conv: ConversationId) -> RoomId {
+        match conv {
+            ConversationId::Room(room) => room,
+            ConversationId::Person(other) => {
+                RoomId::direct(self.users[p].account().unwrap_or_default(), other)
+            }
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Listing and revoking invitations, the addresses in links, and the chat's name, on real servers.
+
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+
+use chatty_tests::{Release, TestCluster, TestUser};
+use serde_json::{Value, json};
+
+/// Runs `chatty-server owner`. Returns its standard output and standard error.
+#[track_caller]
+fn owner_command(cluster: &TestCluster) -> (String, String) {
+    let dir = cluster.dir();
+    let done =
+        cluster.run_server_command(&["owner", "--dir", dir.to_str().expect("a readable path")]);
+    assert!(done.status.success(), "{done:?}");
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+    (text(&done.stdout), text(&done.stderr))
+}
+
+#[track_caller]
+fn owner(cluster: &TestCluster) -> TestUser {
+    let ann = cluster.person("ann");
+    ann.ok(&["own", &owner_command(cluster).0]);
+    ann
+}
+
+fn link(created: &Value) -> &str {
+    created["links"][0].as_str().expect("a link")
+}
+
+fn secret(link: &str) -> &str {
+    link.rsplit_once('/').expect("a link").1
+}
+
+/// Fetches the link preview that s1 serves to the web app.
+#[track_caller]
+fn preview(cluster: &TestCluster, link: &str) -> Value {
+    let address = cluster.web_address("s1");
+    let (host, secret) = (address.trim_start_matches("http://"), secret(link));
+    let mut server = TcpStream::connect(host).expect("the server listens");
+    let headers = format!("Host: {host}\r\nAuthorization: Bearer {secret}\r\nConnection: close");
+    write!(server, "GET /invitation.json HTTP/1.1\r\n{headers}\r\n\r\n").expect("it reads");
+    let mut response = String::new();
+    server.read_to_string(&mut response).expect("text");
+    let (_, body) = response.split_once("\r\n\r\n").expect("a body");
+    serde_json::from_str(body).unwrap_or_else(|error| panic!("{error}: {response}"))
+}
+
+#[test]
+fn invitations_are_listed_and_revoked_on_every_server() {
+    let cluster = TestCluster::up(3);
+    let ann = owner(&cluster).on("s1");
+    assert_eq!(ann.ok(&["chat-name"]), [json!({"type": "chat-name", "name": null})]);
+    assert_eq!(ann.ok(&["chat-name", "The Ship"])[0]["name"], "The Ship");
+    let [last, pasted, by_id] = [(); 3].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));
+    let valid = json!({
+        "status": "valid", "chat": "The Ship", "creator": "ann", "room": null, "admits_newcomers": true
+    });
+    assert_eq!(preview(&cluster, link(&by_id)), valid);
+    cluster.person("bob").on("s1").ok(&["accept", link(&by_id)]);
+    let listed = ann.ok(&["invitations"]);
+    assert_eq!(listed.len(), 3, "{listed:?}");
+    let newest = ["id", "creator", "people", "used"].map(|key| listed[0][key].clone());
+    assert_eq!(newest, [by_id["id"].clone(), json!("ann"), json!(4), json!(1)]);
+
+    let id = by_id["id"].as_str().expect("an ID");
+    let revoked = ann.ok(&["invitations", "--revoke", id]);
+    assert_eq!(revoked, [json!({"type": "revoked", "id": id, "all": false})]);
+    assert_eq!(preview(&cluster, link(&by_id)), json!({"status": "revoked"}));
+    let done =
+        ann.run_with_input(&["invitations", "--revoke"], format!("{}\n", link(&pasted)).as_bytes());
+    assert!(done.status.success(), "{done:?}");
+    assert_eq!(ann.ok(&["invitations"])[0]["id"], last["id"]);
+    ann.ok(&["invitations", "--revoke-all"]);
+    assert_eq!(ann.ok(&["invitations"]), [] as [Value; 0]);
+
+    cluster.wait_converged();
+    for (server, created) in cluster.names().iter().zip([last, pasted, by_id]) {
+        let why = cluster.person("eve").on(server).refused(&["accept", link(&created)]);
+        assert!(why.contains("this invitation was revoked"), "{server}: {why}");
+    }
+}
+
+#[test]
+fn browser_link_address_is_same_on_every_server() {
+    let cluster = TestCluster::down(2);
+    let printed = String::from_utf8_lossy(&cluster.init().stderr).into_owned();
+    let address = cluster.web_address("s1");
+    assert!(printed.contains(&format!("\n  {address}/#own/")), "{printed}");
+    cluster.start_all();
+    let ann = owner(&cluster);
+    cluster.wait_converged();
+    let created = ann.on("s2").ok(&["invite"]).remove(0);
+    assert_eq!(created["links"][1], format!("{address}/#join/{}", secret(link(&created))));
+
+    cluster.ok(&["stop", "s1"]);
+    let (for_programs, notes) = owner_command(&cluster);
+    assert!(notes.contains(&format!("{address}/#own/{}", secret(&for_programs))), "{notes}");
+}
+
+#[test]
+fn links_from_last_release_are_revoked_after_full_upgrade() {
+    let cluster = TestCluster::down(2);
+    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let _servers = cluster.start_all_of(&released);
+    let ann = owner(&cluster).on("s1");
+    let [pasted, other] = [(); 2].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));
+    let upgrade = |server: &str| {
+        cluster.ok(&["stop", server]);
+        cluster.ok(&["start", server]);
+        cluster.wait_linked();
+    };
+    let revoke = ["invitations", "--revoke", link(&pasted)];
+    upgrade("s1");
+    let why = ann.refused(&revoke);
+    assert!(why.contains("s2 runs an older version of chatty-server; upgrade it"), "{why}");
+
+    upgrade("s2");
+    ann.ok(&revoke);
+    assert_eq!(preview(&cluster, link(&pasted))["status"], "revoked");
+    assert_eq!(preview(&cluster, link(&other))["status"], "valid");
+    ann.ok(&["invitations", "--revoke-all"]);
+    let why = cluster.person("eve").on("s1").refused(&["accept", link(&other)]);
+    assert!(why.contains("this invitation was revoked"), "{why}");
+}

@@ -1,0 +1,14 @@
+//! Chat features on real servers: rooms, accounts, moderation and retention.
+
+mod accounts;
+mod conversations;
+mod invitations;
+mod ownership;
+mod password_reset;
+mod pins;
+mod private_rooms;
+mod read_markers;
+mod removals;
+mod retention;
+mod room_access;
+mod room_names;

@@ -1,0 +1,246 @@
+//! Cluster ownership, admission and suspension, using pasted links as users do.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Output;
+use std::time::{Duration, Instant};
+
+use chatty_tests::{ReleaseFixture, Terminal, TestCluster, TestUser, files_below, text};
+use serde_json::{Value, json};
+
+const ROOM: &str = "lobby";
+
+/// Creates a new owner link.
+#[track_caller]
+fn owner_link(cluster: &TestCluster) -> String {
+    let dir = cluster.dir();
+    let done =
+        cluster.run_server_command(&["owner", "--dir", dir.to_str().expect("a readable path")]);
+    assert!(done.status.success(), "{done:?}");
+    String::from_utf8_lossy(&done.stdout).trim().to_owned()
+}
+
+/// Runs a command that reads a link or passwords from standard input.
+#[track_caller]
+fn paste(person: &TestUser, command: &str, link: &str) -> Output {
+    person.run_with_input(&command.split(' ').collect::<Vec<_>>(), format!("{link}\n").as_bytes())
+}
+
+/// Creates an invitation as `person` and returns its link.
+#[track_caller]
+fn invitation(person: &TestUser, arguments: &[&str]) -> String {
+    let made = person.ok(&[&["invite"], arguments].concat());
+    made[0]["links"][0].as_str().expect("a link").to_owned()
+}
+
+#[test]
+fn owner_link_works_once_and_second_user_is_told_the_owner() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let link = owner_link(&cluster);
+    let done = paste(&ann.on("s1"), "own", &link);
+    assert!(done.status.success(), "{done:?}");
+
+    let why = bob.on("s2").refused(&["own", &link]);
+    assert!(why.contains("ann opened a link first and owns this cluster"), "{why}");
+    let why = bob.refused(&["people"]);
+    assert!(why.contains("only the owner of this cluster can do that"), "{why}");
+    let people = ann.ok(&["people"]);
+    let owners: Vec<&Value> = people.iter().filter(|one| one["office"] == "owner").collect();
+    assert!(matches!(owners[..], [owner] if owner["nick"] == "ann"), "{people:?}");
+
+    let (_, secret) = link.rsplit_once('/').expect("a link");
+    for name in cluster.names() {
+        assert!(!cluster.log_of(&name).contains(secret), "{name} logs the secret");
+    }
+}
+
+#[test]
+fn init_prints_working_owner_link() {
+    let cluster = TestCluster::down(1);
+    let made = cluster.init();
+    let told = String::from_utf8_lossy(&made.stderr);
+    let link = told.lines().find(|line| line.contains("/own/"));
+    let link = link.unwrap_or_else(|| panic!("no link: {made:?}"));
+    cluster.start_all();
+    let done = paste(&cluster.person("ann"), "own", link.trim());
+    assert!(done.status.success(), "{done:?}");
+}
+
+#[test]
+fn invitation_admits_up_to_its_use_limit() {
+    let cluster = TestCluster::up(3);
+    let on_s1 = |nick: &str| cluster.person(nick).on("s1");
+    let ann = on_s1("ann");
+    ann.ok(&["join", ROOM]);
+    let link = invitation(&ann, &[ROOM, "--people", "2"]);
+    for nick in ["bob", "cid"] {
+        let told = on_s1(nick).ok(&["accept", &link]);
+        let accepted = told.last().expect("an answer");
+        assert_eq!((&accepted["type"], &accepted["room"]), (&"accepted".into(), &ROOM.into()));
+    }
+    let why = on_s1("dan").refused(&["accept", &link]);
+    assert!(why.contains("this invitation has been used up"), "{why}");
+    let members = ann.ok(&["who", ROOM]);
+    assert_eq!(members.iter().filter(|one| one["member"] == true).count(), 3, "{members:?}");
+}
+
+#[test]
+fn suspension_reaches_other_server_within_a_second() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
+    ann.ok(&["own", &owner_link(&cluster)]);
+    let mut tail = bob.on("s2").tail(ROOM);
+    bob.say(ROOM, "buy my tea");
+    cluster.wait_converged();
+
+    ann.ok(&["suspend", "bob", "spam"]);
+    let suspended = Instant::now();
+    assert!(!tail.wait_end().success());
+    let took = suspended.elapsed();
+    assert!(took < Duration::from_secs(1), "he was there for {took:?}");
+    assert!(tail.stderr().contains("your account is suspended: spam"), "{}", tail.stderr());
+    cluster.wait_converged();
+    let why = bob.on("s3").refused(&["send", ROOM, "buy more"]);
+    assert!(why.contains("your account is suspended: spam"), "{why}");
+
+    ann.ok(&["suspend", "bob", "--end"]);
+    bob.on("s1").say(ROOM, "sorry");
+    let history = cluster.converged_history(ROOM);
+    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["buy my tea", "sorry"]);
+}
+
+/// Returns the files under `folder` that contain any of `secrets`.
+fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
+    let mut files = files_below(folder);
+    files.retain(|file| {
+        // Files may be created and deleted concurrently.
+        let bytes = fs::read(file).unwrap_or_default();
+        let text = String::from_utf8_lossy(&bytes);
+        secrets.iter().any(|secret| text.contains(*secret))
+    });
+    files
+}
+
+#[test]
+fn passwords_and_links_are_never_written_to_disk() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let own = owner_link(&cluster);
+    assert!(paste(&ann, "own", &own).status.success());
+    let join = invitation(&ann, &[]);
+    assert!(paste(&bob, "accept", &join).status.success());
+    assert!(paste(&ann, "register", "correct horse").status.success());
+    assert!(!paste(&bob, "login ann", "wrong horse").status.success());
+    assert!(paste(&ann, "password", "correct horse\nbattery staple").status.success());
+    let secret = |link: &str| link.rsplit_once('/').expect("a link").1.to_owned();
+    let (own, join) = (secret(&own), secret(&join));
+    let secrets = [own.as_str(), &join, "correct horse", "wrong horse", "battery staple"];
+    assert_eq!(files_with(cluster.folder(), &secrets), [] as [PathBuf; 0]);
+    assert_ne!(files_with(cluster.folder(), &["$argon2id$"]), [] as [PathBuf; 0], "but its hash");
+}
+
+#[test]
+fn owner_can_appoint_moderator_and_release_abandoned_nick() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    ann.ok(&["own", &owner_link(&cluster)]);
+    for person in [&bob, &cid] {
+        person.ok(&["join", ROOM]);
+    }
+    let why = ann.refused(&["appoint", ROOM, "cid"]);
+    assert!(why.contains("lobby still has a moderator"), "{why}");
+    bob.ok(&["leave", ROOM]);
+    let rooms = ann.ok(&["people", "--rooms"]);
+    assert_eq!(rooms, [json!({"room": ROOM, "members": 1, "ops": 0})]);
+    assert_eq!(ann.ok(&["appoint", ROOM, "cid"])[0]["rank"], "op");
+    cid.ok(&["keep", ROOM, "--forever"]);
+    assert_eq!(ann.ok(&["free", "bob"]), [json!({"type": "freed", "nick": "bob"})]);
+    let other = cluster.folder().join("other.id");
+    let other = other.to_str().expect("a readable path");
+    assert_eq!(bob.ok(&["nick", "bob", "--identity", other])[0]["nick"], "bob", "another one");
+}
+
+#[test]
+fn owner_can_delete_empty_private_room() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    ann.ok(&["own", &owner_link(&cluster)]);
+    cid.ok(&["join", ROOM]);
+    bob.ok(&["group", "cid", "--name", "den"]);
+    let why = ann.refused(&["delete", "den"]);
+    assert!(why.contains("den still has members; you can delete it once they"), "{why}");
+    for person in [&bob, &cid] {
+        person.ok(&["leave", "den"]);
+    }
+    assert_eq!(ann.ok(&["delete", "den"]), [json!({"type": "deleted", "room": "den"})]);
+    assert_eq!(ann.ok(&["people", "--rooms"]).len(), 1, "the lobby is left");
+}
+
+#[test]
+fn owner_can_administer_cluster_in_tui() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    ann.ok(&["own", &owner_link(&cluster)]);
+    cid.ok(&["join", ROOM]);
+    bob.ok(&["group", "cid", "--name", "den"]);
+    let face = Terminal::start(&ann);
+    face.wait_for_text("Message lobby");
+    for (typed, told) in [
+        ("/people rooms", "den, 2 members"),
+        ("/appoint bob as inviter", "bob can now invite people"),
+        ("/link cluster 2", "Share one of these invitation links"),
+        ("/appoint bob as owner", "This transfers ownership of the cluster to bob"),
+        ("", "bob now owns the cluster."),
+    ] {
+        face.send(typed);
+        face.wait_for_text(told);
+    }
+    assert_eq!(bob.ok(&["people"]).len(), 3);
+}
+
+#[test]
+fn first_release_guests_keep_nicks_until_owner_releases_them() {
+    let cluster = TestCluster::from_fixture(ReleaseFixture::Release);
+    cluster.start_all();
+    let (ann, dir) = (cluster.person("ann"), cluster.folder().to_owned());
+    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["free", "bob"]);
+    cluster.wait_converged();
+    let newcomer = |nick: &str| {
+        let file = dir.join(format!("{nick}.new"));
+        let file = file.to_str().expect("a readable path");
+        cluster.person(nick).run(&["nick", nick, "--identity", file])
+    };
+    let (bob, karl) = (newcomer("bob"), newcomer("karl"));
+    assert_eq!(bob.objects[0]["nick"], "bob");
+    assert!(karl.errors.contains("\"karl\" is taken"), "{karl:?}");
+}
+
+#[test]
+fn invite_only_cluster_admits_owner_and_invitees_by_link() {
+    let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let why = bob.refused(&["join", ROOM]);
+    assert!(why.contains("guests are not allowed here"), "{why}");
+    ann.ok(&["own", &owner_link(&cluster)]);
+    let link = invitation(&ann, &[]);
+    assert!(paste(&bob, "accept", &link).status.success());
+    bob.say(ROOM, "thank you");
+    let why = cluster.person("cid").refused(&["accept", &link]);
+    assert!(why.contains("this invitation has been used up"), "{why}");
+}
+
+#[test]
+fn unadmitted_user_is_told_outbox_will_send_later() {
+    let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let file = cluster.folder().join("bob.outbox").display().to_string();
+    let why = bob.refused(&["send", ROOM, "hello", "--state", &file]);
+    assert!(why.contains("guests are not allowed here") && why.contains("do not repeat"), "{why}");
+
+    ann.ok(&["own", &owner_link(&cluster)]);
+    assert!(paste(&bob, "accept", &invitation(&ann, &[])).status.success());
+    bob.ok(&["send", ROOM, "--stdin", "--state", &file]);
+    assert_eq!(bob.history(ROOM), ["hello"]);
+}

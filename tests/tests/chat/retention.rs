@@ -1,0 +1,151 @@
+//! Expired messages are gone on every server and do not come back.
+
+use std::fs;
+
+use chatty_tests::{LONG, TestCluster, eventually, text};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+const ROOM: &str = "lobby";
+const REPEATED: &str = "said once, and again when it is gone";
+
+#[test]
+fn expired_messages_are_deleted_everywhere_and_never_return() {
+    let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
+    let ann = cluster.person("ann").on("s1");
+    ann.ok(&["join", ROOM]);
+    let mut flow = ann.flow(ROOM);
+    // Messages from the same millisecond expire together, so send in batches of ten.
+    for nth in 0..100 {
+        flow.send_line(&format!("message {nth}"));
+        if nth % 10 == 9 {
+            flow.replicated(nth + 1);
+        }
+    }
+    // A message stays in the sender's outbox while only one disk has it. A copy of that file will
+    // resend it.
+    let outbox = cluster.folder().join("ann.outbox");
+    let state = ["--state", outbox.to_str().expect("a readable path")];
+    let mut sender = ann.flow_with(ROOM, &state);
+    for other in ["s2", "s3"] {
+        cluster.signal(other, Signal::SIGSTOP);
+    }
+    let line = sender.send_line(REPEATED);
+    sender.acknowledged(line);
+    let copy = fs::read(&outbox).expect("the outbox");
+    for other in ["s2", "s3"] {
+        cluster.signal(other, Signal::SIGCONT);
+    }
+    sender.replicated(line);
+    assert!(sender.finish().success(), "{}", sender.stderr());
+    cluster.wait_converged();
+    for nth in 0..100 {
+        flow.send_line(&format!("message {}", 100 + nth));
+        if nth % 10 == 9 {
+            flow.replicated(101 + nth);
+        }
+    }
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    cluster.wait_converged();
+    assert_eq!(cluster.history("s3", ROOM).len(), 201);
+    cluster.ok(&["stop", "s3"]);
+
+    // Only moderators can change retention.
+    let refused = cluster.person("bob").on("s2").refused(&["keep", ROOM, "--messages", "1"]);
+    assert!(refused.contains("only moderators"), "{refused}");
+    let refused = ann.refused(&["keep", ROOM, "--messages", "18446744073709551615"]);
+    assert!(refused.contains("a room keeps at most"), "{refused}");
+    ann.ok(&["keep", ROOM, "--messages", "20"]);
+
+    eventually("the newest are left on both servers, and they agree", LONG, || {
+        let mut status = cluster.status();
+        status.retain(|server| server["server"] != "s3");
+        let count = |server: &Value| {
+            let rooms = server["rooms"].as_array().cloned().unwrap_or_default();
+            let room = rooms.into_iter().find(|room| room["room"] == ROOM);
+            room.map_or(0, |room| room["messages"].as_u64().unwrap_or(0))
+        };
+        let few = status.iter().all(|server| (20..=30).contains(&count(server)));
+        let same = status.windows(2).all(|two| two[0]["rooms"] == two[1]["rooms"]);
+        (few && same).then_some(()).ok_or_else(|| format!("{status:?}"))
+    });
+    // The server that was down converges without restoring expired messages.
+    cluster.ok(&["start", "s3"]);
+    let kept = cluster.converged_history(ROOM);
+    assert_eq!(kept.last().map(text), Some("message 199"));
+    assert_eq!(text(&kept[0]), format!("message {}", 200 - kept.len()), "the newest, all of them");
+
+    // Resending doesn't restore the message on any server.
+    for server in cluster.names() {
+        fs::write(&outbox, &copy).expect("the folder is ours");
+        let ran = cluster
+            .person("ann")
+            .on(&server)
+            .run(&[&["send", ROOM, "--stdin"][..], &state].concat());
+        assert!(!ran.status.success(), "{ran:?}");
+        let told: Vec<&Value> = ran.objects.iter().filter(|o| o["type"] == "refused").collect();
+        assert_eq!(told.len(), 1, "{ran:?}");
+        assert_eq!(text(told[0]), REPEATED);
+        assert!(
+            told[0]["reason"].to_string().contains("older than this room's retention limit"),
+            "{ran:?}"
+        );
+    }
+    assert_eq!(cluster.converged_history(ROOM), kept);
+
+    // The result is the same for an empty server, and after killing all servers.
+    cluster.ok(&["wipe", "s3"]);
+    assert_eq!(cluster.converged_history(ROOM), kept);
+    cluster.ok(&["kill", "s1", "s2", "s3"]);
+    cluster.start_all();
+    assert_eq!(cluster.converged_history(ROOM), kept);
+    cluster.person("ann").ok(&["verify"]);
+
+    ann.ok(&["keep", ROOM, "--forever"]);
+    cluster.wait_converged();
+    let mut flow = ann.flow(ROOM);
+    for nth in 0..60 {
+        flow.send_line(&format!("later {nth}"));
+    }
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert_eq!(cluster.converged_history(ROOM).len(), kept.len() + 60, "everything is kept again");
+}
+
+#[test]
+fn servers_with_different_retention_link_and_warn_once() {
+    let cluster = TestCluster::up(2);
+    cluster.ok(&["down"]);
+    let config = cluster.server("s2").config();
+    let right = fs::read_to_string(&config).expect("init wrote it");
+    let other = right.replace("# days = 0", "days = 30").replace("# messages = 0", "messages = 7");
+    fs::write(&config, other).expect("ours");
+    cluster.start_all();
+
+    let (usual, wrong) = ("(days = 0, messages = 0)", "(days = 30, messages = 7)");
+    let told = |by: &str, of: &str, (there, here): (&str, &str)| {
+        let words = format!(
+            "{of} has a different [retention] in its server.toml {there} than this server {here}: rooms \
+             without their own policy follow whichever server sets their retention limit"
+        );
+        let log = cluster.log_of(by);
+        log.lines().filter(|line| line.contains("WARN") && line.contains(&words)).count()
+    };
+    let in_s1 = || told("s1", "s2", (wrong, usual));
+    let in_s2 = || told("s2", "s1", (usual, wrong));
+    assert_eq!((in_s1(), in_s2()), (1, 1), "and they are linked");
+
+    // The restarted server warns again. Its peer doesn't, because nothing changed.
+    cluster.ok(&["stop", "s2"]);
+    cluster.ok(&["start", "s2"]);
+    cluster.wait_linked();
+    assert_eq!((in_s1(), in_s2()), (1, 2));
+    // After the settings have matched, a new mismatch is logged again.
+    for text in [&right, &right.replace("# days = 0", "days = 30")] {
+        cluster.ok(&["stop", "s2"]);
+        fs::write(&config, text).expect("ours");
+        cluster.ok(&["start", "s2"]);
+        cluster.wait_linked();
+    }
+    assert_eq!(told("s1", "s2", ("(days = 30, messages = 0)", usual)), 1);
+    assert_eq!((in_s1(), in_s2()), (1, 2));
+}

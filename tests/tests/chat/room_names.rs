@@ -1,0 +1,182 @@
+//! Room names: spelling variants, renaming, unnamed rooms and typos.
+
+use chatty_tests::{LONG, Terminal, TestCluster, TestUser, eventually, released_programs, texts};
+
+/// Joins a room as soon as its name is free.
+#[track_caller]
+fn joins(person: &TestUser, room: &str) {
+    eventually(&format!("{room} can be joined"), LONG, || {
+        let ran = person.run(&["join", room]);
+        if ran.status.success() { Ok(()) } else { Err(ran.errors) }
+    });
+}
+
+#[test]
+fn nfc_and_nfd_names_are_same_room_and_nick() {
+    let cluster = TestCluster::up(3);
+    let (mac, linux) = ("cafe\u{301}", "caf\u{e9}");
+    cluster.person("ann").on("s1").say(mac, "from a Mac");
+    cluster.wait_converged();
+    cluster.person("bob").on("s2").say(linux, "from Linux");
+    cluster.wait_converged();
+    for name in [mac, linux, "CAFÉ"] {
+        let history = cluster.person("ann").on("s3").ok(&["history", name]);
+        assert_eq!(texts(&history), ["from a Mac", "from Linux"], "{name}");
+    }
+    cluster.person("ann").ok(&["nick", mac]);
+    cluster.wait_converged();
+    let why = cluster.person("bob").refused(&["nick", linux]);
+    assert!(why.contains("is taken"), "{why}");
+}
+
+#[test]
+fn renamed_room_resolves_by_both_names_everywhere_and_after_restart() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann");
+    ann.say("tea", "hello");
+    let renamed = ann.ok(&["rename", "tea", "soup"]);
+    assert_eq!((&renamed[0]["type"], &renamed[0]["room"]), (&"renamed".into(), &"soup".into()));
+    cluster.wait_converged();
+    cluster.ok(&["rolling-restart"]);
+    for server in cluster.names() {
+        for name in ["tea", "soup"] {
+            let history = ann.on(&server).ok(&["history", name]);
+            assert_eq!(texts(&history), ["hello"], "{server}, {name}");
+            assert_eq!(history[0]["room"], "soup", "{server}, {name}");
+        }
+    }
+    ann.ok(&["new", "tea"]);
+    cluster.wait_converged();
+    ann.say("tea", "another one");
+    assert_eq!(texts(&ann.ok(&["history", "tea"])), ["another one"]);
+}
+
+#[test]
+fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    ann.say("tea", "old");
+    cluster.wait_converged();
+    let tail = bob.tail("tea");
+    let why = bob.refused(&["delete", "tea"]);
+    assert!(why.contains("only the founder of tea can do that"), "{why}");
+    cluster.ok(&["stop", "s3"]);
+    eventually("s1 knows that s3 is away", LONG, || {
+        let status = cluster.status_of("s1");
+        let mut links = status["links"].as_array().into_iter().flatten();
+        let is_down = links.any(|link| link["server"] == "s3" && link["state"] == "down");
+        if is_down { Ok(()) } else { Err(status.to_string()) }
+    });
+    let why = ann.on("s1").refused(&["delete", "tea"]);
+    assert!(why.contains("s3 cannot be reached"), "{why}");
+    cluster.ok(&["start", "s3"]);
+    cluster.wait_linked();
+    ann.ok(&["delete", "tea"]);
+    let closed = tail.wait_for_object("its end", |object| object["type"] == "closed");
+    assert_eq!((&closed["by"], &closed["reason"]), (&"ann".into(), &"the room was deleted".into()));
+
+    let why = bob.refused(&["join", "tea"]);
+    assert!(why.contains("tea was just deleted"), "{why}");
+    joins(&bob, "tea");
+    bob.say("tea", "new");
+    cluster.wait_converged();
+    for server in cluster.names() {
+        assert_eq!(texts(&bob.on(&server).ok(&["history", "tea"])), ["new"], "{server}");
+        let people = ann.on(&server).ok(&["who", "tea"]);
+        let is_his = people[0]["nick"] == "bob" && people[0]["rank"] == "founder";
+        assert!(is_his && people.len() == 1, "{server}: {people:?}");
+    }
+}
+
+#[test]
+fn first_release_clients_work_in_renamed_and_recreated_rooms() {
+    let cluster = TestCluster::up(3);
+    let Some(released) = released_programs(cluster.folder()) else { return };
+    let (ann, old) = (cluster.person("ann"), cluster.person("old").with_programs(&released));
+    for room in ["tea", "work"] {
+        ann.say(room, "before");
+    }
+    cluster.wait_linked();
+    ann.ok(&["rename", "tea", "soup"]);
+    ann.ok(&["delete", "work"]);
+    joins(&ann, "work");
+    cluster.wait_converged();
+
+    // Use both the old and the new name. The client must recognize its own message.
+    for room in ["tea", "soup", "work"] {
+        // Use a different user each time, because one who just disconnected still appears to have
+        // the room open.
+        let old = cluster.person(&format!("old-{room}")).with_programs(&released);
+        let tail = old.tail(room);
+        ann.say(room, &format!("to {room}"));
+        old.say(room, &format!("back from {room}"));
+        tail.shows(&format!("to {room}"));
+        let (_, line) = tail.shows(&format!("back from {room}"));
+        assert_eq!(line["room"], room);
+    }
+    let all = ["before", "to tea", "back from tea", "to soup", "back from soup"];
+    assert_eq!(texts(&ann.ok(&["history", "soup"])), all);
+    assert_eq!(texts(&old.ok(&["history", "work"])), ["to work", "back from work"]);
+}
+
+#[test]
+fn first_release_client_fails_over_in_renamed_room() {
+    let cluster = TestCluster::up(3);
+    let Some(released) = released_programs(cluster.folder()) else { return };
+    let (ann, old) =
+        (cluster.person("ann").on("s2"), cluster.person("old").with_programs(&released));
+    ann.say("tea", "before");
+    ann.ok(&["rename", "tea", "soup"]);
+    cluster.wait_converged();
+    let tail = old.on("s1").tail("soup");
+    ann.say("soup", "one");
+    tail.shows("one");
+    cluster.ok(&["kill", "s1"]);
+    ann.say("soup", "two");
+    tail.shows("two");
+    assert_eq!(texts(&tail.messages()), ["one", "two"], "each once");
+}
+
+#[test]
+fn terminal_explains_how_to_undo_mistyped_room() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.person("ann");
+    ann.say("lobby", "hello");
+    let ran = ann.run(&["send", "lobby2", "from a script"]);
+    assert!(ran.status.success() && ran.errors.is_empty(), "scripts go on as they did: {ran:?}");
+
+    let typed = Terminal::run(&ann.command(&["send", "lobyb", "hello"]));
+    typed.wait_for_text("lobyb is a new room. Did you mean lobby? To undo: `chatty delete lobyb`");
+    ann.ok(&["delete", "lobyb"]);
+    let rooms = ann.ok(&["rooms"]);
+    let names: Vec<_> = rooms.iter().filter_map(|room| room["room"].as_str()).collect();
+    assert_eq!(names, ["lobby", "lobby2"]);
+
+    let session = Terminal::start(&ann);
+    session.wait_for_text("lobby");
+    session.send("/join lobbby");
+    session.wait_for_text("Created the room lobbby. Use /delete lobbby");
+    session.send("/delete lobbby");
+    session.wait_for_absence("lobbby");
+}
+
+#[test]
+fn outsider_cannot_capture_private_room_via_former_name() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    bob.ok(&["rooms"]);
+    ann.ok(&["group", "bob", "--name", "hush"]);
+    ann.ok(&["rename", "hush", "hush2"]);
+    let ran = eve.run(&["new", "hush"]);
+    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
+    assert!(ran.errors.contains("the name hush is taken"), "{ran:?}");
+    bob.say("hush", "secret");
+    assert_eq!(texts(&eve.run(&["history", "hush"]).objects), [""; 0]);
+    assert_eq!(texts(&ann.ok(&["history", "hush2"])), ["secret"]);
+
+    ann.ok(&["delete", "hush2"]);
+    for name in ["hush", "hush2"] {
+        let why = eve.refused(&["join", name]);
+        assert!(why.contains("is taken"), "{why}");
+    }
+}

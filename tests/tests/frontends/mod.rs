@@ -1,0 +1,7 @@
+//! The interactive front ends: the terminal client and the web app.
+
+mod browser;
+mod plain;
+mod terminal;
+mod web_onboarding;
+mod web_unit_tests;

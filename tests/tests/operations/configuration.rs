@@ -1,0 +1,134 @@
+//! Hand-written `server.toml` files: errors are reported and valid settings are applied.
+
+use std::io::Write as _;
+use std::net::TcpStream;
+
+use chatty_tests::{LONG, TestCluster, eventually};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+/// Initializes a single-server cluster without starting it.
+fn set_up() -> TestCluster {
+    let cluster = TestCluster::down(1);
+    cluster.init();
+    cluster
+}
+
+/// Replaces text in the server's config file.
+#[track_caller]
+fn change(cluster: &TestCluster, from: &str, to: &str) {
+    cluster.server("s1").edit_config(from, to).expect("init wrote it");
+}
+
+#[test]
+fn init_prints_next_steps_and_url_last() {
+    let cluster = TestCluster::down(2);
+    let made = cluster.init();
+
+    let out = String::from_utf8_lossy(&made.stdout).into_owned();
+    assert!(out.lines().last().is_some_and(|line| line.starts_with("chatty://")), "{out}");
+    let said = String::from_utf8_lossy(&made.stderr).into_owned();
+    for server in ["s1", "s2"] {
+        let file = cluster.server(server).config();
+        let command = format!("chatty-server run --config {}", file.display());
+        assert!(said.contains(&command), "{said}");
+    }
+}
+
+#[test]
+fn check_and_run_report_invalid_value_with_line_and_hint() {
+    let cluster = set_up();
+    change(&cluster, "# level = \"info\"", "level = \"loud\"");
+    for command in ["check", "run"] {
+        let said = cluster.run_server_command_on("s1", command, &[]).expect_err("it is wrong");
+        assert!(
+            said.contains("server.toml, line ") && said.contains("log.level: \"loud\""),
+            "{said}"
+        );
+        assert!(said.contains("\"warn\"") && said.lines().count() == 1, "{said}");
+    }
+}
+
+#[test]
+fn warning_log_level_logs_warnings() {
+    let cluster = set_up();
+    change(&cluster, "# level = \"info\"", "level = \"Warning\"");
+    // A single server logs no warnings at startup, so configure an address that the machine doesn't
+    // have.
+    change(&cluster, "listen = \"127.0.0.1:", "listen = \"192.0.2.1:");
+    let mut server = cluster.server("s1").started(&[]);
+    cluster.wait_for_log("s1", "a warning", |line| {
+        line.contains("WARN") && line.contains("192.0.2.1")
+    });
+    server.stop().expect("it waits for its address until it is asked to stop");
+}
+
+#[test]
+fn check_passes_while_server_is_running() {
+    let cluster = set_up();
+    cluster.ok(&["start", "s1"]);
+    let told = cluster.run_server_command_on("s1", "check", &[]).expect("it is good");
+    assert!(told.starts_with("s1: good"), "{told}");
+}
+
+#[test]
+fn sighup_reloads_log_level() {
+    let cluster = set_up();
+    cluster.ok(&["start", "s1"]);
+    let pid = cluster.pid("s1");
+    change(&cluster, "# level = \"info\"", "level = \"debug\"");
+    cluster.signal("s1", Signal::SIGHUP);
+    cluster.wait_for_log("s1", "its new level", |line| line.contains("the log level is now debug"));
+    // An aborted TLS handshake is only logged at a verbose level.
+    let mut door = TcpStream::connect(("127.0.0.1", cluster.base_port())).expect("the page");
+    door.write_all(&[22]).expect("it is read");
+    drop(door);
+    cluster.wait_for_log("s1", "a detail", |line| {
+        line.contains("DEBUG") && line.contains("TLS handshake")
+    });
+
+    change(&cluster, "level = \"debug\"", "level = \"loud\"");
+    cluster.signal("s1", Signal::SIGHUP);
+    cluster
+        .wait_for_log("s1", "why not", |line| line.contains("ERROR") && line.contains("\"loud\""));
+    assert_eq!(cluster.pid("s1"), pid, "it is the same process");
+    cluster.person("ann").say("lobby", "still here");
+}
+
+#[test]
+fn every_json_log_line_is_an_object() {
+    let cluster = set_up();
+    change(&cluster, "# format = \"human\"", "format = \"json\"");
+    // Standard output goes to the same file. The second server fails because the data directory is
+    // locked.
+    cluster.ok(&["start", "s1"]);
+    let second = cluster.server("s1").started(&[]).wait().expect("it ends");
+    assert_eq!(second.code(), Some(1));
+    cluster.ok(&["stop", "s1"]);
+
+    let text = cluster.log_of("s1");
+    for line in text.lines() {
+        let object = serde_json::from_str::<Value>(line);
+        assert!(object.is_ok_and(|object| object["server"] == "s1"), "{line:?}\n{text}");
+    }
+    assert!(
+        text.contains("s1 listens on") && text.contains("is the server running already"),
+        "{text}"
+    );
+}
+
+#[test]
+fn repeated_stop_signals_exit_cleanly() {
+    let cluster = set_up();
+    let mut server = cluster.server("s1").started(&[]);
+    server.wait_until_listening(LONG).expect("it is good");
+    // A paused client keeps the server from exiting before the second signal.
+    let tail = cluster.person("ann").tail("lobby");
+    tail.signal(Signal::SIGSTOP);
+    let code = eventually("it ends", LONG, || {
+        let _ = server.signal(Signal::SIGINT);
+        server.exit_status()?.map(|status| status.code()).ok_or_else(|| "it runs".into())
+    });
+    assert_eq!(code, Some(0));
+    cluster.wait_for_log("s1", "the second", |line| line.contains("asked to stop a second time"));
+}

@@ -1,0 +1,168 @@
+//! Maintenance of running servers, which users must not notice.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use chatty_tests::{Load, SHORT, StreamSender, Tail, TestCluster, eventually, key, text};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+const ROOM: &str = "lobby";
+/// Maximum allowed delay for an acknowledgment or a delivery.
+const INTERRUPTION: Duration = Duration::from_secs(1);
+
+#[track_caller]
+fn assert_each_once(history: &[Value], sent: &BTreeSet<String>) {
+    let once: BTreeSet<_> = history.iter().map(|message| text(message).to_owned()).collect();
+    assert_eq!(once.len(), history.len(), "nothing is there twice");
+    assert_eq!(&once, sent, "all that was sent, and nothing else");
+    assert!(history.windows(2).all(|two| key(&two[0]) < key(&two[1])), "oldest first");
+}
+
+/// Returns the maximum latency from sending a message to displaying it.
+#[track_caller]
+fn longest_wait(tail: &Tail, sent: &BTreeMap<String, Instant>) -> Duration {
+    let shown = tail.times();
+    assert_eq!(shown.len(), sent.len(), "each is shown once");
+    let waited = |(at, message): &(Instant, Value)| at.duration_since(sent[text(message)]);
+    shown.iter().map(waited).max().unwrap_or_default()
+}
+
+#[test]
+fn rolling_restart_under_load_is_transparent() {
+    let cluster = TestCluster::up(3);
+    let names = cluster.names();
+    let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
+    let tails: Vec<_> = names.iter().map(reader).collect();
+    let runs = || names.iter().map(|s| cluster.status_of(s)["origin"].clone()).collect::<Vec<_>>();
+    let mut load = Load::start(&cluster, ROOM);
+    load.send(200, || true);
+    let before = runs();
+
+    std::thread::scope(|scope| {
+        let restart = scope.spawn(|| cluster.ok(&["rolling-restart"]));
+        load.send(0, || restart.is_finished());
+        restart.join().expect("it succeeds");
+    });
+    let after = runs();
+    load.send(200, || true);
+    let sent = load.finish();
+
+    assert!(before.iter().zip(&after).all(|(a, b)| a != b), "each runs anew: {before:?} {after:?}");
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &sent.keys().cloned().collect());
+    let waits = load.flows.iter().flat_map(StreamSender::latencies);
+    let longest = waits.max().expect("there are receipts");
+    println!("{} lines, longest wait for a receipt {longest:?}", sent.len());
+    assert!(longest <= INTERRUPTION, "a sender waited {longest:?}");
+    for (name, tail) in names.iter().zip(&tails) {
+        tail.wait_for_count(history.len());
+        let longest = longest_wait(tail, &sent);
+        println!("reader that began on {name}: longest wait for a line {longest:?}");
+        assert!(longest <= INTERRUPTION, "a reader waited {longest:?}");
+    }
+}
+
+#[test]
+fn drain_timeout_reports_missing_data_and_changes_nothing() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann").on("s1");
+    ann.say(ROOM, "before");
+    let pid = cluster.pid("s1");
+
+    // The peer stays linked for a few more seconds but writes nothing to disk.
+    cluster.signal("s3", Signal::SIGSTOP);
+    ann.say(ROOM, "not on the disk of s3");
+    let refused = cluster.run_server_command_on("s1", "drain", &["--limit", "1"]).unwrap_err();
+    cluster.signal("s3", Signal::SIGCONT);
+
+    assert!(refused.contains("not on the disk of s3 yet"), "{refused}");
+    assert!(!refused.contains("the disk of s2"), "{refused}");
+    assert_eq!(cluster.pid("s1"), pid, "it goes on");
+    assert_eq!(ann.say(ROOM, "after")["server"], "s1", "and takes clients");
+
+    cluster.wait_converged();
+    let done = cluster.run_server_command_on("s1", "drain", &[]).expect("now all have everything");
+    assert!(done.contains("stopped"), "{done}");
+    assert_eq!(cluster.status_of("s1")["state"], "down");
+}
+
+#[test]
+fn drain_refuses_to_abandon_unreplicated_data_unless_forced() {
+    let cluster = TestCluster::up(3);
+    cluster.ok(&["kill", "s2", "s3"]);
+    let ann = cluster.person("ann").on("s1");
+    assert_eq!(ann.say(ROOM, "on one disk")["level"], "stored");
+    // A new run reports nothing, because its data comes from the previous run.
+    cluster.ok(&["kill", "s1"]);
+    cluster.ok(&["start", "s1"]);
+    let pid = cluster.pid("s1");
+
+    let refused = cluster.run_server_command_on("s1", "drain", &["--limit", "1"]).unwrap_err();
+    assert!(refused.contains("not stored by a majority of voters yet"), "{refused}");
+    assert!(refused.contains("(not linked: s2, s3)"), "{refused}");
+    assert_eq!(cluster.pid("s1"), pid, "it goes on");
+    assert_eq!(cluster.history("s1", ROOM).len(), 1, "and takes clients");
+
+    let done = cluster
+        .run_server_command_on("s1", "drain", &["--limit", "1", "--force"])
+        .expect("it stops");
+    assert!(done.contains("not stored by a majority of voters yet"), "{done}");
+    assert_eq!(cluster.status_of("s1")["state"], "down");
+    // The command waits until the server has released its data directory.
+    cluster.start_all();
+    cluster.wait_converged();
+    cluster.run_server_command_on("s1", "drain", &[]).expect("now most disks have it");
+}
+
+#[test]
+fn interrupted_drain_is_canceled() {
+    let cluster = TestCluster::up(2);
+    let ann = cluster.person("ann").on("s1");
+    cluster.signal("s2", Signal::SIGSTOP);
+    let mut flow = ann.flow(ROOM);
+    flow.send_line("waits for s2");
+    eventually("s1 has it on disk", SHORT, || {
+        let lines = cluster.history("s1", ROOM).len();
+        (lines == 1).then_some(()).ok_or_else(|| lines.to_string())
+    });
+    let config = cluster.server("s1").config();
+    let mut drain = std::process::Command::new(chatty_tests::programs().join("chatty-server"))
+        .args(["drain", "--config"])
+        .arg(config)
+        .stdout(std::process::Stdio::null())
+        .spawn()
+        .expect("chatty-server runs");
+    cluster.wait_for_log("s1", "that it is draining", |line| line.contains("on the disk of s2"));
+    drain.kill().expect("it runs");
+    drain.wait().expect("it is our child");
+    cluster.wait_for_log("s1", "that it is given up", |line| line.contains("drain cancelled"));
+    cluster.signal("s2", Signal::SIGCONT);
+    assert_eq!(ann.say(ROOM, "after")["server"], "s1");
+}
+
+#[test]
+fn commands_report_stopped_server() {
+    let cluster = TestCluster::up(1);
+    cluster.ok(&["down"]);
+    for command in ["drain", "reload"] {
+        let said = cluster.run_server_command_on("s1", command, &[]).unwrap_err();
+        assert!(said.contains("no server uses this data folder"), "{said}");
+        assert_eq!(said.lines().count(), 1, "{said}");
+    }
+}
+
+#[test]
+fn servers_starting_simultaneously_link_once() {
+    const ROUNDS: usize = 5;
+    let cluster = TestCluster::down(3);
+    for _ in 0..ROUNDS {
+        cluster.start_all();
+        cluster.ok(&["kill", "s1", "s2", "s3"]);
+    }
+    for name in cluster.names() {
+        let log = cluster.log_of(&name);
+        let linked = log.matches(" linked peer=").count();
+        assert_eq!(linked, 2 * ROUNDS, "{name} made links only to drop them:\n{log}");
+    }
+}

@@ -1,0 +1,13 @@
+//! Setting up and operating servers.
+
+mod address_families;
+mod backup;
+mod certificates;
+mod cluster_script;
+mod configuration;
+mod local_cluster;
+mod maintenance;
+mod rebalancing;
+mod stalled_log;
+mod startup_errors;
+mod verify;

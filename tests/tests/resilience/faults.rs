@@ -1,0 +1,288 @@
+//! Servers are killed, frozen and wiped under load, and no message is lost.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use chatty_tests::{LONG, Load, Tail, TestCluster, eventually, key, text, texts};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use serde_json::Value;
+
+const ROOM: &str = "lobby";
+
+/// One reader and one sender on each of the three servers.
+struct Crowd {
+    tails: Vec<Tail>,
+    load: Load,
+}
+
+impl Crowd {
+    fn gather(cluster: &TestCluster) -> Self {
+        let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
+        let tails = cluster.names().iter().map(reader).collect();
+        Self { tails, load: Load::start(cluster, ROOM) }
+    }
+
+    /// Sends the given number of messages.
+    fn say(&mut self, lines: usize) {
+        self.load.send(lines, || true);
+    }
+
+    /// Stops all senders and returns their messages, all of which were acknowledged.
+    #[track_caller]
+    fn finish(&mut self) -> BTreeSet<String> {
+        self.load.finish().into_keys().collect()
+    }
+
+    /// Asserts that every reader's output, once sorted, equals `history`.
+    #[track_caller]
+    fn all_show(&self, history: &[Value]) {
+        for tail in &self.tails {
+            tail.wait_for_count(history.len());
+            let shown = tail.sorted();
+            assert_eq!(texts(&shown), texts(history), "what a client saw, sorted by key");
+        }
+    }
+}
+
+#[track_caller]
+fn assert_each_once(history: &[Value], acknowledged: &BTreeSet<String>) {
+    let once: BTreeSet<_> = history.iter().map(|message| text(message).to_owned()).collect();
+    assert_eq!(once.len(), history.len(), "nothing is there twice");
+    let lost: Vec<_> = acknowledged.difference(&once).collect();
+    assert!(lost.is_empty(), "acknowledged and not there: {lost:?}");
+    assert!(history.windows(2).all(|two| key(&two[0]) < key(&two[1])), "oldest first");
+}
+
+#[test]
+fn server_kill_at_200_messages_per_second_causes_no_loss_or_duplicates() {
+    let cluster = TestCluster::up(3);
+    let mut crowd = Crowd::gather(&cluster);
+
+    crowd.say(600);
+    cluster.signal("s2", Signal::SIGKILL);
+    crowd.say(1000);
+    let acknowledged = crowd.finish();
+
+    assert!(cluster.status_of("s2")["state"] == "down", "s2 was killed and nothing restarted it");
+    let (s1, s3) = (cluster.history("s1", ROOM), cluster.history("s3", ROOM));
+    assert_each_once(&s1, &acknowledged);
+    assert_eq!(s1, s3, "the survivors have the same history");
+    crowd.all_show(&s1);
+
+    cluster.ok(&["start", "s2"]);
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &acknowledged);
+    crowd.all_show(&history);
+}
+
+/// Returns all server PIDs so that they can be killed with no delay. A message acknowledged a
+/// millisecond earlier must already be on disk.
+fn processes(cluster: &TestCluster) -> Vec<Pid> {
+    cluster.names().iter().map(|server| cluster.pid(server)).collect()
+}
+
+#[track_caller]
+fn kill_at_once(processes: &[Pid]) {
+    for process in processes {
+        kill(*process, Signal::SIGKILL).expect("it runs");
+    }
+}
+
+#[test]
+fn replicated_messages_survive_killing_all_servers() {
+    let cluster = TestCluster::up(3);
+    let servers = processes(&cluster);
+    let mut crowd = Crowd::gather(&cluster);
+    crowd.say(500);
+    eventually("some are replicated", LONG, || {
+        let count: usize = crowd.load.flows.iter().map(|flow| flow.replicated_texts().len()).sum();
+        (count >= 200).then_some(()).ok_or_else(|| count.to_string())
+    });
+
+    kill_at_once(&servers);
+    assert!(cluster.status().iter().all(|server| server["state"] == "down"));
+    cluster.start_all();
+
+    // The senders are still running. They reconnect and resend pending messages, but not replicated
+    // ones.
+    let acknowledged = crowd.finish();
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &acknowledged);
+    crowd.all_show(&history);
+}
+
+#[test]
+fn replicated_messages_survive_killing_all_servers_and_clients() {
+    let cluster = TestCluster::up(3);
+    let servers = processes(&cluster);
+    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    for i in 0..300 {
+        flow.send_line(&format!("message {i}"));
+    }
+    flow.replicated(100);
+    let replicated: BTreeSet<String> = flow.replicated_texts().into_iter().collect();
+    kill_at_once(&servers);
+    drop(flow); // its outbox is gone, too
+
+    cluster.start_all();
+
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &replicated);
+}
+
+#[test]
+fn wiped_server_recovers_all_data() {
+    let cluster = TestCluster::up(3);
+    let mut flow = cluster.person("ann").on("s2").flow(ROOM);
+    for i in 0..500 {
+        flow.send_line(&format!("message {i}"));
+    }
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    let before = cluster.converged_history(ROOM);
+    let disk = cluster.status_of("s2")["disk"].clone();
+
+    cluster.ok(&["wipe", "s2"]);
+
+    let after = cluster.converged_history(ROOM);
+    assert_eq!(after, before);
+    assert_eq!(after.len(), 500);
+    assert_ne!(cluster.status_of("s2")["disk"], disk, "it has a new identity");
+}
+
+#[test]
+fn stopped_server_stays_stopped_after_wipe_and_recovers() {
+    let cluster = TestCluster::up(3);
+    cluster.person("ann").say(ROOM, "before");
+    cluster.ok(&["stop", "s3"]);
+    cluster.ok(&["wipe", "s3"]);
+    assert!(!cluster.script(&["pid", "s3"]).status.success(), "it is still stopped");
+    cluster.person("ann").say(ROOM, "meanwhile");
+
+    cluster.ok(&["start", "s3"]);
+
+    assert_eq!(texts(&cluster.converged_history(ROOM)), ["before", "meanwhile"]);
+}
+
+#[test]
+fn paused_server_rejoins_after_peers_time_out() {
+    let cluster = TestCluster::up(3);
+    let mut crowd = Crowd::gather(&cluster);
+    crowd.say(200);
+    cluster.signal("s2", Signal::SIGSTOP);
+    let closes = |server: &str| cluster.log_of(server).contains("silent for too long");
+    crowd.load.send(200, || closes("s1") && closes("s3"));
+    cluster.signal("s2", Signal::SIGCONT);
+    crowd.say(200);
+    let acknowledged = crowd.finish();
+
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &acknowledged);
+    crowd.all_show(&history);
+}
+
+#[test]
+fn server_started_alone_accepts_messages_and_replicates_later() {
+    let cluster = TestCluster::up(3);
+    cluster.person("ann").say(ROOM, "to all");
+    cluster.ok(&["down"]);
+
+    cluster.ok(&["start", "s2"]);
+    let receipt = cluster.person("ann").on("s2").say(ROOM, "alone");
+    assert_eq!(receipt["level"], "stored", "one disk is no majority");
+    assert_eq!(texts(&cluster.history("s2", ROOM)), ["to all", "alone"]);
+
+    cluster.start_all();
+    assert_eq!(texts(&cluster.converged_history(ROOM)), ["to all", "alone"]);
+}
+
+#[test]
+fn minority_messages_arrive_late_in_correct_order() {
+    let cluster = TestCluster::up(3);
+    cluster.person("ann").on("s1").say(ROOM, "to all");
+    cluster.person("bob").on("s3").say(ROOM, "and me");
+    cluster.wait_converged();
+    // The reader on the other side sees none of this, because it is paused while only s3 is up.
+    let tail = cluster.person("eve").on("s1").tail(ROOM);
+    tail.signal(Signal::SIGSTOP);
+    cluster.ok(&["kill", "s1", "s2"]);
+    let receipt = cluster.person("bob").on("s3").say(ROOM, "alone");
+    let said = Instant::now();
+    assert_eq!(receipt["level"], "stored", "{receipt}");
+    cluster.ok(&["kill", "s3"]);
+
+    // The others continue without s3 for longer than the one-second threshold for late messages.
+    cluster.ok(&["start", "s1", "s2"]);
+    tail.signal(Signal::SIGCONT);
+    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut count = 0;
+    while said.elapsed() < Duration::from_secs(2) || count < 2 {
+        count = flow.send_line(&format!("meanwhile {}", count + 1));
+        flow.replicated(count);
+    }
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    tail.shows(&format!("meanwhile {count}"));
+    let shown = tail.messages();
+    assert!(shown.iter().all(|line| line["late"] == false), "{shown:?}");
+
+    cluster.ok(&["start", "s3"]);
+    assert_eq!(tail.shows("alone").1["late"], true);
+    let history = cluster.converged_history(ROOM);
+    let mut expected = vec!["to all".to_owned(), "and me".into(), "alone".into()];
+    expected.extend((1..=count).map(|nth| format!("meanwhile {nth}")));
+    assert_eq!(texts(&history), expected);
+    // Sorted by key, the reader's messages match.
+    assert_eq!(texts(&tail.sorted()), expected[2..]);
+}
+
+#[test]
+fn five_servers_keep_replicating_after_losing_two() {
+    let cluster = TestCluster::up(5);
+    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let tail = cluster.person("bob").on("s5").tail(ROOM);
+    flow.send_line("five");
+    flow.replicated(1);
+
+    cluster.ok(&["kill", "s1", "s3"]);
+    let line = flow.send_line("three");
+    flow.replicated(line);
+    tail.shows("three");
+    assert!(flow.finish().success(), "{}", flow.stderr());
+
+    cluster.start_all();
+    assert_eq!(texts(&cluster.converged_history(ROOM)), ["five", "three"]);
+}
+
+/// Checks that a process has exited, even if it hasn't been reaped.
+fn has_ended(process: Pid) -> Result<(), String> {
+    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
+    if stat.is_empty() || stat.contains(") Z ") { Ok(()) } else { Err(stat) }
+}
+
+#[test]
+fn graceful_stop_redirects_clients_and_exits_within_two_seconds() {
+    let cluster = TestCluster::up(3);
+    let tail = cluster.person("bob").on("s1").tail(ROOM);
+    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let line = flow.send_line("first");
+    flow.acknowledged(line);
+
+    let server = cluster.pid("s1");
+    let began = Instant::now();
+    kill(server, Signal::SIGTERM).expect("it runs");
+    eventually("s1 has ended", LONG, || has_ended(server));
+    let took = began.elapsed();
+    assert!(took < Duration::from_secs(2), "it took {took:?}");
+
+    let line = flow.send_line("second");
+    flow.acknowledged(line);
+    tail.shows("second");
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert_eq!(texts(&tail.sorted()), ["first", "second"]);
+    for said in [tail.stderr(), flow.stderr()] {
+        assert!(
+            said.lines().all(|line| line.starts_with("connected to s")),
+            "nothing else: {said}"
+        );
+    }
+}

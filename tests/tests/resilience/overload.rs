@@ -1,0 +1,132 @@
+//! Overload: floods are throttled, slow clients fall behind and catch up, other users are
+//! unaffected, and every message appears once.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use chatty_tests::{StreamSender, TestCluster, text};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+const ROOM: &str = "lobby";
+/// Rate limit in messages per second, per session or per room.
+const RATE: u32 = 100;
+/// Number of messages allowed before the rate limit applies.
+const BURST: u32 = RATE;
+const LINES: u32 = 600;
+
+/// Returns the minimum time needed to send the messages beyond the burst.
+fn at_the_rate() -> Duration {
+    Duration::from_secs(1) * (LINES - BURST) / RATE
+}
+
+#[track_caller]
+fn assert_each_once(history: &[Value], said: &BTreeSet<String>) {
+    let there: BTreeSet<String> = history.iter().map(|line| text(line).to_owned()).collect();
+    assert_eq!(there.len(), history.len(), "nothing is there twice");
+    assert_eq!(&there, said, "all of it is there");
+}
+
+/// Asserts that a user in another room on the same server is served during the flood.
+#[track_caller]
+fn another_room_is_served(cluster: &TestCluster, server: &str, floods: &[StreamSender]) {
+    cluster.person("bob").on(server).say("elsewhere", "do you hear me?");
+    let taken: usize = floods.iter().map(|flow| flow.acknowledgements().len()).sum();
+    assert!(taken < LINES as usize, "the flood was over before he was answered");
+}
+
+#[test]
+fn flooding_client_is_rate_limited_without_loss_or_duplicates() {
+    let cluster = TestCluster::up_with(1, &[("# session_rate = 1000", "session_rate = 100")]);
+    let mut flood = cluster.person("ann").on("s1").flow(ROOM);
+    let began = Instant::now();
+    let said: BTreeSet<String> = (0..LINES).map(|nth| format!("line {nth}")).collect();
+    for line in &said {
+        flood.send_line(line);
+    }
+    another_room_is_served(&cluster, "s1", std::slice::from_ref(&flood));
+    assert!(flood.finish().success(), "{}", flood.stderr());
+    let took = began.elapsed();
+    assert!(took >= at_the_rate(), "{LINES} lines in {took:?}");
+    assert_each_once(&cluster.converged_history(ROOM), &said);
+}
+
+#[test]
+fn flooded_room_is_rate_limited_without_loss_or_duplicates() {
+    let cluster = TestCluster::up_with(1, &[("# room_rate = 10000", "room_rate = 100")]);
+    let flow = |nth| cluster.person(&format!("ann{nth}")).on("s1").flow(ROOM);
+    let mut floods: Vec<StreamSender> = (0..6).map(flow).collect();
+    let began = Instant::now();
+    let mut said = BTreeSet::new();
+    for nth in 0..LINES {
+        let line = format!("line {nth}");
+        floods[nth as usize % 6].send_line(&line);
+        said.insert(line);
+    }
+    another_room_is_served(&cluster, "s1", &floods);
+    for flood in &mut floods {
+        assert!(flood.finish().success(), "{}", flood.stderr());
+    }
+    let took = began.elapsed();
+    assert!(took >= at_the_rate(), "{LINES} lines in {took:?}");
+    assert_each_once(&cluster.converged_history(ROOM), &said);
+}
+
+/// Builds a long message. A few hundred fill the send queue for a slow client or peer.
+fn long(who: &str, nth: u32) -> String {
+    format!("{who} {nth} {}", "x".repeat(16_000))
+}
+
+#[test]
+fn stalled_client_catches_up_without_loss_or_duplicates() {
+    let cluster =
+        TestCluster::up_with(1, &[("# session_queue_kib = 1024", "session_queue_kib = 64")]);
+    let slow = cluster.person("slow").on("s1").tail(ROOM);
+    let quick = cluster.person("quick").on("s1").tail(ROOM);
+    let mut ann = cluster.person("ann").on("s1").flow(ROOM);
+    slow.signal(Signal::SIGSTOP);
+    for nth in 0..400 {
+        ann.send_line(&long("ann", nth));
+    }
+    cluster.wait_for_log("s1", "that a client is left behind", |line| {
+        line.contains("slow client: send queue full")
+    });
+    assert!(ann.finish().success(), "{}", ann.stderr());
+    quick.wait_for_count(400);
+    assert!(slow.messages().len() < 400, "it stood still");
+    slow.signal(Signal::SIGCONT);
+    slow.wait_for_count(400);
+
+    let history = cluster.converged_history(ROOM);
+    assert_each_once(&history, &(0..400).map(|nth| long("ann", nth)).collect());
+    for tail in [&slow, &quick] {
+        let shown: Vec<Value> = tail.sorted();
+        let texts = |lines: &[Value]| lines.iter().map(|l| text(l).to_owned()).collect::<Vec<_>>();
+        assert_eq!(texts(&shown), texts(&history), "what a client saw, sorted by key");
+    }
+}
+
+#[test]
+fn stalled_peer_refetches_dropped_entries() {
+    let cluster = TestCluster::up_with(3, &[("# live_queue_kib = 8192", "live_queue_kib = 512")]);
+    let mut flows: Vec<StreamSender> =
+        ["s1", "s2"].iter().map(|s| cluster.person(s).on(s).flow(ROOM)).collect();
+    let mut said = BTreeSet::new();
+    cluster.signal("s3", Signal::SIGSTOP);
+    for nth in 0..300 {
+        for (flow, who) in flows.iter_mut().zip(["s1", "s2"]) {
+            let line = long(who, nth);
+            flow.send_line(&line);
+            said.insert(line);
+        }
+    }
+    cluster.wait_for_log("s1", "that s3 is left behind", |line| {
+        line.contains("slow peer s3: send queue dropped")
+    });
+    for flow in &mut flows {
+        assert!(flow.finish().success(), "two of three go on: {}", flow.stderr());
+        assert_eq!(flow.replicated_texts().len(), 300, "on the disks of the two");
+    }
+    cluster.signal("s3", Signal::SIGCONT);
+    assert_each_once(&cluster.converged_history(ROOM), &said);
+}
