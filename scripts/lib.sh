@@ -7,7 +7,9 @@ if [[ -n ${CARGO_TARGET_DIR-} && $CARGO_TARGET_DIR != /* ]]; then
   export CARGO_TARGET_DIR=$PWD/$CARGO_TARGET_DIR
 fi
 target=${CARGO_TARGET_DIR:-$root/target}
-programs=$target/release
+# `dist` builds faster programs, more slowly: for packages and benchmarks.
+profile=${CHATTY_PROFILE:-release}
+programs=$target/$profile
 # Set if the caller of this script has built the programs there: then the sources are not searched again.
 built=${CHATTY_BUILT-}
 
@@ -108,7 +110,7 @@ build_programs() {
   mkdir -p "$programs"
   # The time before the build: what is edited meanwhile is newer.
   touch "$stamp.$$"
-  if ! (cd "$root" && cargo build --release --locked -p chatty-server -p chatty-client) 1>&2; then
+  if ! (cd "$root" && cargo build --profile "$profile" --locked) 1>&2; then
     rm -f "$stamp.$$"
     die "the build failed: the lines above say why"
   fi
@@ -119,7 +121,7 @@ build_programs() {
 run_beside_chatty() { # PROGRAM [ARGUMENT…]
   build_programs
   need_rust
-  (cd "$root" && cargo build --quiet --release --locked -p chatty-tests --bin "$1") 1>&2 ||
+  (cd "$root" && cargo build --quiet --profile "$profile" --locked -p chatty-tests --bin "$1") 1>&2 ||
     die "the build failed: the lines above say why"
   exec "$programs/$1" "${@:2}"
 }
