@@ -150,11 +150,11 @@ fn every_folder_uses_only_those_above_it() {
 #[test]
 fn server_modules_have_no_cycles() {
     let uses = uses(&sources("server/src").unwrap());
-    assert!(uses["driver"].contains_key("inbox"), "the files are not read as they should be");
+    assert!(uses["driver"].contains_key("runtime"), "the files are not read as they should be");
     let ring = find_cycle(uses);
     assert!(
         ring.is_empty(),
-        "put what these pass to each other into a module below them all, as `inbox` is:\n{}",
+        "put what these pass to each other into a module below them all, as `runtime` is:\n{}",
         ring.join("\n")
     );
 }

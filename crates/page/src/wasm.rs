@@ -8,7 +8,7 @@ use js_sys::{Array, JsString, Uint8Array};
 use wasm_bindgen::prelude::*;
 
 use crate::json::read;
-use crate::machine::{self, Config, Do, Over};
+use crate::machine::{self, Config, EndReason, HostCommand};
 
 #[wasm_bindgen(typescript_custom_section)]
 const STEP: &str = r#"
@@ -149,21 +149,21 @@ impl Machine {
     pub fn poll(&mut self) -> Option<Step> {
         let bytes = |bytes: Vec<u8>| JsValue::from(Uint8Array::from(bytes.as_slice()));
         let (what, with): (&str, Vec<JsValue>) = match self.0.poll()? {
-            Do::Dial(conn, page) => ("dial", vec![conn.into(), page.into()]),
-            Do::Send(conn, message) => ("send", vec![conn.into(), bytes(message)]),
-            Do::HangUp(conn) => ("hang_up", vec![conn.into()]),
-            Do::KeepDrafts(drafts) => ("keep_drafts", vec![bytes(drafts)]),
-            Do::KeepOutbox(batch, all) => ("keep_outbox", vec![batch.into(), bytes(all)]),
-            Do::KeepToken(token) => ("keep_token", vec![bytes(token)]),
-            Do::Changed => ("changed", vec![]),
-            Do::Call(call) => ("call", vec![call.into()]),
-            Do::Ended(over) => {
+            HostCommand::Dial(conn, page) => ("dial", vec![conn.into(), page.into()]),
+            HostCommand::Send(conn, message) => ("send", vec![conn.into(), bytes(message)]),
+            HostCommand::HangUp(conn) => ("hang_up", vec![conn.into()]),
+            HostCommand::KeepDrafts(drafts) => ("keep_drafts", vec![bytes(drafts)]),
+            HostCommand::KeepOutbox(batch, all) => ("keep_outbox", vec![batch.into(), bytes(all)]),
+            HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
+            HostCommand::Changed => ("changed", vec![]),
+            HostCommand::Call(call) => ("call", vec![call.into()]),
+            HostCommand::Ended(over) => {
                 let (how, why) = match over {
-                    Over::Goodbye => ("goodbye", String::new()),
-                    Over::Refused(why) => ("refused", why),
-                    Over::Stranger(why) => ("stranger", why),
-                    Over::Locked(why) => ("locked", why),
-                    Over::NameTaken(why) => ("name_taken", why),
+                    EndReason::Goodbye => ("goodbye", String::new()),
+                    EndReason::Refused(why) => ("refused", why),
+                    EndReason::Stranger(why) => ("stranger", why),
+                    EndReason::Locked(why) => ("locked", why),
+                    EndReason::NameTaken(why) => ("name_taken", why),
                 };
                 ("ended", vec![how.into(), why.into()])
             }
