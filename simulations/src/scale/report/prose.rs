@@ -1,106 +1,111 @@
 //! The report's text around its tables and charts.
 
 pub(super) const BEGIN: &str = "\
-`scripts/scale` measures all of it and writes this page
-and its drawings; `cargo run --release -p chatty-simulations -- scale --help` says how to measure a part.
+`scripts/scale` takes all of these measurements and writes this page and its charts. To measure only a part,
+see `cargo run --release -p chatty-simulations -- scale --help`.
 
-The real core of every server (`crates/core/src/node/broadcast`) runs on a light virtual network
-(`simulations/src/scale`): a link takes 0.2 to 1 ms and up to 0.3 ms of jitter, an fsync 0.1 to 0.3 ms, bytes
-are those of the encoded frames. Time is virtual, so all figures repeat exactly. Up to 64 servers are
-linked each to each; larger clusters are random graphs of 8 links a server, which exist in the simulator
-only. Twenty servers (all, if there are fewer) say a message of 128 bytes each second. Left out are QUIC's
-own overhead, clients, and pings: a ping and its answer, 19 bytes each, every 500 ms from both ends of
-each link, whatever is said.
+Every server runs the real broadcast code (`crates/core/src/node/broadcast`) on a lightweight simulated
+network (`simulations/src/scale`). A link has 0.2 to 1 ms of latency and up to 0.3 ms of jitter, and an fsync
+takes 0.1 to 0.3 ms. Byte counts are the sizes of the encoded frames. Time is simulated, so all figures are
+exactly reproducible.
+
+Clusters of up to 64 servers are a full mesh. Larger ones are random graphs with 8 links per server, and exist
+only in the simulator. Twenty servers (or all, in smaller clusters) each send one 128-byte message per second.
+
+The figures exclude QUIC's overhead, clients and pings. Regardless of traffic, both ends of each link send a
+ping every 500 ms. A ping and its reply are 19 bytes each.
 
 ";
 
 pub(super) const CALM: &str = "\
-## What an event costs without faults
+## Cost of an event without faults
 
-Everything is for one event, on all links together. *Payload* are the bytes of pushed events, `Have` those of
-announcements. *At first* is the time until no server has told another to stop pushing for 6 seconds.
-*Pruned* begins by a plan that both ends of a link know (servers do so), *flooded* with everybody pushing
-everything to everybody.
+All figures are per event, summed over all links. *Payload* is the bytes of pushed events, and `Have` is the
+bytes of announcements. *At first* covers the initial period, until no server has sent a prune for 6 seconds.
+A *pruned* cluster starts from a feed plan that both ends of each link know, as real servers do. A *flooded*
+cluster starts with every server pushing every event on every link.
 
 ";
 
 pub(super) const AFTER_CALM: &str = "
-![Copies of an event](scale-copies.svg)
+![Copies per event](scale-copies.svg)
 
-![Bytes of an event](scale-bytes.svg)
+![Bytes per event](scale-bytes.svg)
 
-Without a fault ASKED was asked for in these runs. One feed costs the N-1 copies that are the least
-possible, two at most twice that, all at most (N-1)² in a mesh. `scripts/test` holds the meshes of 3 and 5
-to it, and `scripts/release-check` that of 25 (`chatty-simulations gates`).
+In these runs without faults, ASKED had to be requested. One feed costs N-1 copies, which is the minimum. Two
+feeds cost at most twice that, and pushing on every link of a mesh costs at most (N-1)². `scripts/test` checks
+these bounds for meshes of 3 and 5 servers, and `scripts/release-check` for 25 (`chatty-simulations gates`).
 
-Over few links a flood is N(d-1)+1 copies with d links a server, and hops grow with the logarithm of N. Two
-feeds take long to settle there: a copy too many is one that crosses another on a link, and that is
-seldom.
+In a sparse graph with d links per server, flooding costs N(d-1)+1 copies, and the hop count grows with the
+logarithm of N. Two feeds take a long time to converge there, because a copy is only surplus when it crosses
+another on a link, which is rare.
 
-Announcements cost more bytes than the payload in meshes where each log says little: each of N servers tells
-each of its links of each event, in 30 bytes. That is N(N-1) prefixes an event in a mesh, and with 50
-servers several times the payload; over 8 links it is 8 N, about as much as the payload of a tree. They are
-the acknowledgements, the repair and the proof of what every disk holds, so they are not left out. When more
-is said, one announcement covers more of it (see below).
+In a mesh with little traffic per log, announcements cost more bytes than the payload. Each of the N servers
+announces each event on each of its links, in 30 bytes. That is N(N-1) announcements per event, or several
+times the payload with 50 servers. With 8 links per server it is 8N, about as much as the payload in a tree.
+Announcements can't be omitted: they acknowledge events, trigger repairs and prove what each disk holds. At
+higher message rates, each announcement covers more events (see below).
 
 ";
 
 pub(super) const DYING: &str = "\
-## While servers die
+## With server crashes
 
-Each minute 10 % of the servers die, noticed by the others within half a second, and come back after 5
-seconds as new runs with their disks. Small clusters run until ten have died. *On all disks* counts the
-servers that were there when it was said and stayed; an event that its server took with it before it
-reached another one is counted in the last column.
+Every minute, 10% of the servers crash. The others notice within half a second, and each crashed server
+restarts after 5 seconds with its disk intact. Small clusters run until there have been ten crashes. *On all
+disks* counts the servers that were up when the event was sent and stayed up. The last column counts events
+whose server crashed before they reached any other server.
 
 ";
 
 pub(super) const AFTER_DYING: &str = "
-![From being said to being on all disks](scale-time.svg)
+![Time from sending until an event is on all disks](scale-time.svg)
 
-Nothing that another server had was lost in any of these runs. The last events come late because they wait
-for an announcement and its time-out (100 and 50 ms, and a round trip), or for a death to be noticed.
+No event that had reached a second server was lost in any of these runs. The slowest events wait either for an
+announcement and its timeout (100 ms and 50 ms, plus a round trip), or for a crash to be detected.
 
-A new run is a new log. Where it begins flooded, its first two events go over every link, and each receiver
-tells all links but its feeds to stop; and whoever comes back is pushed every log by everybody and pushes
-every log to everybody until it is told. That makes most prunes. In a mesh that begins by the plan both
-ends know beforehand who pushes what, and what is left are the feeds that took the place of the dead.
-In the larger graphs there is no plan: who comes back costs some two prunes for each of its links and each
-log in which something is said. Here 20 servers speak; a thousand would make that 16,000 prunes of 30
-bytes, each for one log, which is the first thing to mend before graphs of this size leave the simulator.
+A restarted server begins a new log. In a flooded cluster, the log's first two events cross every link, and
+each receiver prunes all links except its feeds. The restarted server also exchanges every log with every peer
+until those links are pruned. This causes most of the prunes. In a mesh that starts from the plan, both ends
+already know who pushes what, so the only prunes are for feeds that replaced crashed servers.
+
+The larger graphs have no plan. There, a restart costs about two prunes per link and active log. These runs
+have 20 senders. With a thousand, a restart would cost 16,000 prunes of 30 bytes, each for a single log. This
+is the first thing to fix before graphs of this size are used outside the simulator.
 
 ";
 
 pub(super) const RATES: &str = "\
-## When more is said
+## At higher message rates
 
-Feeds 2; meshes begin pruned. On each link, one announcement tells of all that half a tenth of a second or
-more brought, so from some 20 events a second in each log on `Have` costs the less the more is said.
+These runs use two feeds, and meshes start pruned. On each link, one announcement covers at least 50 ms of
+events. Above about 20 events per second per log, the cost of `Have` per event therefore falls as the rate
+rises.
 
 ";
 
 pub(super) const AFTER_RATES: &str = "
-A link carries at most 20 announcements a second, beside one for each event to its own server, so all
-announcements of a mesh have a ceiling, however much is said: 20 N(N-1) times the logs in which something is
-said, 30 bytes each. With 50 servers that all speak it is 74 MB a second, 1.5 MB for each server, and it
-grows with the cube of N.
+A link carries at most 20 announcements per second, plus one per event to the server that wrote it.
+Announcement traffic in a mesh therefore has a ceiling at any message rate: 20 N(N-1) times the number of
+active logs, at 30 bytes each. With 50 servers that all send, that is 74 MB per second, or 1.5 MB per server.
+It grows with the cube of N.
 
 ";
 
 pub(super) const MEMORY: &str = "\
 ## Memory
 
-Whole servers this time (`chatty_core::replica`: broadcast, rooms, sessions), linked each to each, with a
-person at each who is in one room; all of them talk. What a server holds is the number of bytes that the
-`Hash` of its state goes through: it is derived for all of it, so no map or queue can be forgotten, and what
-two servers share in this process counts in both. What an allocator adds is not in it, nor is a disk.
+These runs use complete servers (`chatty_core::replica`: broadcast, rooms and sessions) in a full mesh. Each
+server has one user, and all users post in one room. Memory is measured as the number of bytes that the
+derived `Hash` of a server's state reads, so no map or queue can be overlooked. Data that two servers share in
+this process counts for both. Allocator overhead and the disk are excluded.
 
 ";
 
 pub(super) const AFTER_MEMORY: &str = "
-![What one server holds in memory](scale-memory.svg)
+![Memory used by one server](scale-memory.svg)
 
-Once the bounds are full (4,096 events of each log, the newest 16,384 lines, 262,144 message ids) nothing
-grows any more: memory goes with the bounds and with how many servers there are, not with what was said.
-`scripts/test` holds a cluster of 3 to that, and `scripts/release-check` one of 12.
+Memory stops growing once the caches are full (4,096 events per log, the newest 16,384 messages and 262,144
+message IDs). It depends on these bounds and on the number of servers, not on the number of messages.
+`scripts/test` checks this for 3 servers, and `scripts/release-check` for 12.
 ";
