@@ -1,5 +1,5 @@
-# Shared by the scripts beside it: where things are, how to speak, how to build the programs.
-# Sourced, not run.
+# Shared by the scripts in this folder: paths, error reporting and building the programs.
+# Source this file instead of running it.
 # shellcheck shell=bash
 
 root=$(cd -- "${BASH_SOURCE[0]%/*}/.." && pwd)
@@ -10,7 +10,7 @@ target=${CARGO_TARGET_DIR:-$root/target}
 # `dist` builds faster programs, more slowly: for packages and benchmarks.
 profile=${CHATTY_PROFILE:-release}
 programs=$target/$profile
-# Set if the caller of this script has built the programs there: then the sources are not searched again.
+# Set if the caller has already built the programs in that folder, which skips the check for changed sources.
 built=${CHATTY_BUILT-}
 
 say() { printf '%s\n' "$*" >&2; }
@@ -20,15 +20,15 @@ die() {
   exit 1
 }
 
-# A mistake in how the script was called.
+# Reports a usage error and exits.
 usage_error() {
   say "${0##*/}: $*"
   say "${0##*/} --help says more"
   exit 2
 }
 
-# Answers --help of a script whose options are a program's, and builds nothing for it: the program
-# answers if it is there, else the comment at the top of the script.
+# Handles --help for a script that passes its options to a program, without building anything. Prints the program's
+# help if it is built, and otherwise the comment at the top of the script.
 answer_help() { # PROGRAM [ARGUMENT…]
   local program=$programs/$1 word
   shift
@@ -48,9 +48,8 @@ answer_help() { # PROGRAM [ARGUMENT…]
   done
 }
 
-# Makes sure of a program of the system: present, or installed where this user may, or one line
-# that says how to get it.
-need() { # PROGRAM PACKAGES WHAT-FOR
+# Checks for a system program and installs it if this user can. Otherwise prints how to install it and fails.
+need() { # PROGRAM PACKAGES PURPOSE
   command -v "$1" >/dev/null && return
   if [[ $(id -u) == 0 ]] && command -v apt-get >/dev/null; then
     say "installing $2 (for $3)"
@@ -64,7 +63,7 @@ need() { # PROGRAM PACKAGES WHAT-FOR
   return 1
 }
 
-# What rounds of faults in network namespaces are made with.
+# Checks for the tools that inject faults in network namespaces.
 need_torture() {
   need ip iproute2 'network namespaces' && need tc iproute2 'narrow links' &&
     need iptables iptables 'cut and lossy links' && need faketime faketime 'wrong clocks' &&
@@ -82,8 +81,8 @@ need_rust() {
   need cc 'gcc libc6-dev' 'links chatty' || exit 1
 }
 
-# The programs that are there, old or new: what has to work on a bad day does not wait for a
-# compiler. Only what is missing is built.
+# Uses the existing programs even if they are outdated, so that recovery commands don't wait for the compiler. Builds
+# only if one is missing.
 use_programs() {
   if [[ ! -x $programs/chatty || ! -x $programs/chatty-server ]]; then
     build_programs
@@ -99,8 +98,8 @@ are_programs_new() {
       -path "$root/crates/page/web" -prune -o -newer "$stamp" -print -quit) ]]
 }
 
-# Builds the two programs when they are missing or older than their sources, and says so to the scripts and
-# tests that this one runs. Speaks only on standard error, and only when there is something to build.
+# Builds both programs if they are missing or outdated, and exports CHATTY_BUILT for child scripts and tests. Prints
+# only to standard error, and only when it builds.
 build_programs() {
   local stamp=$programs/.chatty-built
   export CHATTY_BUILT=$programs
@@ -108,7 +107,7 @@ build_programs() {
   need_rust
   [[ -x $programs/chatty-server ]] || say "building chatty; the first time takes a few minutes"
   mkdir -p "$programs"
-  # The time before the build: what is edited meanwhile is newer.
+  # Take the timestamp before building, so that files edited during the build count as newer.
   touch "$stamp.$$"
   if ! (cd "$root" && cargo build --profile "$profile" --locked) 1>&2; then
     rm -f "$stamp.$$"
@@ -117,7 +116,7 @@ build_programs() {
   mv "$stamp.$$" "$stamp"
 }
 
-# Builds chatty, and a program that tries it, and becomes that.
+# Builds chatty and a test tool, then replaces this process with the tool.
 run_beside_chatty() { # PROGRAM [ARGUMENT…]
   build_programs
   need_rust

@@ -1,11 +1,11 @@
-# Shared by scripts/test and scripts/release-check, after lib.sh: runs parts, each a function of that
-# name, and says how each ended and how long it took. Sourced, not run.
+# Shared by scripts/test and scripts/release-check. Runs parts, each of which is a function of the same name, and
+# reports their results and durations. Source this file after lib.sh.
 # shellcheck shell=bash
 
 not_run=77 # a part returns this when the machine cannot run it
 wanted=() allow_missing='' failed=() left_out=() took=() nextest=''
 
-# What the arguments ask for: some of the parts in `all`, or all of them.
+# Selects the parts named in the arguments, or by default every part in `all`.
 choose_parts() { # [--allow-missing] [PART…]
   if [[ ${1-} == --allow-missing ]]; then
     allow_missing=yes
@@ -24,7 +24,7 @@ run_parts() {
   for part in "${wanted[@]}"; do
     printf '\n── %s ──\n' "$part"
     from=$SECONDS result=ok code=0
-    # With `||` a failure does not end the run; each part returns its own verdict.
+    # With `||` a failure does not end the run; each part returns its own result.
     "$part" || code=$?
     if ((code == not_run)); then
       result='NOT RUN'
@@ -37,8 +37,8 @@ run_parts() {
   done
 }
 
-# Says what each part took, and whether all is well: not if one failed, or did not run and had to.
-summary() { # WHAT-ELSE-IS-SAID
+# Prints each part's duration and the overall result. Fails if a part failed or a required part did not run.
+summary() { # DETAILS
   local code=0
   printf '\n'
   printf '%s\n' "${took[@]}"
@@ -56,7 +56,7 @@ summary() { # WHAT-ELSE-IS-SAID
   return "$code"
 }
 
-# Whether this machine has what faults on real servers are made with, and this user may make networks.
+# Succeeds if the fault injection tools are installed and this user can create network namespaces.
 can_torture() {
   need_torture || return 1
   tests/machines.sh probe && return
@@ -64,13 +64,13 @@ can_torture() {
   return 1
 }
 
-# The same for tests on machines of their own.
+# Like can_torture, plus the tools for the multi-machine tests.
 can_have_machines() {
   can_torture && need nft nftables 'a firewall in those tests' &&
     need openssl openssl 'a certificate for the page'
 }
 
-# What the tests drive the page with. Where it cannot be had, those in a browser say that they did nothing.
+# Installs the browser and its driver. If they are unavailable, the browser tests report that they were skipped.
 need_browser() {
   local driver=tests/browser
   [[ " ${left_out[*]} " != *' browser '* ]] || return 0
@@ -82,19 +82,19 @@ need_browser() {
   left_out+=(browser)
 }
 
-# Names what some tests lack here: they try nothing then, and pass.
+# Reports a missing prerequisite. Tests that need it are skipped and count as passed.
 untried() { # NAME WHAT
   say "not tried here: $2"
   left_out+=("$1")
 }
 
-# The released programs, beside which some tests run today's.
+# Checks that this machine can run the released programs, which the compatibility tests need.
 need_released() {
   [[ $(rustc -vV) == *'host: x86_64-unknown-linux-gnu'* ]] ||
     untried released 'the released programs, which are for Linux with glibc on x86_64'
 }
 
-# Whether the tests can be run by cargo-nextest: present, or installed where this user may.
+# Succeeds if cargo-nextest is installed or can be installed.
 has_nextest() {
   if [[ -z $nextest ]]; then
     nextest=yes

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Three machines and a home computer on one network, without any hardware: each machine is a
-# network namespace with a root folder of its own (its /usr is this machine's), on one bridge.
-# `ssh`, `scp`, `sudo` and `systemctl` are small stand-ins; all else is the real thing. Everything
-# is inside namespaces that end with this script: nothing stays behind, however it ends.
+# Simulates three machines and a home computer on one network. Each machine is a network namespace on a shared bridge,
+# with its own root folder and the host's /usr. `ssh`, `scp`, `sudo` and `systemctl` are small stubs; everything else
+# is real. The namespaces end with this script, so nothing is left behind however it exits.
 #
 #   tests/machines.sh probe          can this machine do it? (needs root)
 #   tests/machines.sh run FOLDER     runs FOLDER/home.sh on the home computer, in FOLDER/home
@@ -70,7 +69,7 @@ for address in "${addresses[@]}"; do
   echo 'root:x:0:0::/root:/bin/bash' >"$machine/etc/passwd"
   echo 'root:x:0:' >"$machine/etc/group"
   cp /etc/login.defs "$machine/etc"
-  # As a careful administrator has it: nothing comes in that is not allowed by name.
+  # A typical strict firewall: drop all incoming traffic that is not explicitly allowed.
   if command -v nft >/dev/null; then
     ip netns exec "$address" nft -f - <<'RULES'
 table inet filter {
@@ -119,7 +118,7 @@ STUB
 
 cat >"$stubs/systemctl" <<'STUB'
 #!/usr/bin/env bash
-# As much of systemctl as the documentation uses, with a unit's ExecStart and User.
+# Implements the systemctl commands that the documentation uses, honouring a unit's ExecStart and User.
 set -euo pipefail
 start() {
   local unit=/etc/systemd/system/$1.service user='' command='' key value
@@ -164,7 +163,7 @@ STUB
 
 cat >"$stubs/cable" <<'STUB'
 #!/usr/bin/env bash
-# The machine stays on and hears nothing; nobody is told.
+# The machine keeps running, but its packets are silently dropped.
 case $1 in
   out) exec nsenter --net=/proc/1/ns/net ip link set "to-$2" nomaster ;;
   in) exec nsenter --net=/proc/1/ns/net ip link set "to-$2" master net ;;

@@ -20,7 +20,7 @@ which produces two files:
 the scene `format-N` of each format that the commit knows. Add it to `Release` in tests/src/released.rs.
 
 --format writes only the scene `format-N`, to tests/released. For a new format, add a function
-scene_format_N to this script and a variant to `Kept` in tests/src/released.rs.
+scene_format_N to this script and a variant to `ReleaseFixture` in tests/src/released.rs.
 
 --release also updates tests/released/obeys.txt: the newest released server version, and its features.
 Run this on the architecture that the tests run on. It takes a minute and uses the ports 7900 to 7902.
@@ -46,10 +46,10 @@ mkfifo "$work/lines"
 strip -o "$work/programs/chatty" "$3/chatty"
 strip -o "$work/programs/chatty-server" "$3/chatty-server"
 
-# ── what scenes are made of ──────────────────────────────────────────────────────────────────────
+# ── scene helpers ────────────────────────────────────────────────────────────────────────────────
 
 server() { "$work/programs/chatty-server" "$@" >&2; }
-at=() # the server that is asked, if it matters
+at=() # the server to query, if it matters
 as() { # NICK COMMAND…
   "$work/programs/chatty" --cluster cluster --nick "$1" "${at[@]}" --json "${@:2}"
 }
@@ -62,7 +62,7 @@ stop() { # NUMBER
   wait "${pids[$1]}"
   unset "pids[$1]"
 }
-# Returns when all servers have the same events.
+# Waits until all servers have the same events.
 agree() {
   local all
   for _ in {1..100}; do
@@ -77,13 +77,13 @@ asked() { # NICK COMMAND…
   words=$(printf ',"%s"' "${@:2}")
   printf '"who":"%s","asks":[%s]' "$1" "${words:1}"
 }
-# Asks, and writes down what was told, but for who is attached just then.
+# Runs a query and records its output, without the presence fields.
 told() { # NICK COMMAND…
   local objects
   objects=$(as "$@" | sed -E 's/,"here":(true|false)(,"seen":"[^"]*")?//' | paste -sd,)
   printf '{%s,"told":[%s]}\n' "$(asked "$@")" "$objects"
 }
-# Asks for what has to be refused with these words, and writes that down.
+# Runs a command that must be rejected with this text, and records the rejection.
 refused() { # WORDS NICK COMMAND…
   local said
   if said=$(as "${@:2}" 2>&1) || [[ $said != *"$1"* ]]; then
@@ -92,36 +92,36 @@ refused() { # WORDS NICK COMMAND…
   fi
   printf '{%s,"told":[],"refused":"%s"}\n' "$(asked "${@:2}")" "$1"
 }
-# Ann begins to talk, and keeps in her outbox what she says.
+# Starts a `send` process for Ann that stores her messages in an outbox.
 begin_talk() {
-  exec {input}<>"$work/lines" # it never comes to its end
+  exec {input}<>"$work/lines" # opened for writing too, so it never reaches end of file
   "$work/programs/chatty" --cluster cluster --nick ann --json send lobby --stdin \
     --state ann.outbox <&"$input" >"$work/said" &
   talker=$!
 }
-says() { # LINE WHAT-SHE-IS-TOLD-THEN
+says() { # LINE EXPECTED-OUTPUT
   printf '%s\n' "$1" >&"$input"
   until grep -q "$2" "$work/said"; do sleep 0.05; done
 }
 cut_short() {
-  sleep 0.5 # what is kept is on its way
+  sleep 0.5 # let the outbox reach the disk
   kill -KILL "$talker"
   wait "$talker" || true
   exec {input}>&-
 }
 
-# Says a line; gives its id.
+# Sends a message and prints its id.
 mid_of() { # NICK ROOM TEXT
   as "$1" send "$2" "$3" | grep -o '"mid":"[^"]*"' | cut -d'"' -f4
 }
-# The same on a computer that is called so: an account's devices have their names.
+# Like `as`, but under the given host name, which becomes the device name.
 on() { # COMPUTER NICK COMMAND…
-  # shellcheck disable=SC2016  # for the shell there
+  # shellcheck disable=SC2016  # expanded by the inner shell
   unshare --user --map-root-user --uts sh -c 'hostname "$0" && exec "$@"' "$1" \
     "$work/programs/chatty" --cluster cluster --nick "$2" "${at[@]}" --json "${@:3}"
 }
-# Ann types in the full screen: no command makes settings, or reads lines for good.
-types() { # WORD-THAT-IS-DRAWN LINE-THAT-IS-TYPED-THEN …
+# Types into Ann's full-screen client, because no command changes settings or stores read markers.
+types() { # TEXT-TO-WAIT-FOR LINE-TO-TYPE …
   local chatty="'$work/programs/chatty' --cluster cluster --nick ann"
   exec {input}<>"$work/lines"
   TERM=xterm SHELL=/bin/sh script -qefc "stty cols 80 rows 24; exec $chatty" /dev/null \
@@ -136,7 +136,7 @@ types() { # WORD-THAT-IS-DRAWN LINE-THAT-IS-TYPED-THEN …
   unset 'pids[0]'
   exec {input}>&-
 }
-# One is killed: what it has is in its journal alone.
+# Stops the servers. One is killed, so that its data is only in its journal.
 end_all() {
   stop 1
   stop 2
@@ -180,7 +180,7 @@ scene_data() {
   } >/dev/null
   agree
 
-  # Lines that the servers take after their writer is gone: the outbox does not know of it.
+  # Messages that the servers accept after the sender has exited, so the outbox has no acknowledgement.
   begin_talk
   says 'heard' '"line":1,.*"replicated"'
   kill -STOP "${pids[@]}"
@@ -202,7 +202,7 @@ scene_data() {
   } >"$work/told.jsonl"
 
   end_all
-  # Lines that no server has seen.
+  # Messages that no server has received.
   begin_talk
   says 'nobody listens 1' '"upto":1}'
   says 'nobody listens 2' '"upto":2}'
@@ -211,7 +211,7 @@ scene_data() {
 
 # One of each kind of state that format 3 added.
 scene_format_3() {
-  at=(--server s1) # it has heard of all that is asked of it
+  at=(--server s1) # one server sees every command, so it is never behind
   {
     "$work/programs/chatty-server" owner --dir cluster | as ann own
     for nick in ann bob carl dora eve; do as "$nick" join lobby; done
@@ -245,13 +245,13 @@ scene_format_3() {
     phone=$(as ann devices | grep '"name":"phone"' | cut -d'"' -f4)
     as ann devices --take-back "$phone"
 
-    # Of two lines that call her she reads one.
+    # Ann reads one of two messages that mention her.
     as bob send tips '@ann there is cake'
     agree
     types lobby '#tips' cake '#lobby' cups '/highlight samovar' calls /quit
     as bob send tips '@ann there is tea, too'
     agree
-    # What was read is written when a server stops.
+    # Read markers are saved when a server stops.
     stop 2
     start 2
   } >/dev/null
@@ -284,7 +284,7 @@ scene_format_3() {
 }
 
 scene_format_4() {
-  at=(--server s1) # it has seen everything that it is asked about
+  at=(--server s1) # one server sees every command, so it is never behind
   {
     "$work/programs/chatty-server" owner --dir cluster | as ann own
     for nick in ann bob carl; do as "$nick" join lobby; done

@@ -15,7 +15,7 @@ use clap::{Parser, Subcommand};
 #[derive(Parser)]
 #[command(name = "chatty-simulations", version)]
 struct Cli {
-    /// Run with this bug on (`scripts/bugs` tries them all).
+    /// Enable this seeded bug (`scripts/bugs` tries them all).
     #[cfg(chatty_bugs)]
     #[arg(long)]
     bug: Option<String>,
@@ -25,34 +25,35 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run a few handmade schedules, each with many seeds: what they contain is seldom drawn by chance.
+    /// Run directed schedules with many seeds each. They cover cases that random schedules rarely
+    /// reach.
     Directed {
         /// How many seeds.
         #[arg(long, default_value_t = 100)]
         seeds: u64,
     },
-    /// Print what each setting of `feeds` costs in a calm mesh.
+    /// Print the cost of each `feeds` setting in a mesh without faults.
     Feeds {
         /// The seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
     },
-    /// Hold the broadcast's cost to its formulas; fails if it costs more.
+    /// Compare the broadcast's cost with its formulas, and fail if it is higher.
     Gates,
     /// Run Maelstrom's broadcast workload against nodes that speak its protocol.
     Maelstrom(chatty_simulations::maelstrom::command::Command),
     /// Explore every order of events in small clusters.
     Model {
-        /// Only this one (`list` names all).
+        /// Run only this scope (`list` prints all scopes).
         #[arg(long)]
         scope: Option<String>,
-        /// The large scopes too.
+        /// Include the large scopes.
         #[arg(long)]
         large: bool,
-        /// Without the reductions, so that what they leave out is explored, too.
+        /// Disable the state-space reductions.
         #[arg(long)]
         full: bool,
-        /// With and without the reductions, to see whether both lead to the same.
+        /// Run with and without the reductions, and check that the results match.
         #[arg(long)]
         compare: bool,
         /// Stop a scope after this many seconds.
@@ -62,7 +63,7 @@ enum Command {
     Page(chatty_simulations::command::PageCommand),
     Replay(chatty_simulations::command::ReplayCommand),
     Run(chatty_simulations::command::RunCommand),
-    /// Measure what the broadcast costs with 3 to 1,000 servers, and what they hold in memory.
+    /// Measure the broadcast's cost and the servers' memory use with 3 to 1,000 servers.
     Scale(chatty_simulations::scale::command::Command),
 }
 

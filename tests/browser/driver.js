@@ -1,6 +1,6 @@
 /**
- * A browser for the tests of the page. `tests/src/browser.rs` says what people do in it: each line it writes is a
- * deed below with what it needs, as JSON, and is answered by a line.
+ * Drives a browser for the web app's tests. `tests/src/browser.rs` sends one JSON line per command, with the name of
+ * an action below and its arguments, and gets one line in response.
  *
  *   ["open", "ann", "http://127.0.0.1:20000"]   {"done": 0}
  *   ["types", 0, "Good evening."]               {"done": null}
@@ -16,29 +16,29 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { chromium } from "playwright-core";
 
-/** How long something may take to be there: a busy machine is slow, and otherwise nobody waits that long. */
+/** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
 const PATIENCE_MS = 20_000;
-/** How long an expression may take: some read thousands of lines back. */
+/** How long an expression may take: some scroll back through thousands of messages. */
 const RUNS_MS = 60_000;
 
-// It speaks with the servers of the tests, and with nobody else.
+// The browser connects only to the test servers.
 const args = [
   "--disable-quic",
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
-  // Nobody looks at it either: no graphics card is imitated.
+  // Nothing is displayed, so no GPU is emulated.
   "--disable-gpu",
   "--disable-software-rasterizer",
 ];
-// Certificates with these keys are as good as any: SHA-256 in base64, one comma apart.
+// Trust certificates with these keys: comma-separated SHA-256 hashes in base64.
 const { CHATTY_TRUST: trust } = process.env;
 if (trust) args.push(`--ignore-certificate-errors-spki-list=${trust}`);
 const browser = await chromium.launch({
   executablePath: execFileSync("which", ["chromium"], { encoding: "utf8" }).trim(),
   args,
 });
-/** Each person has a profile of his own. */
+/** Each user has their own browser profile. */
 const people = new Map();
 const tabs = [];
 /** The device that new profiles emulate. */
@@ -48,7 +48,7 @@ async function profile_of(who) {
   if (!people.has(who)) {
     const profile = await browser.newContext({
       ...device,
-      // The page of the cluster moves all the time, and would be drawn 60 times a second.
+      // The cluster page animates constantly and would be redrawn 60 times a second.
       reducedMotion: "reduce",
     });
     profile.setDefaultTimeout(PATIENCE_MS);
@@ -61,7 +61,7 @@ const deeds = {
   phones() {
     device = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
   },
-  /** A new tab, by its number. */
+  /** Opens a tab and returns its number. */
   async open(who, address) {
     const tab = await (await profile_of(who)).newPage();
     await tab.goto(address);
@@ -70,26 +70,26 @@ const deeds = {
   reloads: (tab) => tabs[tab].reload().then(() => null),
   closes: (tab) => tabs[tab].close().then(() => null),
   types: (tab, text) => tabs[tab].keyboard.type(text),
-  /** A key by its name in the help: `Alt-A`. */
+  /** Presses a key, named as in the help: `Alt-A`. */
   presses: (tab, key) => tabs[tab].keyboard.press(key.replace("-", "+")),
   clicks: (tab, button) => tabs[tab].getByRole("button", { name: button, exact: true }).click(),
   taps: (tab, selector) => tabs[tab].locator(selector).click(),
   reads: (tab, field) => tabs[tab].getByLabel(field, { exact: true }).inputValue(),
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
-  /** What the page shows, once that is something else than `before`. */
+  /** Returns the page's content once it differs from `before`. */
   look(tab, before) {
     const see = () => tabs[tab].evaluate(look, { before, patience: PATIENCE_MS });
-    // A page that is loaded again meanwhile is looked at anew.
+    // If the page reloads meanwhile, read it again.
     return see().catch(see);
   },
-  /** The value of an expression. One that looks for what never comes must not outlive its test. */
+  /** Evaluates an expression, with a timeout so that it cannot outlive its test. */
   runs: (tab, script) => Promise.race([tabs[tab].evaluate(script), late()]),
-  /** The bytes that a page needs, without what nobody uses any more. */
+  /** Returns a page's memory use in bytes, after garbage collection. */
   async weighs(tab) {
     const session = await tabs[tab].context().newCDPSession(tabs[tab]);
     await session.send("HeapProfiler.collectGarbage");
     const { usedSize } = await session.send("Runtime.getHeapUsage");
-    // The machine's memory is not of the heap.
+    // The wasm memory is not part of the JavaScript heap.
     const { result } = await session.send("Runtime.evaluate", {
       expression: "WebAssembly.Memory.prototype",
     });
@@ -104,20 +104,20 @@ const deeds = {
     await session.detach();
     return usedSize + machines.result.value;
   },
-  /** The address of an empty page that is nobody's here. */
+  /** Serves an empty page from an unrelated origin and returns its URL. */
   async site() {
     const site = createServer((_, answer) => answer.setHeader("content-type", "text/html").end());
     await once(site.listen(0, "127.0.0.1").unref(), "listening");
     return `http://127.0.0.1:${site.address().port}/`;
   },
-  /** Is the name server of this machine: every name has these addresses. */
+  /** Acts as this machine's DNS server, resolving every name to these addresses. */
   async names(...addresses) {
     const socket = createSocket("udp4");
     socket.on("message", (asked, { port, address }) => socket.send(told(asked, addresses), port, address));
     socket.bind(53, "127.0.0.1").unref();
     await once(socket, "listening");
   },
-  /** The numbers of the browser's processes. */
+  /** Returns the browser's process ids. */
   async processes() {
     const session = await browser.newBrowserCDPSession();
     const { processInfo } = await session.send("SystemInfo.getProcessInfo");
@@ -125,20 +125,20 @@ const deeds = {
   },
 };
 
-/** Fails when an expression has taken too long. Nobody waits for it when the driver ends. */
+/** Rejects when an expression times out. The timer does not keep the driver running. */
 async function late() {
   await pause(RUNS_MS, null, { ref: false });
   throw new Error(`no value after ${RUNS_MS / 1000} s`);
 }
 
-/** The answer to a question for a name (RFC 1035, section 4): IPv4 addresses, and nothing of any other kind. */
+/** Builds the response to a DNS query (RFC 1035, section 4). It only contains IPv4 addresses. */
 function told(asked, addresses) {
   const end = asked.indexOf(0, 12) + 5;
   const found = asked.readUInt16BE(end - 4) === 1 ? addresses : [];
   const head = Buffer.from("000081800001000000000000", "hex");
   asked.copy(head, 0, 0, 2);
   head[7] = found.length;
-  // The name stands at 12; an address; good for a minute; four bytes.
+  // A pointer to the name at offset 12, type A, a TTL of one minute, and four bytes of data.
   const record = (address) => [
     Buffer.from("c00c000100010000003c0004", "hex"),
     Buffer.from(address.split(".")),
@@ -147,8 +147,8 @@ function told(asked, addresses) {
 }
 
 /**
- * What the page shows, in rows that a screen of the terminal has, too: see `told` in `tests/src/recording.rs`. If that
- * is still `before`, the answer comes once it has changed, or after `patience`, so that the asker can give up.
+ * Returns the page's content as rows comparable to a terminal screen: see `tests/src/recording.rs`. If it still equals
+ * `before`, waits until it changes or `patience` runs out, so that the caller can give up.
  */
 function look({ before, patience }) {
   const all = (what, within = document) => [...(within?.querySelectorAll(what) ?? [])];
@@ -172,7 +172,7 @@ function look({ before, patience }) {
   const person = (button) => row(text("bdi", button), text("small", button) === "you" && "you");
   const people = (part) => [text("h2", part).toLowerCase(), ...all("button", part).map(person)];
   const screen = () => {
-    // What is open over the page, or before it, and the page of the cluster.
+    // Dialogs, the screens shown before the chat, and the cluster page.
     const over = document.querySelector("dialog[open], .enter, .live");
     if (over) return over.innerText;
     const box = document.querySelector(".box textarea");
@@ -204,7 +204,7 @@ function look({ before, patience }) {
     };
     const changes = new MutationObserver(compare);
     changes.observe(document, { attributes: true, characterData: true, childList: true, subtree: true });
-    // What is put into a field, or shown by the style sheet after a while, changes no node.
+    // Field values and delayed CSS changes do not mutate any DOM node.
     const rest = setInterval(compare, 100);
     const late = setTimeout(() => end(before), patience);
     compare();

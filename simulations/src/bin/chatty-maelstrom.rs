@@ -14,18 +14,18 @@ use clap::Parser;
 /// The capacity of the input queue. When it is full, reading blocks.
 const LINES_MAX: usize = 1024;
 
-/// chatty's broadcast as a node for Jepsen's Maelstrom: `maelstrom test -w broadcast --bin
-/// chatty-maelstrom`. Speaks Maelstrom's protocol on standard input and output, and says on standard
-/// error what it could not use.
+/// Runs chatty's broadcast as a node for Jepsen's Maelstrom: `maelstrom test -w broadcast --bin
+/// chatty-maelstrom`. Speaks Maelstrom's protocol on standard input and output, and reports
+/// unusable input on standard error.
 #[derive(Parser)]
 #[command(name = "chatty-maelstrom", version)]
 struct Cli {
-    /// How many nodes push each other node's values to this one: 1 sends the fewest messages, 2 has a
-    /// spare in case one falls silent.
+    /// How many nodes push each node's values to this one. 1 sends the fewest messages; 2 adds a
+    /// spare in case one stops responding.
     #[arg(long, default_value = "1")]
     feeds: NonZeroU8,
-    /// How long a message between nodes usually takes, in milliseconds (1 to 10,000): what may
-    /// be on its way is not asked for again.
+    /// The typical latency between nodes, in milliseconds (1 to 10,000). Values that may still be
+    /// in flight are not requested again.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     hop_ms: u64,
 }

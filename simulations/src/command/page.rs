@@ -8,12 +8,12 @@ use clap::Args;
 use super::{describe_failure, read, render_report, write};
 use crate::world::World;
 
-/// Draw a run as one HTML page that needs nothing else.
+/// Write a run's report as a self-contained HTML page.
 #[derive(Args)]
 pub struct Command {
-    /// A seed, or the file of a schedule.
+    /// A seed or a schedule file.
     what: String,
-    /// Where to write the page.
+    /// Where to write the HTML report.
     #[arg(short, long, default_value = "run.html")]
     out: PathBuf,
 }

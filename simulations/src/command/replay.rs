@@ -8,18 +8,18 @@ use clap::Args;
 use super::{describe_failure, read};
 use crate::world::World;
 
-/// Live through schedules again.
+/// Replay schedules.
 ///
-/// A file that says how it fails must fail that way; one that does not must keep all rules.
+/// A file that declares a failure must fail in that way. Any other file must pass.
 #[derive(Args)]
 pub struct Command {
-    /// Files of schedules.
+    /// Schedule files.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// Print every step.
     #[arg(long)]
     narrate: bool,
-    /// Print what clients did and heard.
+    /// Print what clients sent and received.
     #[arg(long)]
     history: bool,
 }

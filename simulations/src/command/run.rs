@@ -24,8 +24,8 @@ const WRITTEN_MAX: usize = 3;
 /// With this many seeds, every history rule must have been exercised.
 const FULL_COVERAGE_SEEDS: u64 = 500;
 
-/// Run seeds; each that breaks a rule is named with the command that repeats it, and the first ones
-/// are made short, written down and drawn.
+/// Run seeds. Each failing seed is printed with the command that reproduces it, and the first few
+/// are shrunk and saved with an HTML report.
 #[derive(Args)]
 pub struct Command {
     /// How many seeds.
@@ -40,10 +40,11 @@ pub struct Command {
     /// Threads; by default one for each core.
     #[arg(long)]
     threads: Option<NonZeroU64>,
-    /// How many runs may be spent to shorten the schedule of a failing seed; 0: none, and nothing is written.
+    /// The maximum number of runs used to shrink a failing seed's schedule. With 0, nothing is
+    /// shrunk or written.
     #[arg(long, default_value_t = 600)]
     shrink: usize,
-    /// Where schedules and pages of failing seeds are written.
+    /// The folder for the schedules and HTML reports of failing seeds.
     #[arg(long, default_value = "target/simulations")]
     out: PathBuf,
     /// Print every step of the first seed.

@@ -12,7 +12,7 @@ use super::node::{NODES_MAX, Options};
 use super::processes;
 use super::workload::{self, Scenario};
 
-/// What the command line says. The defaults are the published challenge.
+/// The command-line options. The defaults match the published challenge.
 #[derive(Args, Clone, Debug)]
 pub struct Command {
     /// How many nodes.
@@ -24,28 +24,29 @@ pub struct Command {
     /// How long a message between nodes takes on average, in milliseconds.
     #[arg(long, default_value_t = 100)]
     latency: u64,
-    /// How that is distributed.
+    /// The latency distribution.
     #[arg(long, value_enum, default_value_t = Distribution::Constant)]
     latency_dist: Distribution,
-    /// How many of a million messages between nodes are lost.
+    /// Message loss between nodes, in parts per million.
     #[arg(long, default_value_t = 0)]
     loss_ppm: u64,
-    /// Seconds of operations; 10 seconds of nothing and the final reads follow.
+    /// The duration of the workload in seconds. It is followed by 10 idle seconds and the final
+    /// reads.
     #[arg(long, default_value_t = 20)]
     seconds: u64,
-    /// Cut the network: each time in one of these ways.
+    /// Partition the network, each time in one of these ways.
     #[arg(long, value_enum, value_delimiter = ',')]
     cut: Vec<Kind>,
-    /// Mean seconds from the beginning of a cut to its end, and from there to the next one.
+    /// The mean duration of a partition, and of the pause between partitions, in seconds.
     #[arg(long, default_value_t = 10)]
     interval: u64,
     /// How many nodes push each other node's values to a node.
     #[arg(long, default_value = "1")]
     feeds: NonZeroU8,
-    /// What nodes take to be the usual time of a message, in milliseconds.
+    /// The latency that nodes assume, in milliseconds.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     hop_ms: u64,
-    /// The seed of what is drawn.
+    /// The random seed.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// Run processes of this program in real time, instead of nodes of this process in virtual time.
@@ -66,7 +67,7 @@ enum Kind {
     MinorityThird,
     Majority,
     MajoritiesRing,
-    /// One of the others each time.
+    /// A random one of the other kinds each time.
     Any,
 }
 

@@ -26,41 +26,43 @@ const MEMORY: [u16; 2] = [3, 50];
 /// The default cluster sizes for the runs with higher message rates.
 const BUSY: [u16; 3] = [25, 50, 200];
 
-/// What the command line says.
+/// The command-line options.
 #[derive(Args, Clone, Debug)]
 pub struct Command {
-    /// How many servers: each of these.
+    /// The cluster sizes to measure.
     #[arg(long, value_delimiter = ',', default_values_t = SIZES,
           value_parser = clap::value_parser!(u16).range(2..=1000))]
     servers: Vec<u16>,
-    /// How many links push each log to a server: each of these; 0 is all.
+    /// The numbers of links that push each log to a server. 0 means all links.
     #[arg(long, value_delimiter = ',', default_values_t = FEEDS)]
     feeds: Vec<u8>,
-    /// Leave out what is measured while servers die.
+    /// Skip the measurements with server failures.
     #[arg(long)]
     calm: bool,
-    /// Sizes for runs in which servers say more and more, among those that are measured at all.
+    /// The cluster sizes to also measure under increasing load. They must be among the measured
+    /// sizes.
     #[arg(long, value_delimiter = ',', default_values_t = BUSY)]
     busy: Vec<u16>,
-    /// Events that pass while memory is measured; 0 leaves it out.
+    /// The number of events to send while measuring memory. 0 skips the measurement.
     #[arg(long, default_value_t = EVENTS)]
     events: u64,
-    /// Servers whose memory is measured: each of these.
+    /// The cluster sizes for the memory measurement.
     #[arg(long, value_delimiter = ',', default_values_t = MEMORY,
           value_parser = clap::value_parser!(u16).range(2..=64))]
     memory: Vec<u16>,
     /// The seed.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Keep every result in this folder (`scale.jsonl`) as it comes, measure nothing again that is
-    /// kept there and came of the same code, and write `scale.md` and its drawings of all that is kept.
+    /// Save each result to `scale.jsonl` in this folder, skip measurements already saved for the
+    /// same code, and write `scale.md` with charts of all saved results.
     #[arg(long)]
     write: Option<PathBuf>,
-    /// Forget what is kept.
+    /// Discard the saved results.
     #[arg(long, requires = "write")]
     again: bool,
-    /// Instead: kill a server with 2,000 clients, then one with 20,000, each a member of 10 rooms of 50
-    /// people, and tell what each costs the other servers. Fails if each of the 20,000 costs more.
+    /// Instead, kill a server with 2,000 clients and then one with 20,000, and report the cost to
+    /// the other servers. Each client is in 10 rooms of 50 members. Fails if the cost per client is
+    /// higher with 20,000.
     #[arg(long)]
     crowd: bool,
 }

@@ -26,32 +26,32 @@ use results::{Outcome, Results, Verdict};
 use session::{BY_TESTS, Session, Stage};
 use totals::{print_totals, print_unexplained};
 
-/// Changes chatty's core on purpose and keeps who noticed.
+/// Runs mutation tests on chatty's core and records which test catches each mutant.
 #[derive(Parser)]
 #[command(name = "chatty-mutants", version)]
 struct Cli {
-    /// Only files whose path has this in it (may be repeated).
+    /// Only mutate files whose path contains this text (can be repeated).
     #[arg(long)]
     file: Vec<String>,
     /// Only the K-th of N equal parts: every N-th mutant.
     #[arg(long, value_name = "K/N")]
     shard: Option<String>,
-    /// Try again what was missed, too; what is explained with the simulator alone.
+    /// Also retry missed mutants. Explained ones are only retried with the simulator.
     #[arg(long)]
     missed: bool,
-    /// Try again all, whatever is kept.
+    /// Retry all mutants, ignoring saved results.
     #[arg(long)]
     again: bool,
-    /// Only these checks.
+    /// Run only this stage.
     #[arg(long)]
     stage: Option<Stage>,
-    /// Hold every N-th that the tests catch against the simulator alone, and keep nothing.
+    /// Run only the simulator on every N-th mutant that the tests catch, and save nothing.
     #[arg(long, value_name = "N")]
     compare: Option<usize>,
-    /// For how many minutes to start new mutants.
+    /// Stop starting new mutants after this many minutes.
     #[arg(long)]
     minutes: Option<u64>,
-    /// How many to try at once.
+    /// How many mutants to test in parallel.
     #[arg(long, default_value_t = 2)]
     jobs: usize,
     /// Find the unit tests of a crate that were never seen to fail, and try each alone.
@@ -62,7 +62,7 @@ struct Cli {
         conflicts_with_all = ["shard", "stage", "compare", "totals"]
     )]
     tests: Option<String>,
-    /// Run nothing; print what is kept.
+    /// Print the saved results without running anything.
     #[arg(long)]
     totals: bool,
     /// The repository.

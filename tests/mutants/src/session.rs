@@ -23,7 +23,7 @@ const BY_ALL: &str = "tests and simulator";
 pub enum Stage {
     /// The core's own tests.
     Tests,
-    /// The simulator's seeds, for what the tests miss.
+    /// Simulator runs, for mutants that the tests miss.
     Simulator,
 }
 

@@ -7,24 +7,24 @@ use std::time::Instant;
 use chatty_tests::powercut::{Plan, Scenario, explore};
 use clap::Parser;
 
-/// Records what chatty does to its disk, rebuilds the disk as a power cut at many moments could have
-/// left it, starts chatty on each and demands everything that had been acknowledged.
+/// Records chatty's disk operations, rebuilds the states that a power cut could leave at many
+/// points, starts chatty on each, and checks that all acknowledged data survived.
 #[derive(Parser)]
 #[command(name = "scripts/powercut")]
 struct Args {
-    /// Only these: talk, tables, mend, backup, restore, renew, outbox.
+    /// Run only these scenes: talk, tables, mend, backup, restore, renew, outbox.
     #[arg(value_parser = scene)]
     scenes: Vec<Scenario>,
-    /// How many disks to rebuild for each.
+    /// How many disk states to rebuild for each scene.
     #[arg(long, default_value_t = 200)]
     states: u64,
-    /// Where to cut; the same number cuts at the same places.
+    /// The random seed. The same seed cuts the power at the same points.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Leave out every sync of a path with this in it, to see what it is good for.
+    /// Ignore every sync of a path that contains this text, to check whether the sync is needed.
     #[arg(long, value_name = "TEXT")]
     forget: Option<String>,
-    /// Where to rebuild them; what failed stays there. Default: a temporary folder.
+    /// The folder for the rebuilt disks. Failed ones are left there. Default: a temporary folder.
     #[arg(long)]
     dir: Option<PathBuf>,
 }

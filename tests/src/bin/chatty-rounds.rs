@@ -14,79 +14,79 @@ use clap::{Args, Parser, Subcommand, ValueEnum, builder::PossibleValue};
 /// Set for the process that is inside namespaces of its own.
 const INSIDE: &str = "CHATTY_ROUNDS_INSIDE";
 
-/// Lets servers of this machine live through faults again and again while clients on each of them
-/// talk, and checks everything that any client was told against what chatty promises.
+/// Repeatedly injects faults into local servers while clients send messages through each of them,
+/// and checks everything that the clients received against chatty's guarantees.
 ///
-/// Exit code: 0 every promise was kept, 1 one was broken (or the run could not be made), 2 called
-/// wrongly. What it takes to look into a broken promise stays in the folder; else nothing stays.
+/// Exit code: 0 all guarantees held, 1 one was violated or the run failed, 2 usage error. After a
+/// violation, the folder keeps the files needed to debug it. Otherwise nothing is left.
 #[derive(Debug, Parser)]
 #[command(name = "scripts/rounds")]
 struct Arguments {
     #[command(subcommand)]
     command: Rounds,
-    /// Draws faults, moments and victims; printed at the beginning. Default: the time.
+    /// The random seed for faults, their timing and their targets. It is printed at the start.
+    /// Default: the current time.
     #[arg(long, global = true)]
     seed: Option<u64>,
-    /// For the cluster and what is kept; must not exist, except for torture. Default:
-    /// target/rounds/MODE-SEED, target/torture.
+    /// The folder for the cluster and the results. It must not exist yet, except for torture.
+    /// Default: target/rounds/MODE-SEED or target/torture.
     #[arg(long, global = true)]
     folder: Option<PathBuf>,
-    /// UDP port of the first of three servers on 127.0.0.1. Default: free ones are looked for.
+    /// The UDP port of the first of three servers on 127.0.0.1. Default: any free ports.
     #[arg(long, global = true)]
     port: Option<u16>,
-    /// Messages a second, of all clients together [default: 200; torture: 100].
+    /// Total messages per second from all clients [default: 200; torture: 100].
     #[arg(long, global = true, value_parser = clap::value_parser!(u32).range(1..=2000))]
     rate: Option<u32>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Rounds {
-    /// One of three servers is killed (SIGKILL) at a random moment and started again.
+    /// Kill one of three servers (SIGKILL) at a random moment and restart it.
     Kill {
-        /// How many rounds, of some 7 seconds.
+        /// The number of rounds. Each takes about 7 seconds.
         #[arg(long, default_value_t = 100)]
         rounds: u32,
     },
-    /// All three servers are killed at the same moment and started again.
+    /// Kill all three servers at once and restart them.
     All {
-        /// How many rounds, of some 7 seconds.
+        /// The number of rounds. Each takes about 7 seconds.
         #[arg(long, default_value_t = 20)]
         rounds: u32,
     },
-    /// One server's data is deleted, then another's, then the third's, each after the one before
-    /// has caught up.
+    /// Wipe each of the three servers in turn, waiting for each to catch up before the next.
     Wipe {
-        /// How many rounds, of some 10 seconds.
+        /// The number of rounds. Each takes about 10 seconds.
         #[arg(long, default_value_t = 20)]
         rounds: u32,
     },
-    /// Two servers and one are cut off from each other, with clients on both sides. Needs root: it
-    /// makes network namespaces, which end with it.
+    /// Partition one server from the other two, with clients on both sides. Needs root to create
+    /// temporary network namespaces.
     Partition {
-        /// How long.
+        /// The duration of the partition.
         #[arg(long, default_value_t = 60)]
         seconds: u64,
     },
-    /// Faults of every kind, drawn, alone and two at a time, on three and on five servers. Needs
-    /// root: it makes network namespaces, which end with it.
+    /// Inject random faults of every kind, singly and in pairs, on three and five servers. Needs
+    /// root to create temporary network namespaces.
     Torture(TortureArguments),
 }
 
 #[derive(Debug, Args)]
 struct TortureArguments {
-    /// How many rounds, of some 10 seconds.
+    /// The number of rounds. Each takes about 10 seconds.
     #[arg(long, default_value_t = 100)]
     rounds: u32,
-    /// Only this fault, alone.
+    /// Inject only this fault.
     #[arg(long, value_name = "FAULT")]
     only: Option<FaultArg>,
-    /// Only the round of this number.
+    /// Run only the round with this number.
     #[arg(long, value_name = "NUMBER")]
     round: Option<u32>,
     /// How many servers [default: ten rounds with three, ten with five, and so on].
     #[arg(long, value_parser = clap::value_parser!(u8).range(3..=7))]
     servers: Option<u8>,
-    /// The longest that a fault may last.
+    /// The maximum duration of a fault.
     #[arg(long, value_name = "SECONDS", default_value_t = 20)]
     longest: u64,
 }

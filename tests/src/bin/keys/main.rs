@@ -26,31 +26,32 @@ const FEW: Sizes = Sizes { rooms: 10, lines: 1000, people: 20 };
 /// The number of keys per phase in a quick run.
 const FEW_KEYS: usize = 24;
 
-/// Measures the time from pressing a key until `chatty` has drawn it, with real servers and a real terminal:
-/// while nothing else happens, while lines come, while its server dies, far back in the history, and with a
-/// paste of 1 MB in the box. First with 10 rooms and 1,000 lines, then with as much as is said here.
+/// Measures the time from a key press until `chatty` draws it, with real servers and a real
+/// terminal. The phases are: idle, receiving messages, during a server failure, scrolled far back,
+/// and with 1 MB pasted into the input. Runs first with 10 rooms and 1,000 messages, then with the
+/// sizes given here.
 ///
-/// Exit code 1 if half of the keys take more than 10 ms, one of a hundred more than 50 ms, or the program's
-/// memory grows with the history. A million lines take 4 GB in the temporary folder ($TMPDIR), for a while.
+/// Exit code 1 if the median latency exceeds 10 ms, the 99th percentile exceeds 50 ms, or memory
+/// use grows with the history. A million messages temporarily need 4 GB in $TMPDIR.
 #[derive(Debug, Parser)]
 #[command(name = "scripts/keys", max_term_width = 100)]
 struct Arguments {
-    /// Rooms that the person at the terminal is in.
+    /// The number of rooms that the user is in.
     #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u16).range(2..))]
     rooms: u16,
-    /// Lines in the room in front.
+    /// The number of messages in the current room.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     lines: u32,
-    /// People in that room.
+    /// The number of members in that room.
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u16).range(1..))]
     people: u16,
     /// Keys pressed in each of the five phases.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..))]
     keys: u16,
-    /// Draws the letters and the pace.
+    /// The random seed for the keys and their timing.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Only 10 rooms and 1,000 lines, and few keys: to see that it works, in half a minute.
+    /// Run a half-minute smoke test with 10 rooms, 1,000 messages and few keys.
     #[arg(long, conflicts_with_all = ["rooms", "lines", "people", "keys"])]
     small: bool,
 }
