@@ -86,7 +86,7 @@ fn main() -> ExitCode {
         Command::Scale(command) => command.run(),
         Command::Maelstrom(command) => command.run(),
         Command::Model { scope, large, seconds, full, compare } => {
-            std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
+            std::panic::set_hook(Box::new(|_| {})); // panics are reported below as violations
             let wanted = wanted(scope.as_deref(), large);
             match compare {
                 true => compare_reductions(&wanted),

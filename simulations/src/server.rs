@@ -77,7 +77,7 @@ pub(crate) struct Server {
 enum Lifecycle {
     /// It restarts.
     Restarts,
-    /// It was a copy and is gone for good.
+    /// It was a copy and has been stopped permanently.
     Retired,
 }
 
@@ -154,12 +154,12 @@ impl Server {
         Some(clone)
     }
 
-    /// Whether it was a copy that has been stopped for good.
+    /// Whether it was a copy that has been stopped permanently.
     pub(crate) fn is_retired(&self) -> bool {
         self.life == Lifecycle::Retired
     }
 
-    /// Stops a copy for good and returns its disk.
+    /// Stops a copy permanently and returns its disk.
     pub(crate) fn retire(&mut self) -> Disk {
         self.life = Lifecycle::Retired;
         std::mem::take(&mut self.disk)

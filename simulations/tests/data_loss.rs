@@ -10,7 +10,7 @@ fn superseded_value_returns_when_winner_is_lost() {
     for seed in 1..=5 {
         let erased = the_only_winner_is_lost(seed)
             .unwrap_or_else(|failure| panic!("seed {seed}: {} at {:?}", failure.what, failure.at));
-        assert!(erased > 0, "what lost for good is erased on every server");
+        assert!(erased > 0, "discarded events are erased on every server");
     }
 }
 

@@ -23,7 +23,7 @@ const REGRESSION_SEEDS: &[(u64, &str)] = &[
     (2201, "the same, with late lines after a partition"),
     (114, "an answer overtook lines that waited for a slow disk"),
     (1537, "the same, with five servers"),
-    (863, "a message id from a clock ahead was refused for good"),
+    (863, "a message id from a fast clock was refused permanently"),
     (1140, "ids made after one from a clock ahead stayed ahead"),
     (101_352, "ids made from a stale idea of the server's clock, again and again"),
     (401_312, "ids that followed one just beyond what the servers allow"),
@@ -64,7 +64,7 @@ fn regression_schedules_pass() {
         let text = std::fs::read_to_string(&path).expect("a schedule");
         let written =
             ScheduleFile::parse(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-        assert_eq!(written.fails, None, "{}: a kept schedule is mended", path.display());
+        assert_eq!(written.fails, None, "{}: a saved schedule must pass", path.display());
         if let Err(failure) = run_world(&mut World::of(&written.schedule)) {
             panic!("{} ({}): {} at {:?}", path.display(), written.why, failure.what, failure.at);
         }

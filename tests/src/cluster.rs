@@ -229,10 +229,10 @@ impl TestCluster {
         if done.status.success() { Ok(text(&done.stdout)) } else { Err(text(&done.stderr)) }
     }
 
-    /// What a server that was started has logged so far.
+    /// A started server's log so far.
     ///
     /// # Panics
-    /// If it never was.
+    /// If the server was never started.
     #[track_caller]
     pub fn log_of(&self, server: &str) -> String {
         let log = self.server(server).log();
@@ -373,10 +373,10 @@ impl Drop for TestCluster {
     }
 }
 
-/// The standard output of what was run.
+/// A command's standard output.
 ///
 /// # Panics
-/// If that failed.
+/// If the command failed.
 #[track_caller]
 fn succeeded(program: &str, arguments: &[&str], done: &Output) -> String {
     let (told, errors) =

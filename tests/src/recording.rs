@@ -1,18 +1,18 @@
-//! Recorded sessions: what people and servers do, step by step, for any face to be played, and the screens that
-//! it shows then. Both are texts in `tests/recorded/`.
+//! Recorded sessions: steps by users and servers that can be replayed against any front end, and
+//! the expected screens. Both are text files in `tests/recorded/`.
 //!
-//! A recording has a step in each line. Blank lines and those that begin with `#` say nothing.
+//! A recording has one step per line. Blank lines and lines that start with `#` are ignored.
 //! ```text
-//! bob joins lobby          somebody who is not before the face joins a room,
-//! bob in lobby: hello      says something in one,
-//! bob to ann: psst         or to one person
-//! ann opens s1             the face is opened for ann, at that server; from here on she is before it,
+//! bob joins lobby          another user joins a room,
+//! bob in lobby: hello      sends a message to a room,
+//! bob to ann: psst         or sends a direct message
+//! ann opens s1             ann opens the front end on that server, and from then on
 //! ann: good evening        types a text and presses Enter,
 //! press Alt-1              or presses a key, by its name in `/help keys`
-//! see arrival              the face shows what is kept under that name
+//! see arrival              the screen matches the snapshot with that name
 //! kill s1                  a server's process is killed
 //! ```
-//! The terminal's screens stand beside `NAME.txt` as `NAME-WORD.txt`. With `CHATTY_SNAPSHOTS=write` in the
+//! The terminal's screens are stored beside `NAME.txt` as `NAME-WORD.txt`. With `CHATTY_SNAPSHOTS=write` in the
 //! environment they are written instead of compared.
 
 use std::path::PathBuf;

@@ -138,7 +138,7 @@ impl Events {
 }
 
 impl Chat {
-    /// Attaches; returns once a server has answered.
+    /// Connects, and returns once a server has answered.
     ///
     /// # Errors
     /// See [`ConnectError`].

@@ -124,7 +124,7 @@ impl IdentityFile {
         Self(file)
     }
 
-    /// The file of a nick in a cluster, in the user's state folder.
+    /// The path of the account file for a nickname and cluster, in the user's state folder.
     ///
     /// # Errors
     /// [`IdentityError::NoHome`].
@@ -144,7 +144,7 @@ impl IdentityFile {
         IdentityError::File { file: self.0.clone(), source }
     }
 
-    /// The account, if there is one.
+    /// Loads the account, if one is stored.
     ///
     /// # Errors
     /// See [`IdentityError`].

@@ -1,11 +1,11 @@
-//! A chat client that fails over by itself.
+//! A chat client with automatic failover.
 //!
-//! [`Chat`] attaches to any server of a [`Cluster`], learns the rest, and goes on elsewhere when
-//! its server dies or falls silent: what was said is said again under the same name, what was
-//! missed is fetched, and the program sees each line once. The protocol is in
-//! [`chatty_core::client`]; this crate drives it with sockets, a clock and a file for the account.
+//! [`Chat`] connects to any server of a [`Cluster`], discovers the others, and fails over when its
+//! server dies or stops responding. Unacknowledged messages are resent with the same ID and missed
+//! messages are fetched, so the program sees each message once. The protocol is in
+//! [`chatty_core::client`]; this crate drives it with sockets, a clock and an account file.
 //!
-//! A bot that answers:
+//! An echo bot:
 //! ```no_run
 //! use chatty_client::{Chat, Cluster, Direct, Event, Options};
 //!
@@ -29,8 +29,8 @@
 //! }
 //! ```
 //!
-//! With [`Options::outbox`] what was said and is not replicated outlives the process: the next one
-//! with the same file says it again under the same id, and [`Chat::left`] tells what that is.
+//! With [`Options::outbox`], messages that are not yet replicated survive the process. The next
+//! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists them.
 //!
 //! In reading order:
 

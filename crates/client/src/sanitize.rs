@@ -50,7 +50,7 @@ impl serde_json::ser::Formatter for Escaped {
     }
 }
 
-/// A value as one line of JSON that is safe to show.
+/// Serializes a value as one line of JSON that is safe to display.
 ///
 /// # Errors
 /// If the value cannot be written as JSON.

@@ -104,7 +104,7 @@ pub enum Input {
     /// This server's TCP addresses (host:port), except on its usual port and 443, which clients try
     /// anyway. Given before the first link is up.
     TcpAddresses(Vec<String>),
-    /// The operator wants the server to stop: tell the clients where to go.
+    /// The operator requested a shutdown: redirect the clients to other servers.
     Stop,
 }
 

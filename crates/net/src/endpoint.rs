@@ -131,10 +131,10 @@ impl Endpoint {
         Ok(Self(Arc::new(Inner { quinn, socket, other, role })))
     }
 
-    /// Where it is bound.
+    /// The local address.
     ///
     /// # Errors
-    /// If the system does not say.
+    /// If the operating system cannot report it.
     pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
         self.0.quinn.local_addr()
     }
@@ -193,11 +193,12 @@ impl Endpoint {
         with_timeout(address, limit, self.connect(address, trust.dial.clone(), ANY_SERVER)).await
     }
 
-    /// Dials a server as a client by its name and port. If the name has several addresses, the next one is tried when
-    /// the one before has failed or has not answered at once (RFC 8305, section 5). The first that answers is taken.
+    /// Dials a server as a client, by host name and port. If the name has several addresses, the
+    /// next is tried when the previous one fails or is slow to answer (RFC 8305, section 5). The
+    /// first to answer wins.
     ///
     /// # Errors
-    /// That of the last address; nothing is left open.
+    /// The last address's error. Nothing is left open.
     pub async fn dial_name(
         &self,
         name: &str,

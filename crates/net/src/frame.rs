@@ -137,10 +137,10 @@ pub struct FrameTooLong {
     pub length: usize,
 }
 
-/// Appends one frame; `body` appends its body.
+/// Appends one frame, whose body is written by `body`.
 ///
 /// # Errors
-/// If the body is too long; `to` is then as it was.
+/// If the body is too long. `to` is then unchanged.
 pub fn put_frame(
     to: &mut BytesMut,
     kind: u8,

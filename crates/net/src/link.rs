@@ -61,7 +61,7 @@ pub enum LinkError {
 pub struct LinkStreams([FrameWriter; 4]);
 
 impl LinkStreams {
-    /// Opens all four.
+    /// Opens all four streams.
     ///
     /// # Errors
     /// If the connection ends meanwhile.

@@ -250,7 +250,7 @@ impl fmt::Debug for Authority {
 }
 
 impl Authority {
-    /// A new authority, for a new cluster.
+    /// Creates the certificate authority for a new cluster.
     ///
     /// # Errors
     /// [`PkiError::Library`] if the system has no randomness.
@@ -264,10 +264,10 @@ impl Authority {
         Ok(Self { cluster, cert_pem: cert.pem(), cert: cert.der().clone(), key })
     }
 
-    /// An authority from its two files.
+    /// Loads an authority from its certificate and key.
     ///
     /// # Errors
-    /// If either is not what it should be, or they do not belong together.
+    /// If either is invalid, or they do not match.
     pub fn load(cert_pem: &str, key_pem: &str) -> Result<Self, PkiError> {
         let cert = CertificateDer::from_pem_slice(cert_pem.as_bytes())
             .map_err(|_| PkiError::NotACertificate)?;
@@ -301,11 +301,11 @@ impl Authority {
         Fingerprint::of(&self.cert)
     }
 
-    /// A new key and certificate for a server, good from an hour ago until `validity` from now
+    /// Issues a key and certificate for a server, valid from an hour ago until `validity` from now
     /// (see [`SERVER_VALIDITY`]).
     ///
     /// # Errors
-    /// [`PkiError::OtherCluster`] if the identity is not of this cluster.
+    /// [`PkiError::OtherCluster`] if the identity belongs to another cluster.
     pub fn issue_server(
         &self,
         identity: &Identity,
@@ -316,12 +316,12 @@ impl Authority {
         Ok(Credentials { cert_pem, key_pem: key.serialize_pem() })
     }
 
-    /// A new certificate for the key of an older one, good from an hour ago until `validity` from
-    /// now. The private key is not needed, and stays where it is.
+    /// Issues a new certificate for an existing certificate's key, valid from an hour ago until
+    /// `validity` from now. The private key is not needed.
     ///
     /// # Errors
-    /// [`PkiError::OtherCluster`] if the identity is not of this cluster, [`PkiError::NotACertificate`]
-    /// if `old_pem` is none.
+    /// [`PkiError::OtherCluster`] if the identity belongs to another cluster, or
+    /// [`PkiError::NotACertificate`] if `old_pem` is not a certificate.
     pub fn renew_server(
         &self,
         identity: &Identity,

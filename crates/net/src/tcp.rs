@@ -55,7 +55,8 @@ impl Port {
     }
 }
 
-/// Dials a server by its name and port, and where else it is said to listen, each address in turn as over QUIC.
+/// Dials a server by host name and port, and at its other advertised addresses. Each address is
+/// tried in turn, as with QUIC.
 ///
 /// # Errors
 /// See [`DialError`]; nothing is left open.

@@ -123,7 +123,7 @@ impl ServerTls {
     }
 }
 
-/// Whether a certificate is good at `now`.
+/// Checks that a certificate is valid at `now`.
 ///
 /// # Errors
 /// [`CredentialsError::Expired`], [`CredentialsError::NotYetValid`].
@@ -256,7 +256,7 @@ impl fmt::Debug for Trust {
 }
 
 impl Trust {
-    /// Trust the authority with this fingerprint and nobody else.
+    /// Trusts only the authority with this fingerprint.
     ///
     /// # Errors
     /// [`CredentialsError::Tls`] if the TLS library was built without TLS 1.3.
@@ -302,7 +302,7 @@ pub(crate) mod tests {
         Arc::new(roots)
     }
 
-    /// A server that shows its own certificate beside an authority that did not sign it.
+    /// A server that presents its certificate with an authority that did not sign it.
     pub(crate) fn accept_showing(
         credentials: &Credentials,
         authority_pem: &str,
@@ -311,7 +311,7 @@ pub(crate) mod tests {
         quinn::ServerConfig::with_crypto(accept_config(&certified, &roots(authority_pem)).unwrap())
     }
 
-    /// A server that shows a certificate of another authority than the one it trusts.
+    /// A server that presents a certificate from an authority other than the one it trusts.
     pub(crate) fn dial_as(credentials: &Credentials, trusted_pem: &str) -> Arc<QuicClientConfig> {
         dial_config(&showing(credentials, trusted_pem), &roots(trusted_pem)).unwrap()
     }

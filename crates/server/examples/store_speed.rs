@@ -1,10 +1,10 @@
-//! How fast a batch becomes durable: `cargo run --release -p chatty-server --example store_speed`.
+//! Measures commit latency: `cargo run --release -p chatty-server --example store_speed`.
 //!
-//! Writes messages of 128 bytes in batches, each synced, as three servers with 100 rooms write
-//! them: turn by turn into three logs. First a few thousand batches of 1, 32 and 500 into an empty
-//! store; then, with `fill N`, N more messages in batches of 1000, a line for every tenth of them,
-//! which shows what the store costs as it fills. Prints events a second, the time of a commit, CPU,
-//! bytes written to the disk and resident memory.
+//! Writes synced batches of 128-byte messages to three logs in rotation, as three servers with 100
+//! rooms would. It first writes a few thousand batches of 1, 32 and 500 to an empty store. With
+//! `fill N`, it then writes N more messages in batches of 1000 and reports after each tenth, to
+//! show how costs grow as the store fills. Prints events per second, commit time, CPU time, bytes
+//! written to disk and resident memory.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -136,7 +136,7 @@ fn cpu_ticks() -> u64 {
     fields.skip(11).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum()
 }
 
-/// Bytes that this process had the disk write, also those not there yet.
+/// Bytes that this process has written to disk, including those not yet flushed.
 fn bytes_written() -> u64 {
     let io = std::fs::read_to_string("/proc/self/io").unwrap_or_default();
     let line = io.lines().find_map(|line| line.strip_prefix("write_bytes: "));

@@ -214,7 +214,7 @@ pub(crate) struct RawServer {
     pub(crate) addr: String,
 }
 
-/// Reads and checks a configuration. Relative paths in it begin at its folder.
+/// Reads and validates a configuration. Relative paths are resolved against its folder.
 ///
 /// # Errors
 /// See [`ConfigError`].
@@ -247,7 +247,7 @@ fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     }
 }
 
-/// Checks the text of a configuration that is in that file.
+/// Parses and validates the text of the given configuration file.
 ///
 /// # Errors
 /// See [`ConfigError`].

@@ -93,7 +93,7 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Takes the folder for this process; makes it if it is not there.
+    /// Locks the folder for this process, creating it if needed.
     ///
     /// # Errors
     /// See [`DataDirError`].
@@ -130,7 +130,7 @@ pub fn database(dir: &Path) -> PathBuf {
     dir.join("db")
 }
 
-/// Whether a server of that identity could take the folder now. Changes nothing.
+/// Checks that a server with this identity could open the folder now. Changes nothing.
 ///
 /// # Errors
 /// See [`DataDirError`].
@@ -161,7 +161,7 @@ fn check_permissions(folder: &Path) -> Result<(), FileError> {
     Ok(())
 }
 
-/// Whether the data is of that identity, whoever uses it. Changes nothing.
+/// Checks that the data belongs to this identity, even if it is in use. Changes nothing.
 ///
 /// # Errors
 /// See [`DataDirError`].
@@ -169,15 +169,15 @@ pub(crate) fn check_owner(dir: &Path, identity: &Identity) -> Result<(), DataDir
     check_identity(dir, identity).map(|_| ())
 }
 
-/// Whether there is data, and of that identity. Changes nothing.
+/// Whether data exists and belongs to this identity. Changes nothing.
 pub(crate) fn has_data_of(dir: &Path, identity: &Identity) -> bool {
     database(dir).exists() && check_identity(dir, identity).is_ok_and(|held| held == Contents::Ours)
 }
 
-/// Whether no process uses the folder now. Changes nothing.
+/// Checks that no process is using the folder. Changes nothing.
 ///
 /// # Errors
-/// [`DataDirError::InUse`], or the system's.
+/// [`DataDirError::InUse`], or an I/O error.
 pub fn check_free(dir: &Path) -> Result<(), DataDirError> {
     let path = dir.join("lock");
     match File::options().write(true).open(&path) {

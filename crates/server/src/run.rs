@@ -39,8 +39,8 @@ use crate::store::{self, FjallStore};
 use crate::system::file_owner::as_owner_of;
 use crate::system::random::{self, NoRandomness};
 
-/// Threads for connections and the replica. With two, encryption and the replica run beside each
-/// other; more would spread a small server's work over more caches than it fills.
+/// Threads for connections and the replica. Two let encryption and the replica run in parallel.
+/// More would only hurt a small server's cache locality.
 const THREADS: usize = 2;
 /// On shutdown, how long peers and clients have to receive the close.
 const CLOSE_LIMIT: Duration = Duration::from_millis(300);

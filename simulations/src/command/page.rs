@@ -21,7 +21,7 @@ pub struct Command {
 impl Command {
     /// Runs the subcommand.
     pub fn run(&self) -> ExitCode {
-        std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
+        std::panic::set_hook(Box::new(|_| {})); // panics are reported below as violations
         let (title, mut world) = match self.what.parse() {
             Ok(seed) => (format!("Seed {seed}"), World::new(seed)),
             Err(_) => match read(Path::new(&self.what)) {

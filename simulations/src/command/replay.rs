@@ -27,7 +27,7 @@ pub struct Command {
 impl Command {
     /// Runs the subcommand.
     pub fn run(&self) -> ExitCode {
-        std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
+        std::panic::set_hook(Box::new(|_| {})); // panics are reported below as violations
         let mut code = ExitCode::SUCCESS;
         for file in &self.files {
             match self.replay(file) {

@@ -38,7 +38,7 @@ pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     }
     let beaten = topic_key(&world.servers[0].disk).event();
     let Some(alone) = world.users[p].client().server().cloned() else {
-        return Err(world.failure("somebody has no server".into()));
+        return Err(world.failure("a user has no server".into()));
     };
     let alone = world.servers.iter().position(|server| server.slot == alone).unwrap_or(0);
     world.sever_server(alone);
@@ -85,7 +85,7 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     let p = world.randomness.of(RandomStream::Injection).below(people) as usize;
     world.ask(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
     let Some(alone) = world.users[p].client().server().cloned() else {
-        return Err(world.failure("somebody has no server".into()));
+        return Err(world.failure("a user has no server".into()));
     };
     let alone = world.servers.iter().position(|server| server.slot == alone).unwrap_or(0);
     world.expect(|world| world.differences().is_none(), "the servers do not agree")?;

@@ -199,7 +199,7 @@ fn attach_lag(mut limits: Limits, mut rng: Rng) -> Limits {
 /// Randomizes the memory limits across all logs and all clients, with a copy of the generator like
 /// [`attach_lag`].
 fn aggregate_limits(mut limits: Limits, mut rng: Rng) -> Limits {
-    rng.bits(); // not by the same luck
+    rng.bits(); // decorrelates the random choices
     if rng.one_in(3) {
         limits.tails_bytes = 500 + rng.below(5000) as usize;
     }

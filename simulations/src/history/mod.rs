@@ -167,7 +167,7 @@ pub enum ClientOp {
         /// The server's clock at that moment. If the session joined, it did so no later.
         since: Hlc,
     },
-    /// It was told that it is no longer in a room.
+    /// The client was notified that it is no longer in a room.
     Closed(RoomId),
     /// It sent a message. Answers refer to the ticket.
     Sent {

@@ -125,7 +125,7 @@ impl World {
         let Some(replica) = self.servers[n].replica.as_mut().filter(|_| well) else {
             return Ok(());
         };
-        replica.handle_timeout(now); // it looks at its clock before it writes
+        replica.handle_timeout(now); // it checks its clock before writing
         if replica.state() != ServerState::Ready || replica.broadcast().is_full() {
             self.tick_soon(n);
             return Ok(());

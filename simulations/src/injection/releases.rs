@@ -63,7 +63,7 @@ impl World {
         let now = self.now_of(n);
         let well = self.is_responsive(n) && self.servers[n].minor >= CHANGES_FROM;
         let Some(replica) = self.servers[n].replica.as_mut().filter(|_| well) else { return };
-        replica.handle_timeout(now); // it looks at its clock before it writes
+        replica.handle_timeout(now); // it checks its clock before writing
         if replica.state() == ServerState::Ready && !replica.broadcast().is_full() {
             let mid = Mid::at(now.wall_ms, rng.bits128());
             let about = (RoomId::public(&room_name(0)), AccountId::new(0), mid);

@@ -63,7 +63,7 @@ impl Options {
             // An announcement overtakes its event by at most one hop.
             ihave_timeout: self.hop,
             gap_delay: self.hop,
-            want_retry_min: self.hop * 3, // a round trip, and half of one for a slow day
+            want_retry_min: self.hop * 3, // a round trip plus a 50% margin
             want_retry_max: self.hop * 4,
             // A `Have` may wait for 2 seconds and travels both ways.
             suspect_after: ms(2500) + self.hop * 5,

@@ -278,7 +278,7 @@ impl Network {
             Action::Timer { server, run } => {
                 let this = &mut self.servers[server];
                 if this.run != run || this.timer != Some(self.now) {
-                    return; // of a run that is over, or put forward since
+                    return; // from a finished run, or rescheduled since
                 }
                 this.timer = None;
                 self.flush_server(server);

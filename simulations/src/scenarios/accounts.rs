@@ -110,8 +110,8 @@ pub(super) fn a_device_is_taken_back(stage: &mut ScenarioContext<'_>) -> Scenari
     stage.pause(300)?;
     stage.heal();
     stage.wait_for_events(b, taken_back)?;
-    stage.expect_disconnected(phone, b, "a device that was taken back")?;
-    stage.expect_token_rejected(b, &token, "a device that was taken back")
+    stage.expect_disconnected(phone, b, "a revoked device")?;
+    stage.expect_token_rejected(b, &token, "a revoked device")
 }
 
 /// A phone is lost, and its owner logs in on a new one with the same name, at a server that doesn't
@@ -142,8 +142,8 @@ pub(super) fn somebody_is_suspended(stage: &mut ScenarioContext<'_>) -> Scenario
     let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
     let suspended = stage.perform(owner.id, &Suspend { account, term, reason })?;
     stage.wait_for_events(b, suspended)?;
-    stage.expect_disconnected(guest.id, b, "somebody who is suspended")?;
-    stage.expect_token_rejected(b, &guest.token, "somebody who is suspended")
+    stage.expect_disconnected(guest.id, b, "a suspended user")?;
+    stage.expect_token_rejected(b, &guest.token, "a suspended user")
 }
 
 /// A single-use invitation admits one user, or one on each side of a partition.
@@ -164,7 +164,7 @@ pub(super) fn an_invitation_is_used(stage: &mut ScenarioContext<'_>) -> Scenario
     let answer = stage.ask_feature(second.id, &asked)?;
     match (is_cut, answer) {
         (false, Item::Refused(_)) => Ok(()),
-        (false, _) => Err(stage.violation("an invitation for one let in two".into())),
+        (false, _) => Err(stage.violation("an invitation for one admitted two".into())),
         (true, Item::RoomOpened(_)) => {
             stage.heal();
             stage.wait_for_sync(&[a, b])?;
@@ -190,7 +190,7 @@ pub(super) fn an_invitation_is_used_up(stage: &mut ScenarioContext<'_>) -> Scena
     stage.expect_members([a, b], room, [&first, &second])?;
     match stage.ask_feature(late.id, &asked)? {
         Item::Refused(_) => Ok(()),
-        _ => Err(stage.violation("an invitation for two let in three".into())),
+        _ => Err(stage.violation("an invitation for two admitted three".into())),
     }
 }
 
@@ -205,8 +205,11 @@ impl ScenarioContext<'_> {
         for n in servers {
             let rooms = self.rooms(n)?;
             if let Some(out) = people.iter().find(|guest| !rooms.is_member(room, guest.account)) {
-                let what =
-                    format!("{} was let in, and is not there by {}", out.nick, self.server_name(n));
+                let what = format!(
+                    "{} was admitted, but is not a member on {}",
+                    out.nick,
+                    self.server_name(n)
+                );
                 return Err(self.violation(what));
             }
         }

@@ -85,8 +85,9 @@ fn admits_nobody(
         let holder = stage.guest(server)?;
         let answer = stage.ask_feature(holder.id, &UseInvitation { secret: secret.clone() })?;
         if !matches!(answer, Item::Refused(_)) {
-            return Err(stage
-                .violation(format!("{what} admitted somebody at {}", stage.server_name(server))));
+            return Err(
+                stage.violation(format!("{what} admitted a user at {}", stage.server_name(server)))
+            );
         }
     }
     Ok(())

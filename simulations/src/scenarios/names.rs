@@ -127,7 +127,7 @@ impl ScenarioContext<'_> {
         for guest in people {
             let (told, has) = (self.reported_name(guest.id), self.rooms(n)?.nick(guest.account));
             if told != has.as_deref() {
-                let what = format!("somebody was told that he is {told:?}, and is {has:?}");
+                let what = format!("a user was given the name {told:?}, but has {has:?}");
                 return Err(self.violation(what));
             }
         }
@@ -185,8 +185,10 @@ pub(super) fn two_ask_across_a_cut(stage: &mut ScenarioContext<'_>) -> ScenarioR
     stage.wait_for_sync(&[a, b])?;
     for n in [a, b] {
         if stage.rooms(n)?.account(&name) != Some(people[0].account) {
-            let what =
-                format!("by {} {name} is not his who asked for it first", stage.server_name(n));
+            let what = format!(
+                "on {}, {name} does not belong to its first claimant",
+                stage.server_name(n)
+            );
             return Err(stage.violation(what));
         }
     }
@@ -211,7 +213,7 @@ pub(super) fn the_second_registers(stage: &mut ScenarioContext<'_>) -> ScenarioR
     for n in [a, b] {
         let holder = stage.rooms(n)?.account(&name);
         if named.nick == name && holder != Some(person.account) {
-            return Err(stage.violation(format!("{name} is not his who registered it")));
+            return Err(stage.violation(format!("{name} does not belong to its registrant")));
         }
     }
     Ok(())

@@ -78,9 +78,7 @@ fn joins_again(stage: &mut ScenarioContext<'_>, before: InitialMembership) -> Sc
     let again = stage.reconnect(&guest, b)?;
     stage.request_change(again, joined, joins)?;
     if stage.is_in(b, room, &guest)? {
-        return Err(
-            stage.violation("somebody is back in a room for his program asked twice".into())
-        );
+        return Err(stage.violation("a retried request put a user back in a room".into()));
     }
     Ok(())
 }
@@ -103,7 +101,7 @@ pub(super) fn a_leave_is_asked_for_again(stage: &mut ScenarioContext<'_>) -> Sce
     let again = stage.reconnect(&guest, b)?;
     stage.request_change(again, left, leaves)?;
     if !stage.is_in(b, room, &guest)? {
-        return Err(stage.violation("somebody is out of a room for his program asked twice".into()));
+        return Err(stage.violation("a retried request removed a user from a room".into()));
     }
     Ok(())
 }

@@ -59,7 +59,7 @@ pub(super) fn somebody_is_quiet(stage: &mut ScenarioContext<'_>) -> ScenarioResu
     let mid = stage.mid();
     match stage.send_to_room(guest.id, &name, "but", mid)? {
         Item::Refused(_) => Ok(()),
-        _ => Err(stage.violation("somebody who is to read only has said something".into())),
+        _ => Err(stage.violation("a read-only user sent a message".into())),
     }
 }
 
@@ -87,10 +87,7 @@ pub(super) fn a_ban_meets_a_join(stage: &mut ScenarioContext<'_>) -> ScenarioRes
     stage.wait_for_sync(&[a, b])?;
     for n in [a, b] {
         if stage.rooms(n)?.is_member(room, guest.account) {
-            let what = format!(
-                "by {} somebody is in a room from which he is banned",
-                stage.server_name(n)
-            );
+            let what = format!("on {}, a banned user is in the room", stage.server_name(n));
             return Err(stage.violation(what));
         }
     }
@@ -152,7 +149,7 @@ impl ScenarioContext<'_> {
     /// The check for a listener whose session ends when they are removed.
     fn expect_secret_not_received(&self, listener: &Guest, out: LogPosition) -> ScenarioResult {
         if self.has_received(listener.id, SECRET) && self.is_somewhere(out) {
-            let what = format!("{} was shown what was said after he was put out", listener.nick);
+            let what = format!("{} was shown a message sent after their kick", listener.nick);
             return Err(self.violation(what));
         }
         Ok(())

@@ -48,7 +48,7 @@ impl SimUser {
                 Ok(())
             }
             ClientEvent::Ended(Some(failure)) => {
-                Err(format!("person{} was turned away for good: {failure}", self.n))
+                Err(format!("person{} was rejected permanently: {failure}", self.n))
             }
             ClientEvent::Attached(attached) => {
                 self.ui_state.is_followed = false;

@@ -52,10 +52,10 @@ impl World {
         }
         if let Some(why) = &said.refused {
             if said.direct || why.contains("in time") || why.contains("older than") {
-                return Ok(()); // nobody by that name; or it may have happened or not
+                return Ok(()); // no such user, or the outcome is unknown
             }
             if why.contains("removed you from") {
-                return Ok(()); // the history tells of the kick
+                return Ok(()); // the history records the kick
             }
             return Err(format!("{:?} was refused: {why}", said.text));
         }

@@ -239,7 +239,7 @@ fn check_recovery(db: &Path) {
         drop(begun);
         note_damage(db, &why).expect("noted");
     }
-    panic!("mended three times and still damaged");
+    panic!("still damaged after three repairs");
 }
 
 /// Reads everything and describes any damage.

@@ -53,7 +53,7 @@ pub(crate) fn request(bytes: &[u8]) {
 pub(crate) fn item(bytes: &[u8]) {
     if let Some(item) = round_trip::<Item>(bytes) {
         let short = item.too_long();
-        assert_eq!(short.request(), item.request(), "whoever asked is answered");
+        assert_eq!(short.request(), item.request(), "the request is still answered");
     }
 }
 

@@ -95,7 +95,7 @@ pub fn values(target: &str) -> Vec<Kind> {
     }
 }
 
-/// All kinds there are of a target's inputs.
+/// All kinds of a target's inputs.
 ///
 /// # Panics
 /// If the target has no kinds.
@@ -111,7 +111,7 @@ pub fn known(target: &str) -> BTreeSet<String> {
     }
 }
 
-/// The kinds that an input is of; none unless it is exactly what the project's own code writes.
+/// The kinds of an input. Empty unless the input is exactly what the project's encoder writes.
 ///
 /// # Panics
 /// If the target has no kinds.

@@ -135,7 +135,7 @@ impl Results {
         Ok(())
     }
 
-    /// Writes what is known of the mutants of one source, in their order.
+    /// Writes the results for one source file's mutants, in order.
     ///
     /// # Errors
     /// The file cannot be written.

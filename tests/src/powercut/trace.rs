@@ -131,7 +131,7 @@ impl Reader<'_> {
         let (call, result) = call.rsplit_once(" = ").ok_or("no result")?;
         let result = result.trim_start();
         if result.starts_with('-') || result.starts_with('?') {
-            return Ok(None); // it failed, or is made once more after a signal
+            return Ok(None); // it failed, or is restarted after a signal
         }
         let number: u64 = result
             .split(|c: char| !c.is_ascii_digit())

@@ -77,7 +77,7 @@ pub enum Verdict {
 /// Runs this many rounds of a fault.
 ///
 /// # Errors
-/// Why it cannot be run.
+/// A description of the failure.
 pub fn repeat(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict, String> {
     modes::run(mode, rounds, options)
 }
@@ -86,7 +86,7 @@ pub fn repeat(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict, Str
 /// own namespaces.
 ///
 /// # Errors
-/// Why it cannot be run.
+/// A description of the failure.
 pub fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
     modes::partition(cut, options)
 }
@@ -96,7 +96,7 @@ pub fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
 /// `broken`.
 ///
 /// # Errors
-/// Why it cannot be run.
+/// A description of the failure.
 pub fn torture(torture: &Torture, work: &Path, broken: &Path) -> Result<Verdict, String> {
     torture.run(work, broken)
 }

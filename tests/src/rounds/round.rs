@@ -378,7 +378,7 @@ mod tests {
             Box::new(Isolate::of(apart, vec![2, 3, 4], Duration::from_secs(5)))
         };
         let mut stop = || Fault::Stop.draw(&mut dice);
-        assert!(leaves_servers(&[isolate(vec![0])]), "everybody keeps his own");
+        assert!(leaves_servers(&[isolate(vec![0])]), "every client keeps its server");
         assert!(leaves_servers(&[isolate(vec![0, 1]), stop()]));
         assert!(!leaves_servers(&[isolate(vec![0]), stop()]), "it may be the one that is apart");
         assert!(!leaves_servers(&act(&[Fault::KillAll])));
@@ -394,7 +394,7 @@ mod tests {
         };
         let found = refused("talker-s1").expect("a finding");
         assert!(found.contains("message 7 of talker-s1 was not taken: no"), "{found}");
-        assert_eq!(refused("regular-s1-round-1"), None, "he may be out of the room");
+        assert_eq!(refused("regular-s1-round-1"), None, "the user may have been kicked");
     }
 
     #[test]

@@ -166,10 +166,10 @@ impl Testbed {
         (0..self.servers.len()).map(|server| self.status(server)).collect()
     }
 
-    /// Waits until a server's status is as wanted.
+    /// Waits until a server's status meets a condition.
     ///
     /// # Errors
-    /// What it is instead.
+    /// The actual status.
     pub fn wait_status(
         &mut self,
         server: usize,
@@ -196,7 +196,7 @@ impl Testbed {
     /// Starts a server and waits until it listens.
     ///
     /// # Errors
-    /// Why it does not.
+    /// A description of the failure.
     pub fn start(&mut self, server: usize) -> Result<(), String> {
         let server = self.server(server)?;
         server.start(&[])?;
@@ -249,7 +249,7 @@ impl Testbed {
     /// Reads whole timelines from one server.
     ///
     /// # Errors
-    /// Why it cannot.
+    /// A description of the failure.
     pub fn read(
         &self,
         server: usize,
@@ -264,7 +264,7 @@ impl Testbed {
     /// Reads the topic and the members of a room from one server.
     ///
     /// # Errors
-    /// Why it cannot.
+    /// A description of the failure.
     pub fn read_state(&self, server: usize, room: &str) -> Result<RoomState, String> {
         let of = Timeline::public(room, &self.accounts);
         let (cluster, name) = (self.cluster.clone(), self.name(server).to_owned());

@@ -53,7 +53,7 @@ fn failed(server: &str, error: &dyn std::fmt::Display) -> String {
 /// Timelines as one server has them, oldest first.
 ///
 /// # Errors
-/// Why they cannot be read.
+/// A description of the failure.
 pub async fn read(
     cluster: &Cluster,
     server: &str,
@@ -92,7 +92,7 @@ async fn read_all_pages(
 /// A room's topic and members as one server has them.
 ///
 /// # Errors
-/// Why they cannot be read.
+/// A description of the failure.
 pub async fn state(
     cluster: &Cluster,
     server: &str,

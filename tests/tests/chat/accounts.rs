@@ -56,7 +56,7 @@ fn login_works_on_isolated_server() {
     for server in ["s1", "s2"] {
         cluster.ok(&["kill", server]);
     }
-    let laptop = ann.on_computer("laptop"); // a new device, which that server has to write down
+    let laptop = ann.on_computer("laptop"); // a new device, which that server must persist
     laptop.ok(&["login", "ann", "--password-file", &password]);
     laptop.ok(&["send", ROOM, "from the laptop", "--level", "stored"]);
     assert_eq!(laptop.history(ROOM), ["from the desk", "from the laptop"]);

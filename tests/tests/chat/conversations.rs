@@ -146,7 +146,7 @@ fn tail_is_participant_while_running_and_send_and_history_do_not_join() {
     watcher.wait_sees("bob", "lobby");
     tail.signal(Signal::SIGINT);
     assert!(tail.wait_end().success());
-    eventually("bob is gone with his tail", LONG, || {
+    eventually("bob leaves when tail exits", LONG, || {
         let people = who(&watcher, "lobby");
         people.is_empty().then_some(()).ok_or_else(|| format!("{people:?}"))
     });
@@ -274,8 +274,8 @@ fn topics_replicate_between_servers() {
 fn kick_shows_reason_and_lasts_until_rejoin() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
-    ann.ok(&["join", "lobby"]); // makes the room: she is its founder
-    cluster.wait_converged(); // or bob would make it as well, on his side
+    ann.ok(&["join", "lobby"]); // creates the room, with ann as founder
+    cluster.wait_converged(); // or bob's server would create it too
     bob.ok(&["join", "lobby"]);
     let watcher = cluster.person("cyn").on("s3").tail("lobby");
     // Without a second room, the tail would exit on the kick.
@@ -307,12 +307,12 @@ fn kick_shows_reason_and_lasts_until_rejoin() {
         kicked.shows(garden);
     }
     let out = cluster.person("watcher").on("s1");
-    assert!(who(&out, "lobby").iter().all(|(nick, _)| nick != "bob"), "he stays out");
+    assert!(who(&out, "lobby").iter().all(|(nick, _)| nick != "bob"), "bob stays out");
     assert_eq!(texts(&kicked.messages()), ["all are here", "here", "still here"]);
 
     let bob = bob.on("s3");
     bob.ok(&["join", "lobby"]);
-    eventually("he is back", SHORT, || {
+    eventually("bob is back", SHORT, || {
         let people = who(&out, "lobby");
         let back = people.iter().any(|(nick, _)| nick == "bob");
         back.then_some(()).ok_or_else(|| format!("{people:?}"))

@@ -98,7 +98,7 @@ fn suspension_reaches_other_server_within_a_second() {
     let suspended = Instant::now();
     assert!(!tail.wait_end().success());
     let took = suspended.elapsed();
-    assert!(took < Duration::from_secs(1), "he was there for {took:?}");
+    assert!(took < Duration::from_secs(1), "the session lasted {took:?}");
     assert!(tail.stderr().contains("your account is suspended: spam"), "{}", tail.stderr());
     cluster.wait_converged();
     let why = bob.on("s3").refused(&["send", ROOM, "buy more"]);

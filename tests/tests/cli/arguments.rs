@@ -53,7 +53,7 @@ fn strict_status_fails_while_degraded() {
     let ann = cluster.person("ann");
     ann.ok(&["status", "--strict"]);
     cluster.ok(&["kill", "s2"]);
-    assert_eq!(ann.ok(&["status"]).len(), 3, "somebody answers");
+    assert_eq!(ann.ok(&["status"]).len(), 3, "a server answers");
     let ran = ann.run(&["status", "--strict"]);
     assert_eq!((ran.status.code(), ran.objects.len()), (Some(1), 3), "{ran:?}");
     assert!(ran.errors.contains("s2 is down"), "{ran:?}");

@@ -75,7 +75,7 @@ fn user_is_listed_only_on_current_server_after_failover() {
         let people = cluster.person("watcher").on(asked).ok(&["who", "lobby"]);
         people.iter().find(|p| p["nick"] == "pat").map(|p| p["servers"].clone())
     };
-    eventually("s1 is told where he is", SHORT, || {
+    eventually("s1 learns where the user is", SHORT, || {
         let told = servers("s1");
         (told == Some(serde_json::json!(["s2"]))).then_some(()).ok_or_else(|| format!("{told:?}"))
     });

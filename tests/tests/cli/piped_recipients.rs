@@ -117,7 +117,7 @@ fn conversation_follows_user_when_nick_is_taken_over() {
 fn user_without_rooms_is_resolved_by_name_and_is_only_recipient() {
     let cluster = TestCluster::up(1);
     let (ann, zoe) = (cluster.person("ann"), cluster.person("zoe"));
-    zoe.ok(&["rooms"]); // has an account now, and is nowhere
+    zoe.ok(&["rooms"]); // creates an account that is in no room
     let mut session = Piped::start(&cluster, &ann);
     session.types("/join lobby\n/dm zoe\nfor zoe alone");
     let (status, errors) = session.ends();

@@ -155,7 +155,7 @@ fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates()
     let bob = cluster.person("bob").on("s2");
     let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
     tabs[0].join_as_guest("ann");
-    tabs[1].reload(); // where somebody is known by now
+    tabs[1].reload(); // the browser now has a stored account
     tabs[1].wait_for_text("▏");
     let mut lines = Vec::new();
     let mut talk = |when: &str| {
@@ -339,7 +339,7 @@ fn logout_applies_to_all_tabs() {
     registers(&cluster, &cluster.person("ann"));
     let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
     tabs[0].log_in("ann", PASSWORD);
-    tabs[1].reload(); // where somebody is known by now
+    tabs[1].reload(); // the browser now has a stored account
     tabs[1].wait_for_text("▏");
     for button in ["ann profile and settings", "My account", "Log out of this browser"] {
         tabs[0].click(button);
@@ -379,7 +379,7 @@ fn notification_opens_conversation_after_sender_is_renamed() {
     bob.ok(&["join", ROOM]);
     let people = bob.ok(&["who", ROOM]);
     let account = people.iter().find(|one| one["nick"] == "bob").map(|bob| &bob["account"]);
-    let account = account.and_then(Value::as_str).expect("he is there");
+    let account = account.and_then(Value::as_str).expect("the account exists");
     bob.ok(&["nick", "rob"]);
     let link = format!("{page}/#person/{account}");
     browser.open("ann", &link).wait_for_text("▏Message rob\n");

@@ -174,7 +174,7 @@ fn direct_message_reaches_original_user_after_nick_takeover() {
 fn draft_stays_in_its_room_after_kick() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
-    ann.ok(&["join", "work"]); // she is its founder
+    ann.ok(&["join", "work"]); // ann is its founder
     let bob = opened(&cluster.person("bob"));
     bob.send("/join work");
     ann.wait_sees("bob", "work");
@@ -214,7 +214,7 @@ fn second_session_warns_that_it_persists_nothing() {
 fn message_for_unknown_user_is_not_sent() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
-    cluster.ok(&["kill", "s1"]); // until then nobody can say who kook is
+    cluster.ok(&["kill", "s1"]); // until then, no server can resolve kook
     ann.send("/msg kook");
     ann.type_text("psst");
     cluster.ok(&["start", "s1"]);

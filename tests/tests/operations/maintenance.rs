@@ -112,7 +112,7 @@ fn drain_refuses_to_abandon_unreplicated_data_unless_forced() {
     // The command waits until the server has released its data directory.
     cluster.start_all();
     cluster.wait_converged();
-    cluster.run_server_command_on("s1", "drain", &[]).expect("now most disks have it");
+    cluster.run_server_command_on("s1", "drain", &[]).expect("a majority has it now");
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn assert_each_once(history: &[Value], said: &BTreeSet<String>) {
 fn another_room_is_served(cluster: &TestCluster, server: &str, floods: &[StreamSender]) {
     cluster.person("bob").on(server).say("elsewhere", "do you hear me?");
     let taken: usize = floods.iter().map(|flow| flow.acknowledgements().len()).sum();
-    assert!(taken < LINES as usize, "the flood was over before he was answered");
+    assert!(taken < LINES as usize, "the flood ended before the response");
 }
 
 #[test]

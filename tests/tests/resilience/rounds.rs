@@ -67,7 +67,7 @@ fn kill_round_keeps_guarantees() {
     let done = run(&["kill", "--rounds", "1", "--seed", "1"]);
     kept(&done);
     let stall = total(&done, "of the killed one's");
-    assert!(stall.ends_with(" ms") && stall != "0 ms", "somebody was attached to it: {stall}");
+    assert!(stall.ends_with(" ms") && stall != "0 ms", "a client was attached to it: {stall}");
 }
 
 #[test]

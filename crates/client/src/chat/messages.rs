@@ -89,9 +89,9 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Says something without waiting for the answer: it comes as [`Event::State`] or
-    /// [`Event::Failed`] with the ticket. Waits while 256 messages are unanswered; with an outbox,
-    /// while 4096 are.
+    /// Sends a message without waiting for the response, which arrives as [`Event::State`] or
+    /// [`Event::Failed`] with the returned ticket. Waits while 256 messages are unacknowledged, or
+    /// 4096 with an outbox.
     ///
     /// [`Event::State`]: crate::view::Event::State
     /// [`Event::Failed`]: crate::view::Event::Failed
@@ -161,7 +161,7 @@ impl Chat {
         Ok(history)
     }
 
-    /// One page of a timeline.
+    /// Fetches one page of a timeline.
     ///
     /// # Errors
     /// See [`Failure`].

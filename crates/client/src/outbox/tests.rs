@@ -1,3 +1,5 @@
+//! Tests of the outbox.
+
 use std::os::unix::fs::PermissionsExt as _;
 
 use chatty_core::id::{AccountId, Mid};

@@ -156,7 +156,10 @@ mod tests {
         let barred = AddressBan { address: there, since_ms: NOW_MS };
         let made = |ms| AccountId::at(ms, 5);
         assert!(barred.applies_to(NOW_MS + 9, there, made(NOW_MS + 9)));
-        assert!(!barred.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)), "he was here before");
+        assert!(
+            !barred.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)),
+            "the account predates the ban"
+        );
         assert!(!barred.applies_to(NOW_MS + 9, address("10.0.0.2"), made(NOW_MS + 9)));
         assert!(
             !barred.applies_to(NOW_MS + ADDRESS_BAN_MS, there, made(NOW_MS + 9)),
@@ -217,11 +220,11 @@ mod tests {
         let barred = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
         let ban = |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(barred))).unwrap();
         let read = |bytes: &[u8]| AddressBan::read(bytes, NOW_MS + 9);
-        assert_eq!(read(&ban(Some((0, "spam")))), Some(barred), "for good");
+        assert_eq!(read(&ban(Some((0, "spam")))), Some(barred), "permanently");
         assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(barred));
         assert_eq!([read(&ban(Some((NOW_MS, "spam")))), read(&ban(None))], [None; 2]);
         let alone = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
-        assert_eq!(read(&alone), None, "of somebody who comes from where many do");
+        assert_eq!(read(&alone), None, "the user's address is shared");
     }
 
     #[test]

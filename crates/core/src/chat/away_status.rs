@@ -145,7 +145,7 @@ mod tests {
         pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
         assert_eq!((one.of(PAT), two.of(PAT)), (Some((5, "tea")), Some((5, "tea"))));
         two.set_local(8, PAT, Some("tea".into()));
-        assert_eq!(two.of(PAT), Some((5, "tea")), "his server died, and he says it again");
+        assert_eq!(two.of(PAT), Some((5, "tea")), "the status is resent after a failover");
         pass_on(two.set_local(9, PAT, None).as_slice(), &mut one);
         assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
         assert_eq!(two.set_local(10, PAT, None), None, "no news");

@@ -381,7 +381,7 @@ mod tests {
         assert_eq!((rooms.nick(bob).as_deref(), rooms.account("bob")), (Some("away"), Some(bob)));
         assert!(!rooms.is_free_for(AccountId::new(2), "bob"));
         keep(&mut rooms, 1, NAME, &"robert", 13);
-        assert!(rooms.is_free_for(AccountId::new(2), "bob"), "he registered another one");
+        assert!(rooms.is_free_for(AccountId::new(2), "bob"), "the user registered another name");
     }
 
     #[test]
@@ -389,7 +389,7 @@ mod tests {
         let bob = AccountId::new(1);
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
-        assert!(!rooms.is_contested(bob, "Bob"), "he is alone");
+        assert!(!rooms.is_contested(bob, "Bob"), "no other account has the name");
         claim(&mut rooms, 2, "bob", 20);
         assert!(rooms.is_contested(bob, "Bob"));
         keep(&mut rooms, 2, LAST_USED, &GuestUsage::Freed, 21);

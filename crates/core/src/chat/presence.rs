@@ -261,7 +261,7 @@ impl Presence {
         servers
     }
 
-    /// Everybody who has a room open anywhere.
+    /// All users who have a room open on any server.
     pub fn in_room(&self, room: RoomId) -> impl Iterator<Item = AccountId> + '_ {
         self.index.accounts(room)
     }
@@ -271,7 +271,7 @@ impl Presence {
         self.index.count(room)
     }
 
-    /// Whether somebody has a room open anywhere.
+    /// Whether a user has a room open on any server.
     pub fn is_in(&self, room: RoomId, account: AccountId) -> bool {
         self.index.has((account, Some(room)))
     }

@@ -197,8 +197,8 @@ pub struct Attached {
     pub account: AccountId,
     /// The account's name.
     pub nick: String,
-    /// Events seen elsewhere that this server could not get in time, by the log's origin; see
-    /// [`Welcome::stale`](crate::wire::session::Welcome::stale).
+    /// Events that the client saw elsewhere and this server could not fetch in time, by log origin.
+    /// See [`Welcome::stale`](crate::wire::session::Welcome::stale).
     pub stale: Vec<(Origin, u64)>,
     /// How long the client was without a server, if it had one before.
     pub outage: Option<Duration>,

@@ -131,7 +131,7 @@ impl Rooms {
     /// Finds an open or unavailable room by name.
     fn find_by_name(&self, name: &str) -> Option<RoomId> {
         if let Some((id, _)) = self.open.iter().find(|(_, room)| room.name == name) {
-            return Some(*id); // nearly always
+            return Some(*id); // the common case
         }
         let (small, folded) = (name.to_lowercase(), fold(name));
         let rank = |(id, room): (&RoomId, &Room)| {

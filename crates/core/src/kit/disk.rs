@@ -43,10 +43,10 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// Writes a batch, synced.
+    /// Writes and syncs a batch.
     ///
     /// # Panics
-    /// If the batch leaves a hole in a log or changes an event: a bug of the core.
+    /// If the batch leaves a gap in a log or changes an event, which is a bug in the core.
     pub fn commit(&mut self, batch: &Batch) -> Committed {
         let Ok((rows, committed)) = plan(self, batch);
         for row in rows {

@@ -252,7 +252,7 @@ mod tests {
         wrong.judge(at(3_700_000), &[100_000, 100_100], 3);
         assert_eq!(wrong.fence(), Fence::Skewed);
         wrong.judge(now, &[100_000, 100_100], 3);
-        assert_eq!(wrong.fence(), Fence::Open, "its clock was mended");
+        assert_eq!(wrong.fence(), Fence::Open, "its clock was corrected");
     }
 
     #[test]
@@ -268,7 +268,7 @@ mod tests {
         clock.judge(behind, &others, 3);
         assert_eq!(clock.fence(), Fence::Skewed);
         clock.judge(at(100_100), &others, 3);
-        assert_eq!(clock.fence(), Fence::Open, "mended");
+        assert_eq!(clock.fence(), Fence::Open, "corrected");
     }
 
     #[test]

@@ -175,7 +175,7 @@ impl Health {
             if silence >= self.timing.down_after || probed {
                 care.push(HealthAction::Close(*link));
                 pulse.probe_until = None;
-                pulse.heard = now.time; // said once; the driver answers with `LinkDown`
+                pulse.heard = now.time; // close only once; the driver sends `LinkDown`
                 continue;
             }
             if silence >= self.timing.suspect_after && !pulse.suspect {

@@ -427,10 +427,10 @@ pub trait Store {
     /// The data folder is unreadable or inconsistent.
     fn load(&mut self) -> Result<LoadedState, StoreError>;
 
-    /// Writes a batch, all or nothing; durable (fsynced) when it returns.
+    /// Writes a batch atomically. It is durable (fsynced) on return.
     ///
     /// # Errors
-    /// Nothing of the batch is on the disk; it may be offered again.
+    /// None of the batch was stored, and it can be retried.
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError>;
 
     /// Checks whether there is space for client writes. Replicated events may still fit beyond that

@@ -215,7 +215,7 @@ impl Register {
 /// The register that an event writes, and the value. `None` for messages and unknown kinds.
 pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     if event.kind == Msg::KIND {
-        return None; // most are; read no further
+        return None; // the common case: skip decoding
     }
     let key = event.key(log.origin);
     let (room, actor) = (event.room, event.actor);

@@ -18,7 +18,8 @@ use super::error::BindError;
 use crate::tls::ServerTls;
 use crate::unreachable::HintSocket;
 
-/// Default buffers of 208 KiB lose 0.3 to 1.5 % of packets on loopback at full rate, these none.
+/// At full rate on loopback, the default 208 KiB buffers lose 0.3 to 1.5% of packets. This size
+/// loses none.
 const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 /// A connection times out after this long without a packet.
 const IDLE_MAX: Duration = Duration::from_secs(10);

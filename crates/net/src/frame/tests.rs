@@ -1,3 +1,5 @@
+//! Tests of framing.
+
 use proptest::prelude::*;
 use tokio::io::{AsyncWriteExt, duplex};
 

@@ -1,3 +1,5 @@
+//! Tests of certificates and the cluster authority.
+
 use super::*;
 
 fn identity(cluster: u128) -> Identity {

@@ -1,3 +1,5 @@
+//! Tests of the TCP transport.
+
 use std::net::Ipv4Addr;
 
 use bytes::{BufMut as _, Bytes};

@@ -1,3 +1,5 @@
+//! Tests of the web app's JSON and its generated TypeScript types.
+
 use std::collections::BTreeMap;
 use std::path::Path;
 

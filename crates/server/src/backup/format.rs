@@ -65,10 +65,10 @@ pub struct Summary {
     pub bytes: u64,
 }
 
-/// Reads a whole backup and checks all of it: lengths, order, chains and the hash.
+/// Reads a whole backup and verifies its lengths, order, chains and hash.
 ///
 /// # Errors
-/// What is wrong, and where.
+/// Describes the problem and its position.
 pub fn verify(file: &Path) -> Result<Summary, BackupError> {
     scan(file, |_| Ok(()))
 }

@@ -1,5 +1,5 @@
-//! A server's data in one file: every log with its events, as they are on the disk, in an order and
-//! form that do not depend on the database.
+//! Backups: one file with all of a server's logs and their stored events, in an order and format
+//! that are independent of the database.
 //!
 //! ```text
 //! "chatty backup 1\n"
@@ -7,8 +7,8 @@
 //!   Head, Piece of a log, …, End with the BLAKE3 of all bytes before it
 //! ```
 //!
-//! What is derived from events (timelines, names, digests) is made anew by a restore. The logs are
-//! cut at one moment: all that was durable when the backup began, nothing that came later.
+//! A restore rebuilds derived data (timelines, names, digests). A backup is a snapshot: it has
+//! everything that was durable when it began, and nothing later.
 
 mod destination;
 mod format;

@@ -27,12 +27,12 @@ const IDENTITY: &str = "identity.toml";
 /// The high-water mark beside the database.
 const HIGH_WATER_MARK: &str = "db.high";
 
-/// Restores a backup into the empty data folder of a server that is new: its certificate was
-/// issued for it, or is issued here by the authority in the cluster's folder. The backup is checked
-/// from beginning to end before anything is touched.
+/// Restores a backup into a new server's empty data folder. The server's certificate was either
+/// issued for it already, or is issued here by the authority in the cluster's folder. The whole
+/// backup is verified before anything is changed.
 ///
 /// # Errors
-/// See [`BackupError`]. After a failure while writing another restore begins anew.
+/// See [`BackupError`]. If writing fails, the next restore starts over.
 pub fn restore(
     config: &Config,
     from: &Path,

@@ -1,3 +1,5 @@
+//! Tests of backup and restore.
+
 use std::fs;
 use std::os::unix::fs::{FileTypeExt as _, symlink};
 use std::path::Path;

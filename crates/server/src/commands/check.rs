@@ -38,11 +38,11 @@ pub enum CheckError {
     Runtime(std::io::Error),
 }
 
-/// Checks what a start would: the configuration, the certificate against its key, the authority
-/// and the clock, the port, the data folder. Port and folder may be in use by this very server.
+/// Runs the startup checks: the configuration, the certificate (against its key, the authority and
+/// the clock), the port and the data folder. This server may itself be using the port and folder.
 ///
 /// # Errors
-/// The first thing that is wrong.
+/// The first problem found.
 pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), CheckError> {
     let config = config::load(file)?;
     check_address(&config)?;

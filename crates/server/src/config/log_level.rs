@@ -29,10 +29,10 @@ const TARGETS: [&str; 10] = [
     "rustls",
 ];
 
-/// Makes a filter for `tracing-subscriber` of what stands in a configuration.
+/// Parses a configured log level into a `tracing-subscriber` filter.
 ///
 /// # Errors
-/// What is not understood, and what is.
+/// Names the invalid part and the accepted values.
 pub(super) fn filter(text: &str) -> Result<String, String> {
     let mut filter = Vec::new();
     let mut has_level = false;

@@ -1,3 +1,5 @@
+//! Tests of configuration parsing and validation.
+
 use super::*;
 
 fn text() -> String {

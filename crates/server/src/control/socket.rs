@@ -13,8 +13,8 @@ use crate::system::files;
 
 /// In the data folder.
 const NAME: &str = "control.sock";
-/// A socket's address holds a path of 107 bytes; from this length on it is reached through the
-/// folder's descriptor.
+/// A socket address holds at most 107 bytes. Paths of this length or more go through the folder's
+/// file descriptor.
 const PATH_BYTES_MAX: usize = 100;
 
 /// A folder, and a path to it that is short enough for a socket's address.
@@ -42,11 +42,11 @@ pub(crate) struct Socket {
 }
 
 impl Socket {
-    /// Makes it. The caller holds the data folder's lock, so a socket that is there was left by a
-    /// process that is gone. Must be called inside a tokio runtime.
+    /// Creates the socket. The caller holds the data folder's lock, so any existing socket is
+    /// stale. Must be called inside a tokio runtime.
     ///
     /// # Errors
-    /// The system's.
+    /// Any I/O error.
     pub(crate) fn bind(dir: &Path) -> io::Result<Self> {
         let folder = Folder::of(dir)?;
         let new = folder.path.join(format!("{NAME}.new"));

@@ -1,3 +1,5 @@
+//! Tests of the control socket.
+
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 

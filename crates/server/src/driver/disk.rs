@@ -71,7 +71,7 @@ impl Disk {
         self.reads.send((token, query)).map_err(|_| ThreadGone)
     }
 
-    /// Ends the threads and closes the database. What was handed over before is written.
+    /// Finishes the submitted writes, stops the threads and closes the database.
     pub(super) fn stop(self) {
         let Self { writes, reads, writer } = self;
         drop((writes, reads));

@@ -107,7 +107,7 @@ pub(crate) struct Driver {
     asked_to_stop: bool,
 }
 
-/// Why a run ended before it was told to stop.
+/// Why a run ended without a shutdown request.
 #[derive(Debug)]
 pub(crate) enum DriverError {
     /// The database is damaged and must be repaired before the next run.
@@ -176,10 +176,10 @@ impl Driver {
         })
     }
 
-    /// Runs until the server is told to stop and has told its clients, or cannot go on.
+    /// Runs until a requested shutdown has been announced to clients, or a fatal error occurs.
     ///
     /// # Errors
-    /// Why it cannot go on.
+    /// The fatal error.
     pub(crate) async fn run(mut self) -> Result<(), DriverError> {
         let mut next_tick = Instant::now();
         loop {
@@ -446,7 +446,7 @@ impl Driver {
             }
             Output::Persist(token, batch) => {
                 if self.damage.is_some() {
-                    return; // nothing more is promised by this run
+                    return; // this run acknowledges no more writes
                 }
                 self.writing = Writing::Yes;
                 if self.disk.write(token, batch).is_err() {

@@ -1,8 +1,9 @@
-//! How long the loop lets things gather, by how much there is to do.
+//! Adaptive batching: how long the event loop waits for more work, depending on load.
 //!
-//! A message costs most when it comes alone: a turn of the loop, an fsync, a packet for each reader and its
-//! acknowledgement. A server with little to do gives each message its own, at once. A busy one lets a few gather so
-//! that they share them. Otherwise it would do nothing but turn, and everybody would wait longer.
+//! A single message has a high fixed cost: a loop iteration, an fsync, and a packet and
+//! acknowledgement for each reader. A lightly loaded server handles each message immediately. A
+//! busy one batches a few to share that cost, which would otherwise take all its time and raise
+//! latency for everyone.
 //!
 //! ```text
 //!           calm            from 5,000           at 20,000 a second and more

@@ -137,7 +137,7 @@ impl Sessions {
         ClientSource { guests: self.guests, from }
     }
 
-    /// Tells the replica of a new client; `None` if the server stops.
+    /// Registers a new client with the replica. Returns `None` if the server is stopping.
     pub(super) async fn open(&self, terms: SessionOptions) -> Option<Session> {
         let id = SessionId(self.next.fetch_add(1, Ordering::Relaxed));
         let queue = Arc::new(SendQueue::default());
@@ -255,7 +255,7 @@ impl Session {
         }
     }
 
-    /// Tells the replica that the client is gone.
+    /// Notifies the replica that the client has disconnected.
     pub(super) async fn end(self) {
         // If the task is gone, nobody needs to know.
         let _ = self.inbox.send_bounded(InboxEvent::Input(Input::SessionDown(self.id)), 0).await;

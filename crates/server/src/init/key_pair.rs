@@ -293,7 +293,7 @@ mod tests {
     #[test]
     fn unreadable_key_is_left_alone() {
         if !nix::unistd::Uid::effective().is_root() {
-            return; // nobody else can be somebody else
+            return; // only root can switch users
         }
         let (dir, s2) = made();
         let (layout, before) = (Layout::of(dir.path()), read(&s2));

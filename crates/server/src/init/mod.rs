@@ -1,5 +1,5 @@
-//! Making a cluster: its authority, its token key, and a folder for each server that holds all the
-//! server needs, to be used in place or copied to another machine.
+//! Creates a cluster: its authority, its token key, and a self-contained folder for each server,
+//! which can be used in place or copied to another machine.
 //!
 //! ```text
 //! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
@@ -167,7 +167,7 @@ impl Cluster {
         owner_link::url(&self.servers, self.authority)
     }
 
-    /// Its server of that name.
+    /// Finds a server by name.
     ///
     /// # Errors
     /// [`InitError::NoServer`].
@@ -209,7 +209,7 @@ impl Cluster {
     }
 }
 
-/// Makes a cluster, or what is missing of it.
+/// Creates a cluster, or its missing parts.
 ///
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
@@ -327,7 +327,7 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     Ok(renewed)
 }
 
-/// The cluster whose authority is in that folder.
+/// Loads the cluster whose authority is in the given folder.
 ///
 /// # Errors
 /// See [`InitError`].

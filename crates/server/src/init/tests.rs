@@ -1,3 +1,5 @@
+//! Tests of cluster creation.
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -32,7 +34,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, String> {
 #[test]
 fn unreadable_cluster_is_not_treated_as_missing() {
     if !nix::unistd::Uid::effective().is_root() {
-        return; // nobody else can be somebody else
+        return; // only root can switch users
     }
     let dir = TempDir::new().unwrap();
     let [theirs, mine] = ["theirs", "mine"].map(|name| dir.path().join(name));

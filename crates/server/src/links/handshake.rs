@@ -43,7 +43,7 @@ impl Gate {
     }
 }
 
-/// Says hello for this server.
+/// Sends this server's hello.
 #[derive(Clone)]
 pub(crate) struct Greeter {
     pub(crate) me: Arc<Identity>,

@@ -124,7 +124,7 @@ impl Links {
         self.live.values().find(|link| link.peer.slot == *slot).map(|link| link.peer.origin)
     }
 
-    /// Takes a connection as the link to its server, or closes it.
+    /// Adopts a connection as the link to its server, or closes it.
     pub(crate) fn admit(&mut self, ready: PendingLink, doors: &InboxSender) -> Admission {
         // The other side chose another connection while this one waited. That one is handled next.
         if ready.connection.close_reason().is_some() {

@@ -1,3 +1,5 @@
+//! Tests of the operator commands.
+
 use super::*;
 
 /// Returns the reply to a command line.

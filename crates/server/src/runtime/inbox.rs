@@ -35,7 +35,7 @@ const WAITING_BYTES: u32 = 8 * 1024 * 1024;
 pub(crate) enum InboxEvent {
     /// For the replica.
     Input(Input),
-    /// A connection to another server has said hello.
+    /// A connection to another server has completed the handshake.
     LinkReady(Box<PendingLink>),
     /// A link's connection ended, and everything that came on it is in the inbox.
     LinkLost(LinkId, CloseReason),
@@ -55,7 +55,7 @@ pub(crate) enum InboxEvent {
     Fatal(String),
 }
 
-/// A connection on which both sides have said hello.
+/// A connection on which both sides have exchanged hellos.
 pub(crate) struct PendingLink {
     pub(crate) peer: Peer,
     pub(crate) dialled_by: ServerId,

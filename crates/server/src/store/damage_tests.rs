@@ -152,7 +152,7 @@ fn started(folder: &Path) -> OpenedStore {
             }
         }
     }
-    panic!("mended three times and still damaged");
+    panic!("still damaged after three repairs");
 }
 
 /// Asserts that the store holds a prefix of what was written, and is marked lossy if it is
@@ -265,7 +265,7 @@ fn oversized_table_of_contents_is_damage_and_does_not_abort() {
         if content.ends_with(&[0; 8]) || !content[at..].windows(4).any(|bytes| bytes == b"SFA!") {
             continue; // a journal
         }
-        content[at + 7] = 0x7f; // some two thousand million entries
+        content[at + 7] = 0x7f; // about two billion entries
         fs::write(&path, content).unwrap();
         changed += 1;
     }

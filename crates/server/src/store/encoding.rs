@@ -32,7 +32,7 @@ pub(super) mod tag {
     pub(crate) const RUN: &[u8] = b"o";
     /// How far a log goes.
     pub(crate) const LOG: u8 = b'l';
-    /// What another server said it holds of a log.
+    /// How much of a log another server reported holding.
     pub(crate) const DISK: u8 = b'd';
     /// The identity that holds a server name.
     pub(crate) const SLOT: u8 = b's';

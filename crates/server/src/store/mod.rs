@@ -117,10 +117,10 @@ fn unconfirmed(why: &str) -> StoreError {
 }
 
 impl FjallStore {
-    /// Opens the database in that folder, or makes one.
+    /// Opens or creates the database in the given folder.
     ///
     /// # Errors
-    /// The folder cannot be used, or what is in it is damaged or of another format.
+    /// If the folder is unusable, or its contents are corrupt or in another format.
     pub fn open(folder: &Path) -> Result<Self, StoreError> {
         Self::open_staggered(folder, 0)
     }
@@ -220,7 +220,7 @@ impl FjallStore {
             if !noted {
                 forget_versions(tables)?;
             }
-            // A run that wrote nothing is nobody's predecessor: no other server heard of it.
+            // A run that wrote nothing is not a predecessor, because no other server knows of it.
             let prev = before.and_then(|(run, prev)| match heads.get(&Log::of(run)) {
                 Some(held) => Some((run, held.upto)),
                 None => prev,
@@ -457,7 +457,7 @@ fn put_run(tables: &Tables, row: &[u8]) -> Result<(), StoreError> {
     let mut batch = tables.db.batch().durability(Some(PersistMode::SyncData));
     batch.insert(&tables.meta, tag::RUN, row);
     if format.as_deref() < Some(&FORMAT.to_be_bytes()[..]) {
-        // From here on rows are written that the version before could not read.
+        // From here on, rows are written that the previous version cannot read.
         batch.insert(&tables.meta, tag::FORMAT, FORMAT.to_be_bytes());
     }
     batch.commit().map_err(store_error)

@@ -45,7 +45,7 @@ impl<'a> SnapshotView<'a> {
         Ok(read_identity(&row.key().map_err(store_error)?)?.mid.unix_ms())
     }
 
-    /// The row in which the event is, if the log goes so far; else one before it.
+    /// The row that contains the event, or an earlier row if the log is shorter.
     fn row_of(&self, log: Log, seq: u64) -> Option<Guard> {
         let first = event_key(log, seq.saturating_sub(CHUNK_EVENTS - 1));
         self.at.range(&self.tables.log, first..=event_key(log, seq)).next_back()

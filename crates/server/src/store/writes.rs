@@ -101,7 +101,7 @@ impl<'a> Writes<'a> {
         Ok(())
     }
 
-    /// Adds an event to the row in which those before it are, while that has room.
+    /// Appends an event to the row of its predecessors, if that row has space.
     fn append(&mut self, entry: &Entry) {
         if let Some((_, chunk)) = self.last.get_mut(&entry.log)
             && chunk.has_room(entry)

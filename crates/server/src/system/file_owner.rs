@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn files_written_by_root_belong_to_the_folder_owner() {
         if !Uid::effective().is_root() {
-            return; // nobody else can write for others, nor has to
+            return; // only root can write files for another user
         }
         let folder = tempfile::TempDir::new().unwrap();
         let (his, new) = (folder.path().join("his"), folder.path().join("his/data"));
@@ -105,7 +105,7 @@ mod tests {
     #[test]
     fn permission_error_names_the_file_owner() {
         if !Uid::effective().is_root() {
-            return; // nobody else can give files away
+            return; // only root can change a file's owner
         }
         let folder = tempfile::TempDir::new().unwrap();
         std::os::unix::fs::chown(folder.path(), Some(65534), Some(65534)).unwrap();

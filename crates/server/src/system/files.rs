@@ -81,18 +81,18 @@ pub fn sync_parent(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), sync_folder)
 }
 
-/// Deletes a file, if it is there.
+/// Deletes a file if it exists.
 ///
 /// # Errors
-/// The system's.
+/// Any I/O error.
 pub fn remove(path: &Path) -> io::Result<()> {
     fs::remove_file(path).or_else(ignore_not_found)
 }
 
-/// Deletes a folder with all that is in it, if it is there.
+/// Deletes a folder recursively if it exists.
 ///
 /// # Errors
-/// The system's.
+/// Any I/O error.
 pub fn remove_folder(path: &Path) -> io::Result<()> {
     fs::remove_dir_all(path).or_else(ignore_not_found)
 }
@@ -101,10 +101,10 @@ fn ignore_not_found(error: io::Error) -> io::Result<()> {
     if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
 }
 
-/// Makes a folder and those above it.
+/// Creates a folder and its parents.
 ///
 /// # Errors
-/// The system's.
+/// Any I/O error.
 pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     let mode = match who {
         Readable::ByAll => 0o755,
@@ -142,11 +142,11 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     Err(rustix::io::Errno::LOOP.into())
 }
 
-/// Replaces a file, or the target of a symbolic link: after a crash at any moment it is the old one or the new one, and once this
-/// returns the new one, also after a power cut.
+/// Atomically replaces a file, or the target of a symbolic link. A crash leaves either the old or
+/// the new file. On return, the new file is durable.
 ///
 /// # Errors
-/// The system's; the file is then as it was.
+/// Any I/O error. The file is then unchanged.
 pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
     let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
     let mut name = path.file_name().unwrap_or_default().to_owned();

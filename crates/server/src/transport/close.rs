@@ -45,7 +45,7 @@ impl CloseReason {
 /// The prefix of a reason that the other side gave.
 pub(crate) const REMOTE_CLOSE_PREFIX: &str = "closed by the other side: ";
 
-/// Closes a connection. If it is closed already, the first reason stands.
+/// Closes a connection. If it is already closed, the first reason is kept.
 pub(crate) fn close(connection: &Connection, code: u32, why: &str) {
     if connection.close_reason().is_none() {
         connection.close(VarInt::from_u32(code), why.as_bytes());

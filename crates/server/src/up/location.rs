@@ -11,8 +11,8 @@ use crate::init::Layout;
 const TRIES: u16 = 100;
 const PORT_STEP: u16 = 10;
 
-/// The cluster's folder: the one that is named, else `.chatty` here if a cluster is in it, else the user's
-/// own. `chatty` looks in the same places (`Cluster::usual` in `crates/client`).
+/// The cluster's folder: the given one, else `./.chatty` if it holds a cluster, else the user's
+/// default. `chatty` searches the same locations (`Cluster::usual` in `crates/client`).
 ///
 /// # Errors
 /// [`UpError::NoHome`].

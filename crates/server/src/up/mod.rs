@@ -45,12 +45,12 @@ const STOP_LIMIT: Duration = Duration::from_secs(10);
 /// The polling interval while waiting.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Makes the cluster on first use, starts what is not running, waits until all servers are linked to each
-/// other, and prints how to go on. `dir` is as the user named it; `count`, `port` and `guests` are for a new cluster,
-/// and must fit one that is there.
+/// Creates the cluster on first use, starts any stopped servers, waits until all are linked, and
+/// prints the next steps. `dir` is the path as the user gave it. `count`, `port` and `guests`
+/// configure a new cluster, and must match an existing one.
 ///
 /// # Errors
-/// See [`UpError`]. Servers that did start go on: two of three are enough to talk.
+/// See [`UpError`]. Servers that started keep running, since two of three are enough to chat.
 pub fn up(
     dir: Option<&Path>,
     count: Option<u16>,
@@ -175,7 +175,8 @@ fn start(
     }
 }
 
-/// Stops all servers of the cluster, paused ones too, and returns when they have ended. The messages stay.
+/// Stops all of the cluster's servers, including paused ones, and waits for them to exit. Messages
+/// are kept.
 ///
 /// # Errors
 /// See [`UpError`].

@@ -59,7 +59,7 @@ impl Process {
         true
     }
 
-    /// Sends the server of that name a signal. One that is gone needs none.
+    /// Sends a signal to the named server, unless it has already exited.
     ///
     /// # Errors
     /// [`UpError::Signal`].
@@ -76,7 +76,7 @@ impl Process {
     }
 }
 
-/// What the kernel says of a process.
+/// A process's state, as the kernel reports it.
 struct Stat {
     /// A letter: `R`, `S`, `T`, …
     state: char,

@@ -148,10 +148,10 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     Ok(State::Started(Started { child, config, log, log_from }))
 }
 
-/// Waits until nobody else holds the lock of that file, and holds it until the file is dropped.
+/// Waits for an exclusive lock on the file, which is held until the file is dropped.
 ///
 /// # Errors
-/// The system's.
+/// Any I/O error.
 pub(super) fn lock_file(path: &Path, opened: io::Result<File>) -> Result<File, FileError> {
     let locked = opened.and_then(|file| file.lock().map(|()| file));
     locked.map_err(FileError::new(path, "locking"))

@@ -43,7 +43,7 @@ pub(super) fn all_ready(seen: &[Option<ServerStatus>]) -> bool {
 /// Asks all servers at the same time; `None` for one that does not answer.
 ///
 /// # Errors
-/// [`UpError::Query`]: nobody could be asked.
+/// [`UpError::Query`] if no server could be queried.
 pub(super) fn query_all(cluster: &Cluster) -> Result<Vec<Option<ServerStatus>>, UpError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| UpError::Query(error.to_string()))?;

@@ -81,7 +81,7 @@ impl View {
     /// Sends the read markers to the server.
     pub(crate) fn send_marks(&mut self) {
         if self.client.server().is_none() {
-            return; // said again at the next one
+            return; // sent on the next connection
         }
         let (me, now) = (self.me(), self.now);
         let mut shown = Vec::new();

@@ -117,7 +117,7 @@ fn check_received(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findi
                 }
             } else if let Some((kick, why)) = of.bars(sight, sight.session) {
                 let what = format!(
-                    "{} was shown {} of {}, {why} his kick at {}",
+                    "{} was shown {} of {}, {why} their kick at {}",
                     facts.session(sight.session),
                     sight.line.mid,
                     facts.room(sight.room),

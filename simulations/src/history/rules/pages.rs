@@ -27,7 +27,7 @@ pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
         };
         let lowest = lines.first().filter(|_| *more).map(|line| line.key);
         if *more && lowest.is_none() {
-            continue; // an empty page says nothing
+            continue; // an empty page proves nothing
         }
         let there: BTreeSet<Identity> = lines.iter().map(|line| line.identity(*room)).collect();
         let mut missing: Vec<(&Answer, Mid)> = Vec::new();

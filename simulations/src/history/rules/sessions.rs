@@ -114,7 +114,7 @@ fn missing_on(
         page.lines.iter().map(|line| line.identity(page.room)).collect();
     let lowest = page.lines.first().filter(|_| page.more).map(|line| line.key);
     if page.more && lowest.is_none() {
-        return; // an empty page says nothing
+        return; // an empty page proves nothing
     }
     let (messages, verb) = match rule {
         Rule::ReadYourWrites => (&known.wrote, "had been answered"),

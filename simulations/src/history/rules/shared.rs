@@ -77,7 +77,7 @@ pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
             if !known.may_be(value) {
                 let last = known.last.and_then(|last| known.reported.get_key_value(&last));
                 let what = format!(
-                    "{} is {value:?} in the end, and somebody was told {last:?}",
+                    "{} ends as {value:?}, but a user was told {last:?}",
                     facts.history.subject(subject),
                 );
                 found.add(Rule::Shared, end(facts), what);

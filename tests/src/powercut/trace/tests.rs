@@ -1,3 +1,5 @@
+//! Tests of the system call trace parser.
+
 use super::*;
 
 fn hex(text: &str) -> String {

@@ -135,7 +135,7 @@ impl Actor {
     /// Attaches and joins the room.
     ///
     /// # Errors
-    /// Why it cannot.
+    /// A description of the failure.
     pub async fn start(
         cluster: &Cluster,
         comer: ActorConfig,

@@ -82,7 +82,7 @@ impl RoundClient {
     /// Attaches and opens its rooms.
     ///
     /// # Errors
-    /// Why it cannot.
+    /// A description of the failure.
     pub async fn start(
         cluster: &Cluster,
         who: SenderConfig,

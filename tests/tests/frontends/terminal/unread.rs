@@ -43,7 +43,7 @@ fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
     ann.reads_soon("lobby", &["ok", "ok"]);
     ann.say("lobby", "Good.");
     for device in &devices {
-        device.wait_for_text("Good."); // and so all that s1 had before
+        device.wait_for_text("Good."); // implies all earlier messages from s1
         device.wait_until("ok stands there twice", |screen| count(screen, "ok") == 2);
     }
 
@@ -125,7 +125,7 @@ fn new_device_counts_unreads_after_full_restart() {
     let cluster = TestCluster::up(2);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let account = account_in(&cluster, &bob, &["galley", "lobby", "work"]);
-    cluster.wait_converged(); // or nobody is called bob where ann speaks
+    cluster.wait_converged(); // or ann's server would not know bob
     for (room, line) in [
         ("galley", "bob, is there soup?"),
         ("galley", "Or bread, bob?"),
@@ -140,7 +140,7 @@ fn new_device_counts_unreads_after_full_restart() {
     cluster.start_all();
 
     let bob = device(&bob, &account);
-    bob.wait_for_text("Message galley"); // where he is called most
+    bob.wait_for_text("Message galley"); // the room with the most mentions
     bob.wait_for_unread("lobby", "2");
     bob.wait_for_unread("work", "@1");
     bob.wait_for_unread("ann", "@1");
@@ -153,7 +153,7 @@ fn room_with_many_unreads_leads_to_first_unread() {
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
     says_much(&cluster.person("ann"), "work", 80);
     let bob = device(&bob, &account);
-    bob.wait_for_text("Message work"); // where something is new
+    bob.wait_for_text("Message work"); // the room with unread messages
     bob.wait_for_text("unread messages above, Alt-U to jump");
     bob.press("M-u");
     bob.wait_for_text("  line 1 of many");
@@ -168,7 +168,7 @@ fn switching_rooms_resets_scroll_position() {
     says_much(&cluster.person("ann"), "work", 2);
     let bob = device(&bob, &account);
     bob.wait_for_text("  line 2 of many");
-    bob.press("S-Up"); // a part of the last line is below the edge
+    bob.press("S-Up"); // part of the last message is off screen
     bob.wait_for_text("more below");
     bob.press("M-1");
     bob.wait_for_text(LOBBY);

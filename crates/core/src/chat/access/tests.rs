@@ -168,10 +168,14 @@ fn denial_reveals_only_what_user_may_know() {
     let (open, [(out, _), (outside, _), ..]) = room(Door::Open);
     assert_eq!(denied(&open, outside, Permission::Kick), Denied::BelowLevel(AccessLevel::Op));
     let (why, _) = denied(&open, out, Permission::Watch).to_refusal("tea", Permission::Watch);
-    assert_eq!(why, Why::Kicked, "he is not banned");
+    assert_eq!(why, Why::Kicked, "the user is not banned");
     let (mut closed, _) = room(Door::Invited);
     keep(&mut closed, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
-    assert_eq!(denied(&closed, outside, Permission::Join), Denied::Unknown, "he never was there");
+    assert_eq!(
+        denied(&closed, outside, Permission::Join),
+        Denied::Unknown,
+        "the user was never a member"
+    );
     keep(&mut closed, policy::FEATURE_ID, 2, &Listing::Listed);
     assert_eq!(denied(&closed, outside, Permission::Join), Denied::Uninvited);
 }

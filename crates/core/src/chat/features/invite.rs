@@ -64,7 +64,7 @@ const SECRET_BYTES: usize = 16;
 /// The context string for the keyed hash that is stored in place of the secret.
 const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
 
-/// Creates an invitation. Answered by [`InvitationSecret`], then `Done`.
+/// Creates an invitation. Answered by [`InvitationIs`], then `Done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invite {
     /// The room, or `None` for the cluster only.
@@ -93,7 +93,7 @@ pub struct InvitationIs {
     pub links: Vec<Secret>,
 }
 
-/// The same update as [`InvitationSecret`], with the fields that servers append from version 4 on.
+/// The same update as [`InvitationIs`], with the fields that servers append from version 4 on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CreatedInvitation {

@@ -55,7 +55,7 @@ impl PresenceIndex {
         self.reporters.get(&Some(room)).map_or(0, BTreeMap::len)
     }
 
-    /// Rooms that somebody has open.
+    /// Rooms that at least one user has open.
     pub(super) fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
         self.reporters.keys().flatten().copied()
     }

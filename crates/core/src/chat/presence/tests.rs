@@ -276,7 +276,7 @@ fn offline_time_is_when_last_entry_ended() {
         presence.gone_since(PAT)
     };
     presence.leave(PAT, None, None);
-    assert_eq!(since(&mut presence, 5), None, "he is at the other one");
+    assert_eq!(since(&mut presence, 5), None, "the user is on the other server");
     presence.apply_remote(&slot("s2"), update(false, &[], &[(PAT, None)]));
     assert_eq!(since(&mut presence, 7), Some(7000));
     assert_eq!(since(&mut presence, 8), Some(7000));

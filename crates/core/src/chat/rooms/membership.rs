@@ -113,11 +113,11 @@ mod tests {
 
     #[test]
     fn ban_overrides_earlier_join_in_any_order() {
-        assert!(!is_in([ban(10, Some(0)), join(20)]), "for good");
+        assert!(!is_in([ban(10, Some(0)), join(20)]), "permanently");
         assert!(!is_in([join(5), ban(10, Some(30))]));
         assert!(!is_in([ban(10, Some(30)), join(30)]));
         assert!(is_in([ban(10, Some(30)), join(31)]));
-        assert!(!is_in([join(20), ban(25, None)]), "he joined while it held");
+        assert!(!is_in([join(20), ban(25, None)]), "the user joined during the ban");
         assert!(is_in([ban(25, None), join(26)]));
     }
 

@@ -87,7 +87,7 @@ impl Rooms {
         let released = RoomId::public(name);
         let is_there = self.registers.contains_key(&RegisterKey::Room(released));
         if is_there && !self.room_names.changed.contains_key(&released) {
-            return Some(released); // nearly always
+            return Some(released); // the common case
         }
         self.resolve_at(name, NOW).or_else(|| {
             let (name, end) = name.rsplit_once('~')?;

@@ -265,7 +265,7 @@ impl Sessions {
         self.acks.assert_invariants();
         self.followers.assert_invariants();
         let follows = self.all.iter().filter(|(_, session)| session.follows);
-        assert!(follows.map(|(id, _)| *id).eq(self.following()), "whoever follows is known");
+        assert!(follows.map(|(id, _)| *id).eq(self.following()), "every follower is tracked");
         self.recent.assert_invariants();
         self.subscriptions.assert_invariants(&self.index.rooms);
         self.rates.login_throttle.assert_invariants();

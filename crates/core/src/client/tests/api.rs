@@ -175,7 +175,7 @@ fn name_change_survives_failover() {
     };
     assert_eq!(wish(&[]), "ann");
     assert_eq!(wish(&[(1, 1, ME, "anna")]), "anna");
-    assert_eq!(wish(&[(1, 1, AccountId::new(8), "bob")]), "ann", "somebody else's");
+    assert_eq!(wish(&[(1, 1, AccountId::new(8), "bob")]), "ann", "another user's");
     assert_eq!(wish(&[(2, 9, ME, "new"), (1, 1, ME, "old")]), "new", "by its stamp");
     assert_eq!(wish(&[(1, 1, ME, "old"), (2, 9, ME, "new")]), "new");
 }

@@ -191,7 +191,7 @@ fn leave_at_dead_server_takes_effect() {
         let told = |event: ClientEvent| outputs.contains(&Output::Emit(event));
         assert_eq!(told(ClientEvent::RoomClosed(left("lobby"))), by_another);
         let again = |output: &Output| matches!(output, Output::Request(_, Request::Close(_)));
-        assert!(outputs.iter().any(again), "the answer to that tells him");
+        assert!(outputs.iter().any(again), "the response informs the user");
     }
 }
 

@@ -175,8 +175,8 @@ impl Broadcast {
         self.members.voters().filter(has).count()
     }
 
-    /// How many events of a log are on a majority of the voters' disks: the prefix that the
-    /// `majority`-th best of them holds.
+    /// How many events of a log are stored by a majority of voters: the length of the `majority`-th
+    /// longest prefix.
     pub fn replicated_upto(&self, log: Log) -> u64 {
         let mut held: Vec<u64> =
             self.members.voters().map(|slot| self.on_disk_of(slot, log)).collect();

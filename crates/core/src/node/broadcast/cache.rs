@@ -31,7 +31,7 @@ impl Broadcast {
             if !state.tail.is_empty() {
                 return;
             }
-            state.tail = VecDeque::new(); // its room, too
+            state.tail = VecDeque::new(); // frees its capacity too
         }
     }
 

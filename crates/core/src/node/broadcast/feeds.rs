@@ -22,16 +22,16 @@ use crate::wire::frame::{Class, Lagging, Push, Want};
 pub(super) struct FeedState {
     /// Links seen to push it to us, best first.
     feeds: Vec<Feed>,
-    /// Links we told to stop.
+    /// Links that we asked to stop pushing.
     pruned: BTreeSet<LinkId>,
     /// Links that do not push it according to the initial plan (see `plan.rs`), without having been
     /// pruned.
     idle: BTreeSet<LinkId>,
-    /// Links that told us to stop, or whose queue we dropped, or that do not expect it by the plan.
+    /// Links that asked us to stop pushing, whose queue we dropped, or that the plan excludes.
     muted: BTreeSet<LinkId>,
     /// Per link, the number of duplicates and when counting started.
     duplicates: BTreeMap<LinkId, (u8, Time)>,
-    /// When a link was last told to stop.
+    /// When a link was last pruned.
     pruned_at: BTreeMap<LinkId, Time>,
     /// When a pruned link may be asked to push again.
     regraft_at: Time,

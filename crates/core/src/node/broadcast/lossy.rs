@@ -101,7 +101,7 @@ struct OwnLogProgress {
 impl OwnLogProgress {
     fn mark(&mut self, now: Now, upto: u64) {
         if self.marks.len() >= MARKS_MAX {
-            self.marks.pop_back(); // somewhat later is early enough
+            self.marks.pop_back(); // a slightly later mark is good enough
         }
         self.marks.push_back((now.time, upto));
     }

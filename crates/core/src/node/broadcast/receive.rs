@@ -109,11 +109,11 @@ impl Broadcast {
             return;
         }
         if log == self.own {
-            self.fork(log, link); // events of this run that this run never made
+            self.fork(log, link); // events that this run never wrote
             return;
         }
         if full {
-            self.missing_later(now, log); // the disk is behind: asked for when there is room
+            self.missing_later(now, log); // the disk is behind: request them later
             return;
         }
         if chunk.base > state.next {

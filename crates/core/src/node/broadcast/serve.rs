@@ -112,7 +112,7 @@ impl Broadcast {
                 return;
             }
             if active.next > active.to {
-                self.send_range(id, active, &[]); // nothing of it is here
+                self.send_range(id, active, &[]); // none of the range is stored here
                 continue;
             }
             let bytes_max = READ_BYTES_MAX.min(window.saturating_sub(active.sent).max(1));

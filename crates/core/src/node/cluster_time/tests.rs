@@ -1,3 +1,5 @@
+//! Tests of cluster time.
+
 use super::*;
 use crate::store::LoadedLog;
 use crate::types::id::{Log, Origin};

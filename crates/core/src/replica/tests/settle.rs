@@ -119,7 +119,7 @@ fn exactly_one_concurrent_name_request_succeeds() {
     servers.turn();
     assert_eq!([ann, bob].map(|id| servers.heard(id)), [["zoe"], [TAKEN]]);
     let goes_by_it = |replica: &Replica| replica.rooms().account("bob").is_some();
-    assert!(servers.replicas().all(goes_by_it), "he goes by his own name again");
+    assert!(servers.replicas().all(goes_by_it), "the user has their own name again");
     assert_eq!(servers.provisional_names(), [0, 0]);
 }
 
@@ -196,7 +196,7 @@ fn partitioned_users_both_get_name_provisionally() {
     servers.pass(500);
     let [first, second] = ids.map(|id| servers.heard(id));
     assert_eq!((first.concat().as_str(), second[0].as_str()), ("zoe", "zoe"));
-    assert!(second[1].starts_with("zoe~"), "once his server has heard of the other one");
+    assert!(second[1].starts_with("zoe~"), "once the server knows of the other account");
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn retry_at_next_server_makes_one_claim() {
     let asked = nick.with_mid(RequestId(9), Mid::at(WALL_MS, ann.0.into()));
     servers.all.input(1, Input::Request(again, asked));
     servers.turn();
-    assert_eq!(servers.heard(again), ["zoe", "zoe"], "as he comes, and as the answer");
+    assert_eq!(servers.heard(again), ["zoe", "zoe"], "on attach, and in the response");
     let events = servers.all.disks[1].logs.values().flatten().map(|entry| &entry.event);
     assert_eq!(events.filter(|event| event.kind == event::Nick::KIND).count(), 2);
 }

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 /// Changes a value that a feature stores about a room or a user. It carries its own merge rule, so
 /// a server can store and merge it without knowing the feature.
 ///
-/// Features write it with `Turn::change`. It is not a [`Body`](super::Body), because programs match
-/// that enum exhaustively. It is written only when all servers support it: see
+/// Features write it with `RequestContext::change`. It is not a [`Body`](super::Body), because
+/// programs match that enum exhaustively. It is written only when all servers support it: see
 /// `Node::append_change`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Change {

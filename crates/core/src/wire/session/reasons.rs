@@ -83,7 +83,7 @@ whys! {
     11 Protocol "protocol" => Protocol, "The client violated the protocol.";
     12 Storage "storage" => Storage, "The server's disk is failing. Try another server.";
     13 Expired "expired" => Expired, "The message is older than the room's retention limit.";
-    // Reasons that say more than the codes do.
+    // Reasons that are more specific than the codes.
     14 UnknownRequest "unknown-request" => Unknown, "The server's version is too old for the request.";
     15 NoSuchRoom "no-such-room" => Unknown, "The room does not exist, or is hidden from you.";
     16 NoSuchPerson "no-such-person" => Unknown, "No user has that name.";

@@ -163,7 +163,7 @@ fn listen_address_of_the_wrong_family_is_reported() {
 #[test]
 fn data_owned_by_root_is_reported_with_the_file() {
     if !nix::unistd::Uid::effective().is_root() {
-        return; // nobody else can give files away
+        return; // only root can change a file's owner
     }
     let made = TestCluster::new();
     let data = made.server().data();

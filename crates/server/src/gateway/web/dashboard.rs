@@ -36,7 +36,7 @@ struct State {
 }
 
 impl Dashboard {
-    /// Asks these servers, which that authority vouches for.
+    /// Queries these servers, whose certificates the given authority signed.
     ///
     /// # Errors
     /// See [`Trust::pinned`].
@@ -48,10 +48,10 @@ impl Dashboard {
         Ok(Self { servers: servers.into(), trust, state: Arc::default() })
     }
 
-    /// A list of all servers, in the order of the configuration, as JSON.
+    /// Lists all servers as JSON, in configuration order.
     ///
     /// # Errors
-    /// The system gives no socket.
+    /// If a socket cannot be opened.
     pub(super) async fn report(&self) -> Result<Bytes, String> {
         // Concurrent requests wait here and share the result.
         let mut state = self.state.lock().await;

@@ -68,7 +68,7 @@ impl Origins {
         host: &str,
     ) -> Result<Option<&'a str>, String> {
         if !headers.contains_key(ORIGIN) {
-            return Ok(None); // no browser
+            return Ok(None); // not a browser
         }
         let page = single_header(headers, ORIGIN).unwrap_or_default();
         // This server serves plain HTTP only to its own machine.
@@ -237,7 +237,7 @@ mod tests {
         assert_eq!(
             client(proxy, &["192.0.2.7, 192.0.2.1"]),
             "192.0.2.1",
-            "the first is his own word"
+            "the first is supplied by the client"
         );
         assert_eq!(client(proxy, &["192.0.2.7", "192.0.2.1:555, 127.0.0.1"]), "192.0.2.1");
         assert_eq!(client(proxy, &["[2001:db8::1]:555"]), "2001:db8::1");

@@ -46,7 +46,7 @@ struct TlsConfigs {
 
 /// An accepted connection, by kind of client.
 pub(super) enum TlsClient {
-    /// A browser, or whoever speaks HTTP.
+    /// A browser or another HTTP client.
     Browser(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
     Native(Box<TlsStream<TcpStream>>),
@@ -155,10 +155,10 @@ pub(super) fn chain(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     }
 }
 
-/// A certificate with its key.
+/// Pairs a certificate with its key.
 ///
 /// # Errors
-/// They do not fit, or the key cannot be read.
+/// If they do not match, or the key cannot be read.
 pub(super) fn certified(
     chain: Vec<CertificateDer<'static>>,
     key: &str,

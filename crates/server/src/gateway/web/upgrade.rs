@@ -19,10 +19,10 @@ const PROTOCOL: &str = "chatty-c.1";
 /// The GUID that the RFC specifies for computing `Sec-WebSocket-Accept`.
 const MAGIC: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
-/// Accepts a socket, and serves it from then on.
+/// Accepts a WebSocket and starts serving it.
 ///
 /// # Errors
-/// The request is for something else.
+/// If the request is not a valid upgrade.
 pub(super) fn upgrade(
     door: &WebGateway,
     request: &mut Request<Incoming>,

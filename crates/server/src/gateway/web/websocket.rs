@@ -25,7 +25,7 @@ use crate::transport::close::{DONE, PROTOCOL};
 
 /// The longest message from a client, in bytes.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
-/// How much is read at once. Every socket takes this much memory, even while nothing is said.
+/// The read buffer's size. Every socket uses this much memory, even when idle.
 const READ_BYTES: usize = 4 << 10;
 /// The start of the close code range for applications (RFC 6455, section 7.4.2).
 const CLOSE_CODE_BASE: u32 = 4000;

@@ -1,18 +1,20 @@
-//! The database's journals, looked at before it opens them.
+//! Checks the database's journals before it opens them.
 //!
-//! A commit is one batch in the newest journal and one sync, one after the other. So a power cut leaves no more than
-//! one unfinished batch. It is at the end, and any of its pages may be there or not. The database takes such a batch
-//! for damage and refuses to open, or drops everything from it on without a word. So it is decided here: an unfinished
-//! batch with nothing behind it is cut off, and costs itself alone. A broken one with whole ones behind it was written
-//! once: that is damage, and `mend.rs` opens a copy without it ([`drop_broken_batches`]). Damage to the last batch looks
-//! like a torn write, so the bytes that are cut off are saved in a file beside the journal ([`save_tail`]).
+//! Each commit writes one batch to the newest journal and syncs it before the next begins. A power
+//! cut therefore leaves at most one incomplete batch, at the end, with any of its pages missing.
+//! The database either treats that as corruption and refuses to open, or silently drops everything
+//! from there on. So this module decides. An incomplete final batch is truncated, and nothing else
+//! is lost. A broken batch that complete ones follow is corruption, and `repair/rebuild.rs` opens a
+//! copy without it ([`drop_broken_batches`]). Corruption in the last batch looks like a torn write,
+//! so the truncated bytes are saved in a file beside the journal ([`save_tail`]).
 //!
-//! The database also takes memory for a row before it reads it: one flipped bit in a length and it asks
-//! for up to 4 GiB. No journal with a broken batch reaches it.
+//! The database also allocates memory for a row before reading it, so one flipped bit in a length
+//! can request up to 4 GiB. It is never given a journal with a broken batch.
 //!
-//! Older journals were done with when the process ended: anything broken in one is damage. All are
-//! read from the disk, not from the kernel's memory: after an fsync that failed it may still have what
-//! the disk never got, and calls it written. What is believed here is announced to others.
+//! Older journals were complete when the process ended, so any broken batch in them is corruption.
+//! All journals are read from the disk, bypassing the page cache: after a failed fsync, the cache
+//! may hold pages that are marked clean but never reached the disk. This matters because whatever
+//! is accepted here is announced to other servers.
 //!
 //! ```text
 //!   1 rows u32 LE, number u64                                     a batch begins
@@ -48,10 +50,10 @@ const TAIL: &str = "cut";
 /// How many of those files are retained.
 const TAILS_MAX: usize = 16;
 
-/// Cuts an unfinished batch off the newest journal in the database's folder.
+/// Truncates an incomplete batch from the newest journal in the database's folder.
 ///
 /// # Errors
-/// A journal is damaged, or cannot be cut.
+/// If a journal is corrupt or cannot be truncated.
 pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
     let journals = journals(folder);
     let last = journals.iter().rposition(|path| !is_empty(path));

@@ -1,12 +1,12 @@
-//! Versions of the database's keyspaces that are not as they were written.
+//! Detects corrupt version files in the database's keyspaces.
 //!
-//! Each keyspace has a file that says which tables are its own, and a file `current` that says which
-//! of these is the newest, and its checksum. The database writes the checksum and does not look at
-//! it: it takes memory for as many parts as the file announces, and gives up over some of the others
-//! in a way that ends the process, at this start and at every other. So it is looked at here.
+//! Each keyspace has a version file that lists its tables, and a file `current` with the newest
+//! version's number and checksum. The database writes that checksum but never verifies it. It
+//! allocates memory for as many parts as the file declares, and some other corruption aborts the
+//! process, on every start. So the checksum is verified here.
 //!
-//! A database of another format is no damage: nothing of it can be judged here. One flipped bit looks
-//! alike, so that two files must say so.
+//! A database in another format is not corrupt, and cannot be checked here. One flipped bit can
+//! look like another format, so two files must agree on it.
 //!
 //! ```text
 //!   version: "FJL", format u8

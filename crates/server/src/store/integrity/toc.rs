@@ -1,9 +1,9 @@
-//! Files of the database that announce more than they hold.
+//! Detects database files that declare more entries than they hold.
 //!
-//! Each of its files but the journals ends with a table of contents. The database takes memory for as many entries as
-//! that announces, before it checks anything. One flipped bit there, and the allocator ends the process ("memory
-//! allocation of 135226378560 bytes failed"), at this start and at every other. So the numbers are checked first. All
-//! else the database checks itself.
+//! Every file except the journals ends with a table of contents. The database allocates memory for
+//! the declared number of entries before validating anything, so one flipped bit aborts the process
+//! ("memory allocation of 135226378560 bytes failed") on every start. The counts are therefore
+//! checked first. The database validates everything else itself.
 //!
 //! ```text
 //!   … │ "TOC!" count u32 LE, entries │ "SFA!" version u8, kind u8, checksum 16, TOC's place u64 LE, length u64

@@ -1,3 +1,5 @@
+//! Tests of a conversation's timeline.
+
 use chatty_core::id::Origin;
 use chatty_core::time::Hlc;
 

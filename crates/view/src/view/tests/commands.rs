@@ -145,7 +145,7 @@ fn only_owner_deletes_unlisted_room() {
     assert_eq!(answer(&face), "That conversation is not in your list. Open it first.");
     face.places = vec![place(2, "Old", 0, 0)];
     face.confirms("/delete old");
-    assert_eq!(answer(&face), "no", "his server is asked, and this one lets nobody do that");
+    assert_eq!(answer(&face), "no", "the request goes to the server, which refuses it");
 }
 
 #[test]

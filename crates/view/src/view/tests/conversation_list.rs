@@ -19,7 +19,7 @@ fn new_device_has_unread_counts_before_opening_rooms() {
     assert_eq!(
         face.screen().active.map(|front| front.id),
         Some(room("galley")),
-        "somebody calls there"
+        "it has a mention"
     );
 }
 

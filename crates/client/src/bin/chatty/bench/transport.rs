@@ -14,7 +14,7 @@ use crate::Trouble;
 /// The files that this process needs besides those of its clients.
 const OTHER_FILES: u64 = 256;
 
-/// By which door of a server.
+/// The transport that clients connect with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum BenchTransport {
     /// Over QUIC, like native clients.

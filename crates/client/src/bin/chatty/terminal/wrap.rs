@@ -237,7 +237,7 @@ impl<'p, 'a> Wrapper<'p, 'a> {
     }
 }
 
-/// Breaks code into rows: where its lines end, and where the room does. No blank is lost.
+/// Wraps code at its line ends and at the available width, preserving all whitespace.
 pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
     let mut rows = Vec::new();
     let (mut row, mut used) = (String::new(), 0u16);

@@ -79,7 +79,7 @@ pub(crate) fn admit_user(
 pub(crate) fn changed(after: &mut CommitContext<'_>) {
     let (room, account) = (after.event.room, after.subject());
     if account == after.event.actor {
-        return; // he came by a link, and is shown the room
+        return; // they joined by a link, which already opens the room
     }
     // The event may be stale and the user banned by now, in which case they must not learn the
     // room's name.

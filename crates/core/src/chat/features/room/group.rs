@@ -69,7 +69,7 @@ impl FeatureHandler for CreateGroup {
         if let Some(name) = &begun
             && turn.rooms().membership(own, me).is_some()
         {
-            // All of it is on the disk. Another room may have had the name first.
+            // Everything is persisted. Another room may have claimed the name first.
             turn.open(name.clone());
             return Ok(());
         }

@@ -150,7 +150,7 @@ impl Chat {
         done: PasswordDone,
     ) {
         if !self.sessions.all.get(&id).is_some_and(|session| session.phase == Phase::New) {
-            return; // it came in with a token meanwhile
+            return; // it has since attached with a token
         }
         let request = login.request;
         let result = match done {

@@ -66,7 +66,7 @@ impl RequestContext<'_> {
     /// Refuses a name that another account holds.
     pub(crate) fn require_free_nick(&mut self, name: &str) -> Result<(), Refusal> {
         if self.is_claiming(name) {
-            return Ok(()); // that is told by `take_name`
+            return Ok(()); // `claim_nick` reports the outcome
         }
         let account = self.account();
         self.chat.require_free_nick(self.node, account, name)

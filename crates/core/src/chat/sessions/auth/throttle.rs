@@ -202,7 +202,7 @@ mod tests {
                 Err(wait) => comes = now + u64::from(wait),
             }
         }
-        panic!("he waits for as long as the other one guesses");
+        panic!("the user is throttled while another client guesses");
     }
 
     #[test]

@@ -50,7 +50,7 @@ impl Chat {
         let mut not_everywhere = None;
         while let Some(id) = self.sessions.schedule.take_token(now.time) {
             if !self.sessions.all.get(&id).is_some_and(|session| session.is_live()) {
-                continue; // gone since
+                continue; // the session has since closed
             }
             let period = node.config.timing.token_period;
             self.sessions.schedule.schedule_token(id, now.time, period);

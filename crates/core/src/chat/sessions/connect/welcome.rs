@@ -108,7 +108,7 @@ impl Chat {
             let open = self.resolve_open_room(node, id, (name, *since), opened);
             let Ok(room) = open else { continue };
             if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
-                continue; // another spelling of a room that is named already
+                continue; // another spelling of a room already listed
             }
             let why = match self.rooms.membership(room, account) {
                 // The user left, and their server died before telling them. A timestamp that the

@@ -363,7 +363,7 @@ impl Chat {
 /// Records an entry's position in its room, and returns whether it is late.
 fn track_lateness(view: &mut OpenRoom, key: Key, horizon_ms: u64) -> bool {
     if view.newest.hlc.ms() > horizon_ms {
-        view.newest = Key::MIN; // this server's clock was ahead, and is mended
+        view.newest = Key::MIN; // this server's clock was ahead and has been corrected
     }
     let late = key.hlc.ms().saturating_add(LATE_MS) < view.newest.hlc.ms();
     // A timestamp far ahead of the clock must not make everything after it late.

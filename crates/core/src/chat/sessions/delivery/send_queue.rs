@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn queue_tracks_lag_while_never_empty() {
         let (mut told, mut queue) = (TrafficCounters::default(), SessionQueue::default());
-        told.add(1000, Recipients::Several); // before it came
+        told.add(1000, Recipients::Several); // before the session attached
         let mut show = |queue: &mut SessionQueue, cost: usize| {
             queue.add(told, cost, Recipients::Several);
             told.add(cost, Recipients::Several);

@@ -135,7 +135,7 @@ impl Subscriptions {
     pub(crate) fn assert_invariants(&self, open: &BTreeMap<RoomId, BTreeSet<SessionId>>) {
         for (room, watched) in &self.watched {
             let has_open = open.get(room).is_some_and(|open| watched.sessions.is_subset(open));
-            assert!(has_open, "whoever watches a room has it open");
+            assert!(has_open, "every subscriber has the room open");
             assert!(!watched.sessions.is_empty(), "a watched room has a watcher");
         }
         assert!(self.accounts.len() <= ACCOUNTS_MAX, "accounts that changed over their bound");

@@ -209,7 +209,7 @@ impl RecentMids {
         {
             let is_of_change = oldest.is_of_change();
             if is_of_change && !indexes_change_id(oldest.mid, known.key.hlc) {
-                return; // nor does a disk know it
+                return; // the store does not index it either
             }
             let floor_ms =
                 if is_of_change { &mut self.changes_floor_ms } else { &mut self.floor_ms };

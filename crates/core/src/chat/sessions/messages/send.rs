@@ -168,7 +168,7 @@ impl Chat {
         mid: Mid,
     ) -> Result<(), RequestRejection> {
         if !is_before_cutoff(mid, self.rooms.cutoff_ms(room)) || bug!(FloorOnStamp) {
-            return Ok(()); // a stamp of now is above every floor
+            return Ok(()); // a current timestamp is after every retention cutoff
         }
         let why = "the message is older than this room's retention limit";
         Err(refusal(request, Why::Expired, why))

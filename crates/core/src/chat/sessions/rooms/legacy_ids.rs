@@ -106,7 +106,7 @@ impl Session {
         self.client.addressing == RoomAddressing::Ids
     }
 
-    /// The name under which it is shown a room, if that is not the room's own.
+    /// The name that the session sees for a room, if it differs from the room's own.
     pub(crate) fn alias_name(&self, room: RoomId) -> Option<&str> {
         self.client.addressing.alias(room).map(|(_, name)| name.as_str())
     }

@@ -116,7 +116,7 @@ impl Chat {
             return found.map(|(room, _)| room).or_else(|unknown| {
                 let account = self.sessions.account(id);
                 if self.was_accepted(Identity { room, account, mid }) {
-                    return Ok(room); // and stands
+                    return Ok(room); // an accepted message stays accepted
                 }
                 let was_in = self.rooms.membership(room, account).is_some();
                 if was_in && self.rooms.is_deleted(room) {

@@ -41,7 +41,7 @@ fn rollback_is_detected_and_reported() {
     world.frame(2, vector(&[]));
     assert_eq!(world.flush(), ["to s2: rolled back: s1 0 not 2"]);
     world.frame(2, have(&[(1, 2)]));
-    assert_eq!(counted(&world), 0, "for good");
+    assert_eq!(counted(&world), 0, "permanently");
 }
 
 /// A copy of a disk that holds less is linked first, then the original with everything.

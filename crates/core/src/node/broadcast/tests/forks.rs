@@ -94,7 +94,7 @@ fn identical_copies_are_no_fork() {
     (0..3).for_each(|_| world.append_event());
     world.frame(2, events(2, 1, 3, 0));
     world.settle();
-    world.frame(3, events(1, 2, 3, 1)); // this run's own, as far as it made them
+    world.frame(3, events(1, 2, 3, 1)); // only events that this run wrote
     world.frame(3, events(1, 1, 2, 1));
     world.frame(3, events(2, 1, 2, 1));
     assert_eq!(world.flush(), NOTHING);

@@ -129,7 +129,7 @@ impl World {
         let now = Now { time: Time::from_micros(0), wall_ms: WALL_MS };
         let broadcast = Broadcast::new(config, loaded, 1, now);
         let mut world = Self { broadcast, now, writes: VecDeque::new(), reads: VecDeque::new() };
-        world.flush(); // who holds its own slot
+        world.flush(); // records the holder of its own server name
         world.persist();
         world
     }
@@ -236,7 +236,7 @@ impl World {
                     .collect();
                 self.writes.push_back((token, batch));
                 if lines.is_empty() {
-                    return None; // who holds what, and such
+                    return None; // only bookkeeping, no events
                 }
                 format!("write {}", lines.join(", "))
             }

@@ -142,7 +142,7 @@ fn suspect_feed_is_replaced() {
 #[test]
 fn only_a_have_reveals_missing_events() {
     let mut world = lossy();
-    world.pass_ms(100); // s2 was told again
+    world.pass_ms(100); // s2 was notified again
     world.frame(3, events(3, 1, 1, 0));
     let said = world.flush();
     assert!(!said.iter().any(|line| line.contains("range")), "a push is none: {said:?}");
@@ -155,7 +155,7 @@ fn only_a_have_reveals_missing_events() {
 #[test]
 fn heal_fanout_skips_peers_with_response_in_flight() {
     let mut world = lossy();
-    world.pass_ms(150); // s2 was told again at 100 ms
+    world.pass_ms(150); // s2 was notified again at 100 ms
     world.frame(3, have(&[]));
     assert_eq!(world.flush(), ["to s3: range s1 1..1, done", "to s3: have s1 1"]);
     // A little later its response would have arrived.
@@ -203,7 +203,7 @@ fn peer_lacking_foreign_events_is_updated_too() {
     for n in [2, 3] {
         world.frame(n, have(&[(1, 1)]));
     }
-    world.pass_ms(240); // s2 was told again before
+    world.pass_ms(240); // s2 was already notified again
     world.frame(2, have(&[(1, 1)]));
     assert_eq!(world.flush(), ["to s2: have s1 1, s3 1"]);
 }

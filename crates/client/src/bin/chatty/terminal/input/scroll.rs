@@ -14,7 +14,7 @@ impl TerminalApp {
     pub(crate) fn scroll(&mut self, scroll: Scroll) {
         let (is_up, screen) = (matches!(scroll, Scroll::Up(_) | Scroll::PageUp), self.snapshot(0));
         if is_up && self.cleared.take_if(|cleared| cleared.is_active(&screen)).is_some() {
-            return; // What was cleared away is back.
+            return; // The cleared messages are visible again.
         }
         let page = usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP).max(1);
         match scroll {

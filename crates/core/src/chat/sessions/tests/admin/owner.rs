@@ -71,7 +71,7 @@ fn first_to_redeem_link_owns_cluster_and_second_is_told_who() {
     assert_eq!(
         ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }),
         "done",
-        "he owns it already"
+        "the user is already the owner"
     );
     assert_eq!(world.replica.owner().as_deref(), Some("ann"));
 }

@@ -188,7 +188,7 @@ fn guessing_does_not_slow_owners_token_or_other_address() {
         world.pass_ms(10);
     }
     assert!(world.passwords_checked < 15, "{} slow hashes", world.passwords_checked);
-    assert!(log_in(&mut world, 1, "ann", PASSWORD).is_err(), "here he waits");
+    assert!(log_in(&mut world, 1, "ann", PASSWORD).is_err(), "throttled here");
     assert!(log_in(&mut world, 2, "ann", PASSWORD).is_ok());
     assert_eq!(world.asks(ann, nick("anna")).last().map(String::as_str), Some("#104 named anna"));
 }
@@ -221,7 +221,7 @@ fn name_without_password_behaves_like_wrong_password() {
         (tries, world.passwords_checked - before)
     });
     assert_eq!((&told[1], &told[2]), (&told[0], &told[0]));
-    assert_eq!(told[0].1, 10, "then he waits");
+    assert_eq!(told[0].1, 10, "then throttled");
 }
 
 #[test]
@@ -269,10 +269,10 @@ fn respelling_cannot_lose_name_to_another_guest() {
     assert_eq!(world.asks(bob, nick("Bob")), [format!("#1 {no}")]);
     assert_eq!(world.asks(bob, register("Bob")), [format!("#2 {no}")]);
     let again = world.attach(Attach { token: of_bob.token, ..guest("Bob") });
-    assert_eq!(world.welcome(again).nick, "bob", "nor does he by coming so");
+    assert_eq!(world.welcome(again).nick, "bob", "nor by attaching with that name");
     assert_eq!(world.replica.rooms().account("bob"), Some(of_bob.account));
     assert_eq!(world.asks(bob, register("bob")), ["token", "#3 done"]);
-    assert_eq!(world.asks(bob, nick("Bob")), ["#4 named Bob"], "it is his for good");
+    assert_eq!(world.asks(bob, nick("Bob")), ["#4 named Bob"], "the name is permanently bob's");
 }
 
 #[test]
@@ -287,7 +287,7 @@ fn second_of_concurrent_claims_is_refused() {
     world.persist_all();
     world.take(ann);
     assert_eq!(world.asks(ann, nick("ann")), ["#3 named ann"]);
-    assert_eq!(world.heard(bob), [] as [&str; 0], "he did not wait for it");
+    assert_eq!(world.heard(bob), [] as [&str; 0], "bob did not wait for it");
 }
 
 #[test]
@@ -475,7 +475,7 @@ fn password_change_keeps_device_name() {
 #[test]
 fn no_password_is_hashed_before_it_can_be_stored() {
     let mut world = with_disk(Limits::default(), 2);
-    world.pass_ms(1600); // the other server is not waited for any more
+    world.pass_ms(1600); // past the wait for the other server
     let (ann, _) = world.guest("ann");
     let why = "#1 Forbidden: s2 has not been seen yet; start it";
     assert_eq!(world.asks(ann, register("ann")), [why]);

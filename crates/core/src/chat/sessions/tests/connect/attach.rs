@@ -41,7 +41,7 @@ fn seen_elsewhere(told: &[u8], untold: &[u8]) -> (World, SessionId) {
     for n in untold {
         world.input(Input::LinkUp(LinkId(u64::from(*n)), peer(*n)));
     }
-    world.pass_ms(1600); // whoever is not linked is not waited for any more
+    world.pass_ms(1600); // past the wait for unlinked servers
     for n in told.iter().chain(untold) {
         let alive = Frame::Have(Haves { haves: Vec::new() });
         world.input(Input::Frame(LinkId(u64::from(*n)), alive));
@@ -214,7 +214,7 @@ fn nick_changes_through_attach_are_charged() {
     for n in 0..20 {
         let nick = format!("ann{n}");
         let id = world.attach(Attach { token: welcome.token.clone(), ..guest(&nick) });
-        assert!(world.heard(id)[0].starts_with("welcome ann"), "he is let in all the same");
+        assert!(world.heard(id)[0].starts_with("welcome ann"), "admitted anyway");
         world.input(Input::SessionDown(id));
     }
     let names = world.written.iter().filter(|event| event.kind == Nick::KIND).count();

@@ -408,7 +408,7 @@ fn room_and_new_account_limits_spare_existing_accounts() {
     assert_eq!(codes(&world.take(bob)), Some(Code::Forbidden), "three in all");
     assert_eq!(codes(&world.open(bob, "one", Mode::Join)), None);
     world.guest("cid");
-    world.guest("eve"); // one above: rounding is forgiven
+    world.guest("eve"); // one over the limit, allowed for rounding
     let dan = world.attach(guest("dan"));
     assert_eq!(codes(&world.take(dan)), Some(Code::Busy));
     for _ in 0..20 {

@@ -112,7 +112,7 @@ fn unread_responses_have_global_limit_and_readers_are_served() {
     }
     world.take(ann);
     let mut deaf: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
-    deaf.reverse(); // who came last asks first
+    deaf.reverse(); // the last to attach sends the first request
     for id in &deaf {
         let asked = world.request();
         world.ask(*id, page(asked));
@@ -198,7 +198,7 @@ fn backlogged_client_gets_no_pages_until_drained() {
         asked.iter().for_each(|request| world.ask(bob, page(*request)));
         let said = world.say(bob, room("lobby"), n, "x");
         let told = world.take(bob);
-        assert_eq!(acknowledged(&told), [said], "he may speak");
+        assert_eq!(acknowledged(&told), [said], "the user can still send");
         let pages = told.iter().filter(|item| matches!(&***item, Item::Page(_))).count();
         assert_eq!(pages, 3, "the third goes over 6000 bytes");
         let busy: Vec<_> = asked[3..].iter().map(|request| (*request, Code::Busy)).collect();

@@ -343,7 +343,7 @@ fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Ve
     world.disk = Some(disk);
     meanwhile(&mut world, ann);
     world.pass_ms(1000);
-    assert_eq!(world.heard(bob), ["token"], "it covers what he was not shown");
+    assert_eq!(world.heard(bob), ["token"], "it covers what bob was not shown");
     world.input(Input::ReadDone(token, rows));
     let while_read = world.heard(bob);
     world.take(eve);

@@ -127,7 +127,7 @@ fn lagging_disk_refuses_writes_on_every_path() {
     world.persist_all();
     world.take(bob);
     for n in 10..20 {
-        world.pass_ms(1); // above what memory has forgotten
+        world.pass_ms(1); // newer than the entries evicted from memory
         world.say(bob, room("lobby"), n, &"x".repeat(1000));
     }
     assert!(world.replica.broadcast().is_full());

@@ -192,7 +192,7 @@ fn unattached_session_is_closed_after_ten_idle_seconds() {
     world.pass_ms(1);
     assert_eq!(world.closed, [silent, asking]);
     world.pass_ms(100_000);
-    assert_eq!(world.closed, [silent, asking], "whoever is attached may be silent");
+    assert_eq!(world.closed, [silent, asking], "attached clients may be idle");
     world.say(ann, room("lobby"), 1, "x");
     assert_eq!(refused(&world.take(ann)), []);
 }

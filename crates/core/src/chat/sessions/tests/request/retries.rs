@@ -154,7 +154,7 @@ fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
     let bob = world.again(&people[1], Vec::new());
     let back = TransferRoom { room, to: whom("ann") };
     world.ask(bob, feature_request(RequestId(51), Mid::at(WALL_MS, 51), &back));
-    assert_eq!(refused(&world.take(bob)), [], "it was his");
+    assert_eq!(refused(&world.take(bob)), [], "it was bob's");
     let ranks = people.map(|who| world.replica.rooms().rank(room, who.account));
     assert_eq!(ranks, [Rank::Founder, Rank::Op]);
 }
@@ -290,7 +290,7 @@ fn members_redundant_join_retry_does_not_undo_kick() {
     let told = world.asks(zoe, &joins).concat();
     assert!(told.contains("ann removed you from tea"), "{told}");
     let told: String = world.open(zoe, "tea", Mode::Join).iter().map(show).collect();
-    assert!(told.contains("open tea"), "he asks anew: {told}");
+    assert!(told.contains("open tea"), "a new request: {told}");
 }
 
 #[test]

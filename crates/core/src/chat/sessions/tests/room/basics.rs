@@ -101,7 +101,11 @@ fn leaving_ends_membership_and_closing_does_not() {
     assert_eq!(world.asks(bob, close(CloseMode::Leave)), ["#7 done"]);
     assert_eq!(world.heard(ann), ["bob leaves"]);
     let again = ["#8 done"];
-    assert_eq!(world.asks(bob, close(CloseMode::Leave)), again, "his server may not have told him");
+    assert_eq!(
+        world.asks(bob, close(CloseMode::Leave)),
+        again,
+        "the first response may have been lost"
+    );
     assert_eq!(world.asks(ann, who), ["#9 in Lobby: ann founder at s1"]);
     assert_eq!(world.asks(ann, close(CloseMode::Leave)), ["#10 done"]);
     assert_eq!(world.asks(bob, who), ["#11 in Lobby: "]);
@@ -160,7 +164,7 @@ fn kicked_user_can_do_nothing_until_rejoining() {
     world.say(bob, room("lobby"), 1, "hello");
     assert_eq!(world.heard(bob), [format!("#4 {out}")]);
     assert_eq!(world.asks(bob, topic("lobby", Some("tea"))), [format!("#5 {out}")]);
-    assert_eq!(world.asks(bob, topic("lobby", None)), ["#6 topic of Lobby: "], "he may read");
+    assert_eq!(world.asks(bob, topic("lobby", None)), ["#6 topic of Lobby: "], "bob can read");
     assert_eq!(world.asks(bob, open("lobby", 0, Mode::Join)), ["#7 open Lobby: "]);
     world.say(bob, room("lobby"), 2, "again");
     assert_eq!(world.heard(bob), ["bob: again", "#8 replicated on 1"]);

@@ -72,7 +72,7 @@ fn room_invitation_admits_limited_number_of_users() {
     let cid = world.guest("cid").0;
     let accept = UseInvitation { secret };
     assert_eq!(ask(&mut world, bob, &accept), "open tea: ");
-    assert_eq!(ask(&mut world, bob, &accept), "open tea: ", "he counts once");
+    assert_eq!(ask(&mut world, bob, &accept), "open tea: ", "bob counts once");
     let told = ask(&mut world, cid, &accept);
     assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
     world.now.wall_ms += DAY_MS;
@@ -133,7 +133,7 @@ fn link_stops_working_when_creator_loses_permission() {
     role(&mut world, Rank::Member);
     let over = "Forbidden: this invitation is no longer valid; ask for a new one";
     let told = [cid, dan].map(|id| ask(&mut world, id, &to_tea));
-    assert_eq!(told, ["open tea: ", over], "whoever is in stays in");
+    assert_eq!(told, ["open tea: ", over], "existing members stay");
     let office = |rank| Appoint { room: RoomId::cluster(), account: second, rank };
     assert_eq!(ask(&mut world, ann, &office(Rank::Op)), "done");
     let secret = invite(&mut world, bob, None, 5);
@@ -153,7 +153,7 @@ fn invitation_admits_each_user_once() {
     };
     assert_eq!(ask(&mut world, bob, &accept), "open tea: ");
     let first = let_in(&world);
-    assert!(first.is_some(), "he is let in before he joins");
+    assert!(first.is_some(), "admission precedes the join");
     ask(&mut world, bob, &accept);
     assert_eq!(let_in(&world), first);
 }

@@ -113,7 +113,7 @@ fn old_name_passes_to_newly_created_room() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done");
-    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by himself");
+    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by bob");
     let taken = "Conflict: a room named tea already exists; choose another name";
     assert_eq!(asks(&mut world, ann, &MakeRoom { name: "tea".into() }), taken);
     let rooms = ["tea", "soup"].map(|name| world.replica.rooms().find(name));
@@ -127,7 +127,7 @@ fn legacy_client_sees_renamed_room_under_id_of_requested_name() {
     rename(&mut world, ann, "tea", "soup");
     let [tea, soup] = ["tea", "soup"].map(RoomId::public);
     world.say(ann, room("soup"), 1, "hello");
-    assert_eq!(seen(&world.take(bob)), [tea], "what he had open stays as it was");
+    assert_eq!(seen(&world.take(bob)), [tea], "bob's open room is unchanged");
 
     // Bob receives each entry once, and knows under which name.
     assert_eq!(seen(&world.open(bob, "soup", Mode::Watch)), [tea, soup]);
