@@ -6,7 +6,7 @@ mod connect;
 mod invitations;
 mod queries;
 mod moderation;
-mod names;
+mod rooms_and_nicks;
 mod admin;
 mod pins;
 mod removals;

@@ -149,12 +149,21 @@ fn every_folder_uses_only_those_above_it() {
 /// Modules in a cycle can only be read, changed and tested together.
 #[test]
 fn server_modules_have_no_cycles() {
-    let uses = uses(&sources("server/src").unwrap());
-    assert!(uses["driver"].contains_key("runtime"), "the files are not read as they should be");
+    // These folders only group modules, each of which counts on its own.
+    let groups = ["commands", "identity", "runtime", "system", "transport"];
+    let mut sources = sources("server/src").unwrap();
+    for (file, text) in &mut sources {
+        for group in groups {
+            *file = file.trim_start_matches(&format!("{group}/")).to_string();
+            *text = text.replace(&format!("{group}::"), "");
+        }
+    }
+    let uses = uses(&sources);
+    assert!(uses["driver"].contains_key("inbox"), "the files are not read as they should be");
     let ring = find_cycle(uses);
     assert!(
         ring.is_empty(),
-        "put what these pass to each other into a module below them all, as `runtime` is:\n{}",
+        "put what these pass to each other into a module below them all, as `inbox` is:\n{}",
         ring.join("\n")
     );
 }

@@ -82,7 +82,7 @@ const UPDATES: Numbers = &[
     ("timeline::conversations::ConversationsUpdate", 1),
     ("members::member_list::MembersUpdate", 2),
     ("account::settings::Settings", 3),
-    ("admin::servers::ServersUpdate", 4),
+    ("admin::server_list::ServersUpdate", 4),
     ("timeline::pins::PinCount", 5),
     ("account::login::LoggedIn", 6),
     ("account::devices::DeviceList", 7),

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use chatty_core::chat::features::admin::servers::ServerReachability;
+use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_core::event::Rank;
 

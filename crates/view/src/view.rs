@@ -8,13 +8,13 @@ mod drafts;
 mod navigation;
 mod client_events;
 mod conversation_list;
-mod moves;
+mod message_reorder;
 mod read_markers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use chatty_core::chat::features::account::settings::Setting;
-use chatty_core::chat::features::admin::servers::ServerReachability;
+use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::client::{self, Client, Command, Note, Ticket};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::time::{Key, Time};

@@ -4,7 +4,7 @@
 //! that matters. It only counts if it runs to completion: if a server crashes in the middle, it
 //! proves nothing. After the world is healed, all servers must agree on its results.
 
-mod accounts;
+mod admission;
 mod retries;
 mod room_access;
 mod invitations;
@@ -73,11 +73,11 @@ scenes! {
     /// Two users take the same name on opposite sides of a partition, and the second registers it.
     NameRegistered = "name-registered": names::the_second_registers,
     /// A guest token after registration, and a device that was revoked while a server was cut off.
-    DeviceTakenBack = "device-taken-back": accounts::a_device_is_taken_back,
+    DeviceTakenBack = "device-taken-back": admission::a_device_is_taken_back,
     /// More users redeem an invitation than it allows, possibly on both sides of a partition.
-    Invitation = "invitation": accounts::an_invitation_is_used,
+    Invitation = "invitation": admission::an_invitation_is_used,
     /// An account is suspended while its session is on another server.
-    Suspended = "suspended": accounts::somebody_is_suspended,
+    Suspended = "suspended": admission::somebody_is_suspended,
     /// A non-member attempts a moderator's action.
     Stranger = "stranger": room_access::a_stranger_asks,
     /// A user is made read-only and posts at another server.
@@ -101,9 +101,9 @@ scenes! {
     /// Two users request the same name on opposite sides of a partition.
     NameAcrossCut = "name-across-cut": names::two_ask_across_a_cut,
     /// A user logs in on a device at a server that doesn't know of its revocation.
-    LostDevice = "lost-device": accounts::a_lost_device_is_named_again,
+    LostDevice = "lost-device": admission::a_lost_device_is_named_again,
     /// An invitation is used up on both sides of a partition.
-    UsedUp = "used-up": accounts::an_invitation_is_used_up,
+    UsedUp = "used-up": admission::an_invitation_is_used_up,
     /// A server that was cut off receives a ban together with later messages.
     CatchesUp = "catches-up": room_access::a_server_catches_up_with_a_ban,
     /// A user reads a room's history at a server that doesn't know of their ban.

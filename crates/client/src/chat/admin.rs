@@ -15,7 +15,7 @@ use chatty_core::session::RoomOpened;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::name::fold;
 
-use super::names::check_room_ref;
+use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, unexpected_answer};
 
 impl Chat {

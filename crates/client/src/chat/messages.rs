@@ -10,7 +10,7 @@ use chatty_core::session::{
 use chatty_core::time::Key;
 use tokio::sync::oneshot;
 
-use super::names::check_room_ref;
+use super::rooms_and_nicks::check_room_ref;
 use super::task::Call;
 use super::{Chat, invalid, unexpected_answer};
 use crate::events::Message;

@@ -14,7 +14,7 @@ use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::event::{Rank, Retention};
 
-use super::names::check_room_ref;
+use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, unexpected_answer};
 
 fn by_nick(nick: &str) -> UserRef {

@@ -3,7 +3,7 @@
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::session::{Participant, RoomInfo, Status, check_nick};
 
-use super::names::check_room_ref;
+use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, invalid, unexpected_answer};
 
 impl Chat {

@@ -6,7 +6,7 @@
 //!
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
-//! - `simulated.rs`: accessors for simulations only
+//! - `simulation_accessors.rs`: accessors for simulations only
 
 pub(crate) mod bans;
 mod naming;
@@ -15,7 +15,7 @@ pub(crate) mod members;
 pub(crate) mod ownership;
 pub(crate) mod rules;
 #[cfg(any(test, feature = "models"))]
-mod simulated;
+mod simulation_accessors;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::View;
-use super::answer::line;
+use super::execute_query::line;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 

@@ -8,7 +8,7 @@
 
 pub mod register;
 pub mod scrub;
-mod answer;
+mod execute_query;
 mod count;
 mod plan;
 mod query;
@@ -28,9 +28,9 @@ use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use register::{Register, RegisterKey};
 
-pub use answer::answer;
 pub use chain::ChainVerifier;
 pub use count::RetentionCount;
+pub use execute_query::answer;
 pub use feature_versions::FeatureVersions;
 pub use plan::plan;
 pub use query::{Query, Rows};

@@ -5,7 +5,7 @@
 //! executes each output. At low load a tick starts with the first input; at high load inputs are
 //! batched for a few milliseconds (see [`pacing`]). Results come back through the inbox.
 
-mod bundle;
+mod fanout_batch;
 mod disk;
 mod activity;
 mod links;
@@ -33,8 +33,8 @@ use crate::transport::close::{DONE, REFUSED};
 use crate::transport::encode::{TooLong, encode};
 use crate::transport::send_queue::{EncodedFrame, Hold, SendQueue};
 use activity::{input_activity, output_activity};
-use bundle::Bundle;
 use disk::Disk;
+use fanout_batch::Bundle;
 use pacing::Pacer;
 
 /// The maximum bytes of input per tick.

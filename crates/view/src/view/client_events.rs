@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::admin::servers::ServersUpdate;
+use chatty_core::chat::features::admin::server_list::ServersUpdate;
 use chatty_core::chat::features::members::member_list::MembersUpdate;
 use chatty_core::chat::features::room::policy::RoomDetails;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;

@@ -6,7 +6,7 @@ mod directory;
 mod commands;
 mod navigation;
 mod irc_compat;
-mod invitations;
+mod invitations_and_chat_name;
 mod conversation_list;
 mod reading;
 mod sending;

@@ -4,7 +4,7 @@ mod kicks;
 mod messages;
 mod pages;
 mod sessions;
-mod shared;
+mod room_state;
 mod timelines;
 
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ pub fn evaluate(history: &History) -> Verdict {
             Rule::Diverged => timelines::diverged(&facts, &mut found),
             Rule::KickedHeard => kicks::kicked_heard(&facts, &mut found),
             Rule::Overheard => messages::overheard(&facts, &mut found),
-            Rule::Shared => shared::shared(&facts, &mut found),
+            Rule::Shared => room_state::shared(&facts, &mut found),
             Rule::Missed => messages::missed(&facts, &mut found),
             Rule::Invented => messages::invented(&facts, &mut found),
             Rule::Unread => timelines::unread(&facts, &mut found),

@@ -198,7 +198,7 @@ told! {
     1 => timeline::conversations::ConversationsUpdate,
     2 => members::member_list::MembersUpdate,
     3 => account::settings::Settings,
-    4 => admin::servers::ServersUpdate,
+    4 => admin::server_list::ServersUpdate,
     5 => timeline::pins::PinCount,
     6 => account::login::LoggedIn,
     7 => account::devices::DeviceList,

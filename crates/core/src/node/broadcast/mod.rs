@@ -11,19 +11,19 @@
 //! - `receive.rs`: applying events in order
 //! - `push.rs`: forwarding them
 //! - `feeds.rs`: who pushes what to whom
-//! - `plan.rs`: the initial assignment of feeds
+//! - `initial_feeds.rs`: the initial assignment of feeds
 //! - `repair.rs`: detecting and requesting missing events
 //! - `serve.rs`: answering such requests
 //! - `cache.rs`: the cache of recent events
 //! - `write_queue.rs`: batches on their way to disk
 //! - `acks.rs`: what is durable, here and on peers
-//! - `disk_health.rs`: detecting disks that lost data
+//! - `data_loss_detection.rs`: detecting disks that lost data
 //!
 //! These need the `models` feature, which no released program enables:
 //!
 //! - `lossy.rs`: announcements over links that lose frames silently
 //! - `inspect.rs`: accessors for simulations
-//! - `untimed.rs`: the protocol without a clock, for model checkers
+//! - `model_checking.rs`: the protocol without a clock, for model checkers
 //!
 //! This module knows nothing about rooms or clients and works without them.
 
@@ -33,17 +33,17 @@ mod link;
 mod log;
 #[cfg(any(test, feature = "models"))]
 mod lossy;
-mod plan;
+mod initial_feeds;
 mod push;
 mod receive;
 mod repair;
 mod serve;
 #[cfg(any(test, feature = "models"))]
 mod inspect;
-mod disk_health;
+mod data_loss_detection;
 mod cache;
 #[cfg(any(test, feature = "models"))]
-mod untimed;
+mod model_checking;
 mod write_queue;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -60,15 +60,15 @@ use crate::types::time::{Hlc, Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, Logs, SERVER_MINOR};
 
+use initial_feeds::LogKnown;
 use link::Link;
 use log::LogState;
 #[cfg(any(test, feature = "models"))]
 use lossy::{Confirmation, LossyState};
-use plan::LogKnown;
+#[cfg(any(test, feature = "models"))]
+pub use model_checking::{Redundancy, Restarts, Timer};
 use push::PendingPush;
 use serve::ServeQueue;
-#[cfg(any(test, feature = "models"))]
-pub use untimed::{Redundancy, Restarts, Timer};
 use write_queue::WriteQueue;
 
 /// The maximum number of logs. There is one for every process start in the cluster's life. A peer

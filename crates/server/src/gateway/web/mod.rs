@@ -10,7 +10,7 @@ mod dashboard;
 mod origin;
 mod assets;
 mod dashboard_token;
-mod native;
+mod tcp_fallback;
 mod idle;
 mod websocket;
 mod tls;
@@ -202,9 +202,9 @@ impl WebGateway {
             Ok(_place) => {
                 let came = self.0.sessions.native_source(self.client_address(from));
                 let terms = SessionOptions { source: came, ..self.session_options(from) };
-                native::serve(stream, &self.0.sessions, terms).await;
+                tcp_fallback::serve(stream, &self.0.sessions, terms).await;
             }
-            Err(full) => native::refuse(stream, &full).await,
+            Err(full) => tcp_fallback::refuse(stream, &full).await,
         }
     }
 

@@ -1,6 +1,6 @@
 //! The server status shown while none responds.
 
-use chatty_core::chat::features::admin::servers::{ServerReachability, ServersUpdate};
+use chatty_core::chat::features::admin::server_list::{ServerReachability, ServersUpdate};
 use chatty_core::session::Moving;
 
 use super::*;

@@ -7,7 +7,7 @@ mod conversations;
 mod echoes;
 mod format;
 mod late_messages;
-mod outage;
+mod outage_reasons;
 mod parser;
 mod queries;
 mod room_names;

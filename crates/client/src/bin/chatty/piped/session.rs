@@ -20,7 +20,7 @@ use super::conversations::Conversations;
 use super::echoes::Echoes;
 use super::format::{Span, error, info, message, room_name};
 use super::late_messages::LateMessages;
-use super::outage::Outage;
+use super::outage_reasons::Outage;
 use super::queries;
 use super::room_names::RoomName;
 use super::users::{User, Users};

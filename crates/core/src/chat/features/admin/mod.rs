@@ -5,6 +5,6 @@ pub mod census;
 pub mod chat_name;
 pub mod free_name;
 pub mod owner;
-pub mod servers;
+pub mod server_list;
 pub mod suspend;
 pub mod tcp_addresses;

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::chat::Chat;
-use crate::chat::features::admin::servers::ServersUpdate;
+use crate::chat::features::admin::server_list::ServersUpdate;
 use crate::chat::features::{self, Refusal};
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;

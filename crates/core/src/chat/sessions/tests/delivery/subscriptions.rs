@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::chat::features::account::settings::{
     ChangeSetting, SETTINGS_MAX, Setting, Settings, Switch,
 };
-use crate::chat::features::admin::servers::ServersUpdate;
+use crate::chat::features::admin::server_list::ServersUpdate;
 use crate::chat::features::admin::tcp_addresses::TcpAddresses;
 use crate::chat::features::members::away::SetAway;
 use crate::chat::features::members::member_list::{MembersUpdate, Person, State, WatchMembers};
