@@ -24,7 +24,7 @@ pub(super) struct FeedState {
     feeds: Vec<Feed>,
     /// Links that we asked to stop pushing.
     pruned: BTreeSet<LinkId>,
-    /// Links that do not push it according to the initial plan (see `plan.rs`), without having been
+    /// Links that do not push it according to the initial plan (see `initial_feeds.rs`), without having been
     /// pruned.
     idle: BTreeSet<LinkId>,
     /// Links that asked us to stop pushing, whose queue we dropped, or that the plan excludes.
@@ -106,7 +106,7 @@ impl FeedState {
     }
 }
 
-/// Support for `untimed.rs`.
+/// Support for `model_checking.rs`.
 #[cfg(any(test, feature = "models"))]
 impl FeedState {
     pub(super) fn is_pruned(&self, link: LinkId) -> bool {
