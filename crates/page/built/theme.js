@@ -1,4 +1,4 @@
-// Dark or light, before anything is drawn: as the person chose it on this device, or as the system has it.
+// Applies the theme before the first paint: the user's choice on this device, or else the system's.
 {
   const dark = matchMedia("(prefers-color-scheme: dark)");
   const paint = () => {
@@ -6,13 +6,13 @@
     try {
       theme = localStorage.getItem("chatty.theme");
     } catch {
-      // Storage is forbidden: as the system has it.
+      // Storage is blocked, so follow the system.
     }
     const isChosen = theme === "light" || theme === "dark";
     document.documentElement.dataset.theme = isChosen ? theme : dark.matches ? "dark" : "light";
   };
   paint();
   dark.addEventListener("change", paint);
-  // Also told when it is chosen in another tab.
+  // This fires when the theme is changed in another tab.
   addEventListener("storage", paint);
 }

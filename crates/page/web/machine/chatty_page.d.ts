@@ -16,58 +16,58 @@ export type Step =
 
 
 /**
- * See the module.
+ * The state machine as exported to JavaScript.
  */
 export class Machine {
     free(): void;
     [Symbol.dispose](): void;
     /**
-     * The person did something: an `Action` as JSON.
+     * Handles a user's `Action`, given as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid action.
      */
     act(now_ms: number, json: string): void;
     /**
-     * The person's `AccountState` as JSON.
+     * Returns the user's `AccountState` as JSON.
      *
      * # Errors
-     * None that plain data could have.
+     * Serialization failed, which cannot happen for this data.
      */
     affairs(): string;
     /**
-     * A message came.
+     * Handles a WebSocket message.
      */
     bytes_in(now_ms: number, conn: number, bytes: Uint8Array | number[]): void;
     /**
-     * What the word before the cursor may become.
+     * The completions for the word before the cursor.
      */
     complete(before: string): string[];
     /**
-     * A connection is open.
+     * Reports that a connection has opened.
      */
     connected(now_ms: number, conn: number): void;
     /**
-     * A connection is gone, or came to nothing.
+     * Reports that a connection has closed or failed to open.
      */
     disconnected(now_ms: number, conn: number, why: string): void;
     /**
-     * This page may be gone in a moment.
+     * Reports that the tab may be about to close.
      */
     ends(now_ms: number): void;
     /**
-     * Nobody can.
+     * Reports that the tab is hidden.
      */
     hidden(now_ms: number): void;
     /**
-     * The outbox is kept up to that version.
+     * Reports that the outbox is saved up to this version.
      */
     kept(now_ms: number, batch: number): void;
     /**
-     * See [`Config`]. Without `left` nothing is kept. The visitor is a `Visitor` as JSON.
+     * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid visitor.
      */
     constructor(pages: string[], seed: bigint, token: Uint8Array | number[], drafts: Uint8Array | number[], left: Uint8Array[] | null | undefined, visitor: string);
     /**
@@ -75,30 +75,30 @@ export class Machine {
      */
     next_deadline(): number | undefined;
     /**
-     * What to do next.
+     * Returns the next command for the web app.
      */
     poll(): Step | undefined;
     /**
-     * Somebody can see this page from now on.
+     * Reports that the tab has become visible.
      */
     seen(now_ms: number): void;
     /**
-     * A `Snapshot` for a `Viewport`, both as JSON.
+     * Returns the `Snapshot` for a `Viewport`, both as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid viewport.
      */
     show(json: string): string;
     /**
-     * The time of [`Self::next_deadline`] has come.
+     * Fires the timers that are due at [`Self::next_deadline`].
      */
     timeout(now_ms: number): void;
     /**
-     * It cannot be kept any more.
+     * Reports that the outbox can no longer be saved.
      */
     unkept(now_ms: number, why: string): void;
     /**
-     * This computer slept, or is in another network.
+     * Reports that the computer has slept or changed networks.
      */
     woke(now_ms: number): void;
 }

@@ -1,7 +1,7 @@
 /* @ts-self-types="./chatty_page.d.ts" */
 
 /**
- * See the module.
+ * The state machine as exported to JavaScript.
  */
 export class Machine {
     __destroy_into_raw() {
@@ -15,10 +15,10 @@ export class Machine {
         wasm.__wbg_machine_free(ptr, 0);
     }
     /**
-     * The person did something: an `Action` as JSON.
+     * Handles a user's `Action`, given as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid action.
      * @param {number} now_ms
      * @param {string} json
      */
@@ -32,10 +32,10 @@ export class Machine {
         }
     }
     /**
-     * The person's `AccountState` as JSON.
+     * Returns the user's `AccountState` as JSON.
      *
      * # Errors
-     * None that plain data could have.
+     * Serialization failed, which cannot happen for this data.
      * @returns {string}
      */
     affairs() {
@@ -57,7 +57,7 @@ export class Machine {
         }
     }
     /**
-     * A message came.
+     * Handles a WebSocket message.
      * @param {number} now_ms
      * @param {number} conn
      * @param {Uint8Array | number[]} bytes
@@ -70,7 +70,7 @@ export class Machine {
         wasm.machine_bytes_in(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
     /**
-     * What the word before the cursor may become.
+     * The completions for the word before the cursor.
      * @param {string} before
      * @returns {string[]}
      */
@@ -83,7 +83,7 @@ export class Machine {
         return v2;
     }
     /**
-     * A connection is open.
+     * Reports that a connection has opened.
      * @param {number} now_ms
      * @param {number} conn
      */
@@ -91,7 +91,7 @@ export class Machine {
         wasm.machine_connected(this.__wbg_ptr, now_ms, conn);
     }
     /**
-     * A connection is gone, or came to nothing.
+     * Reports that a connection has closed or failed to open.
      * @param {number} now_ms
      * @param {number} conn
      * @param {string} why
@@ -104,21 +104,21 @@ export class Machine {
         wasm.machine_disconnected(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
     /**
-     * This page may be gone in a moment.
+     * Reports that the tab may be about to close.
      * @param {number} now_ms
      */
     ends(now_ms) {
         wasm.machine_ends(this.__wbg_ptr, now_ms);
     }
     /**
-     * Nobody can.
+     * Reports that the tab is hidden.
      * @param {number} now_ms
      */
     hidden(now_ms) {
         wasm.machine_hidden(this.__wbg_ptr, now_ms);
     }
     /**
-     * The outbox is kept up to that version.
+     * Reports that the outbox is saved up to this version.
      * @param {number} now_ms
      * @param {number} batch
      */
@@ -126,10 +126,10 @@ export class Machine {
         wasm.machine_kept(this.__wbg_ptr, now_ms, batch);
     }
     /**
-     * See [`Config`]. Without `left` nothing is kept. The visitor is a `Visitor` as JSON.
+     * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid visitor.
      * @param {string[]} pages
      * @param {bigint} seed
      * @param {Uint8Array | number[]} token
@@ -176,7 +176,7 @@ export class Machine {
         return ret[0] === 0 ? undefined : ret[1];
     }
     /**
-     * What to do next.
+     * Returns the next command for the web app.
      * @returns {Step | undefined}
      */
     poll() {
@@ -184,17 +184,17 @@ export class Machine {
         return ret;
     }
     /**
-     * Somebody can see this page from now on.
+     * Reports that the tab has become visible.
      * @param {number} now_ms
      */
     seen(now_ms) {
         wasm.machine_seen(this.__wbg_ptr, now_ms);
     }
     /**
-     * A `Snapshot` for a `Viewport`, both as JSON.
+     * Returns the `Snapshot` for a `Viewport`, both as JSON.
      *
      * # Errors
-     * It is none.
+     * The JSON is not a valid viewport.
      * @param {string} json
      * @returns {string}
      */
@@ -219,14 +219,14 @@ export class Machine {
         }
     }
     /**
-     * The time of [`Self::next_deadline`] has come.
+     * Fires the timers that are due at [`Self::next_deadline`].
      * @param {number} now_ms
      */
     timeout(now_ms) {
         wasm.machine_timeout(this.__wbg_ptr, now_ms);
     }
     /**
-     * It cannot be kept any more.
+     * Reports that the outbox can no longer be saved.
      * @param {number} now_ms
      * @param {string} why
      */
@@ -237,7 +237,7 @@ export class Machine {
         wasm.machine_unkept(this.__wbg_ptr, val2, ptr0, len0);
     }
     /**
-     * This computer slept, or is in another network.
+     * Reports that the computer has slept or changed networks.
      * @param {number} now_ms
      */
     woke(now_ms) {
