@@ -226,7 +226,7 @@ impl Endpoint {
     /// Returns the socket that can dial this address: the listening socket, or one on a free port
     /// for the other family.
     fn socket_for(&self, address: SocketAddr) -> Result<DialSocket, DialError> {
-        let no_way = |reason: &dyn std::fmt::Display| DialError::NoRoute {
+        let no_way = |reason: &dyn std::fmt::Display| DialError::NoWay {
             address,
             reason: reason.to_string(),
         };
@@ -316,7 +316,7 @@ impl Endpoint {
     }
 
     /// Subscribes to the addresses that we send to and that turn out to be unreachable. See
-    /// [`crate::hint`].
+    /// [`crate::unreachable`].
     pub fn hints(&self) -> Hints {
         self.0.socket.hints()
     }
@@ -396,8 +396,8 @@ async fn await_admission(address: SocketAddr, connection: &Connection) -> Result
             Err(lost(error))
         }
         _ => {
-            connection.close(VarInt::from(CloseCode::ProtocolViolation), b"expected the admission");
-            Err(DialError::IncompatibleVersion { address })
+            connection.close(VarInt::from(CloseCode::Unintelligible), b"expected the admission");
+            Err(DialError::Unintelligible { address })
         }
     }
 }

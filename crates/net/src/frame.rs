@@ -1,4 +1,4 @@
-//! Reads and writes length-prefixed frames, in the format of [`chatty_core::wire::stream`].
+//! Reads and writes length-prefixed frames, in the format of [`chatty_core::wire::framing`].
 //!
 //! A read takes up to 64 KiB and yields every frame in it, and a write sends many frames. (One
 //! message per write costs four times the CPU of 1 KiB per write; beyond 8 KiB little is gained.)

@@ -29,9 +29,13 @@ pub mod tcp;
 
 pub mod link;
 
+mod released;
+
 pub use endpoint::{Accepted, DialError, Endpoint, ServerEndpointConfig};
 pub use frame::{FrameReader, FrameWriter, RawFrame};
 pub use pki::{Authority, Credentials, Fingerprint, Identity};
 pub use quinn::{Connection, ConnectionError, RecvStream, SendStream};
 pub use resolve::is_address;
 pub use tls::{CredentialsError, Trust, check_validity};
+#[doc(hidden)]
+pub use unreachable as hint;

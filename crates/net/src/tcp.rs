@@ -100,7 +100,7 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoi
     let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);
     let stream = connecting.await.map_err(|error| from_tls(address, &error))?;
     if stream.get_ref().1.alpn_protocol() != Some(ALPN_CLIENT) {
-        return Err(DialError::IncompatibleVersion { address });
+        return Err(DialError::Unintelligible { address });
     }
     let (from, to) = tokio::io::split(stream);
     Ok((from, FlushingSink::new(to)))
@@ -111,13 +111,11 @@ fn from_tls(address: SocketAddr, error: &io::Error) -> DialError {
     let reason = error.to_string();
     match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
         Some(Error::InvalidCertificate(why)) => match AlertDescription::from(why.clone()) {
-            AlertDescription::CertificateExpired => {
-                DialError::CertificateExpired { address, reason }
-            }
+            AlertDescription::CertificateExpired => DialError::OutOfTime { address, reason },
             _ => DialError::WrongCluster { address, reason },
         },
         Some(Error::AlertReceived(AlertDescription::NoApplicationProtocol)) => {
-            DialError::IncompatibleVersion { address }
+            DialError::Unintelligible { address }
         }
         _ => DialError::Tcp { address, reason },
     }

@@ -127,7 +127,7 @@ async fn start_when_bindable(config: Config) -> Result<RunningServer, RunError> 
     loop {
         match RunningServer::start(config.clone()) {
             Err(RunError::Check(CheckError::Bind {
-                source: BindError::AddressNotAvailable { address },
+                source: BindError::NotHere { address },
                 ..
             })) => {
                 if !told {

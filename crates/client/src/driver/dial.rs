@@ -53,15 +53,15 @@ impl From<DialError> for DialFailure {
         match error {
             DialError::WrongCluster { .. } => Self::WrongCluster(why),
             DialError::Unresolved { .. }
-            | DialError::CertificateExpired { .. }
+            | DialError::OutOfTime { .. }
             | DialError::CertificateRefused { .. }
             | DialError::Busy { .. }
             | DialError::Refused { .. }
-            | DialError::IncompatibleVersion { .. }
+            | DialError::Unintelligible { .. }
             | DialError::NotAServer
             | DialError::Stopped => Self::Refused(why),
             DialError::Unreachable { .. }
-            | DialError::NoRoute { .. }
+            | DialError::NoWay { .. }
             | DialError::TimedOut { .. }
             | DialError::Tcp { .. }
             | DialError::Transport { .. } => Self::NoAnswer(why),

@@ -63,7 +63,7 @@ const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
 pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
     bind_socket(address).map_err(|source| match source.kind() {
         io::ErrorKind::AddrInUse => BindError::AddressInUse { address },
-        io::ErrorKind::AddrNotAvailable => BindError::AddressNotAvailable { address },
+        io::ErrorKind::AddrNotAvailable => BindError::NotHere { address },
         _ => BindError::Socket { address, source },
     })
 }

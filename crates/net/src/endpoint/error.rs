@@ -23,7 +23,7 @@ pub enum BindError {
         "this machine has no address {}; check `ip address` (a starting server waits until the address appears)",
         address.ip()
     )]
-    AddressNotAvailable {
+    NotHere {
         /// The requested address.
         address: SocketAddr,
     },
@@ -73,7 +73,7 @@ pub enum CloseCode {
     /// A server did not present a certificate of the cluster.
     NotAMember,
     /// The first message was not the one that the protocol requires.
-    ProtocolViolation,
+    Unintelligible,
 }
 
 impl From<CloseCode> for VarInt {
@@ -81,7 +81,7 @@ impl From<CloseCode> for VarInt {
         Self::from_u32(match code {
             CloseCode::Stopping => 1,
             CloseCode::NotAMember => 2,
-            CloseCode::ProtocolViolation => 3,
+            CloseCode::Unintelligible => 3,
         })
     }
 }
@@ -105,7 +105,7 @@ pub enum DialError {
     },
     /// This machine cannot send to the address.
     #[error("this machine cannot send to {address}: {reason}")]
-    NoRoute {
+    NoWay {
         /// The dialled address.
         address: SocketAddr,
         /// The underlying error.
@@ -135,7 +135,7 @@ pub enum DialError {
         "the certificate of {address} has expired according to this machine's clock ({reason}): check the \
          clock, then renew the certificate on that server (chatty-server renew)"
     )]
-    CertificateExpired {
+    OutOfTime {
         /// The dialled address.
         address: SocketAddr,
         /// The TLS error.
@@ -170,7 +170,7 @@ pub enum DialError {
     },
     /// The server uses another protocol or version.
     #[error("{address} runs an incompatible version of chatty; upgrade the older side")]
-    IncompatibleVersion {
+    Unintelligible {
         /// The dialled address.
         address: SocketAddr,
     },
@@ -216,7 +216,7 @@ impl DialError {
     pub(super) fn from_connect(address: SocketAddr, error: ConnectError) -> Self {
         match error {
             ConnectError::EndpointStopping => Self::Stopped,
-            error => Self::NoRoute { address, reason: error.to_string() },
+            error => Self::NoWay { address, reason: error.to_string() },
         }
     }
 
@@ -228,7 +228,7 @@ impl DialError {
             ConnectionError::TransportError(error)
                 if error.code == TransportErrorCode::crypto(EXPIRED_ALERT) =>
             {
-                Self::CertificateExpired { address, reason: error.reason }
+                Self::OutOfTime { address, reason: error.reason }
             }
             ConnectionError::TransportError(error) if is_certificate(error.code) => {
                 Self::WrongCluster { address, reason: error.reason }
@@ -238,7 +238,7 @@ impl DialError {
                 Self::CertificateRefused { address, reason: lossy(&close.reason) }
             }
             ConnectionError::ConnectionClosed(close) if close.error_code == no_protocol => {
-                Self::IncompatibleVersion { address }
+                Self::Unintelligible { address }
             }
             ConnectionError::ConnectionClosed(close)
                 if close.error_code == TransportErrorCode::CONNECTION_REFUSED =>
@@ -250,7 +250,7 @@ impl DialError {
                 code: close.error_code.into_inner(),
                 reason: lossy(&close.reason),
             },
-            ConnectionError::VersionMismatch => Self::IncompatibleVersion { address },
+            ConnectionError::VersionMismatch => Self::Unintelligible { address },
             error => Self::Transport { address, error },
         }
     }

@@ -93,7 +93,7 @@ async fn http_only_port_is_an_incompatible_server() {
     for protocols in web {
         let server = Echo::start(protocols).await;
         let error = server.dial(server.authority.fingerprint()).await.unwrap_err();
-        assert_eq!(error, DialError::IncompatibleVersion { address: server.address });
+        assert_eq!(error, DialError::Unintelligible { address: server.address });
     }
 }
 

@@ -186,3 +186,17 @@ const _: fn(Driver<Idle>) = |driver| gives::<()>(driver.settle(Duration::ZERO));
 const _: fn(&mut Driver, Ticket, &Login) = Driver::ask;
 const _: fn(&mut Driver) -> Vec<InvitationIs> = Driver::take_told;
 const _: [u16; 2] = [<Login as Feature>::NUMBER, <InvitationIs as Tell>::NUMBER];
+
+// Reached through the `Endpoint` that a driver can share.
+
+const _: fn(&chatty_net::Endpoint, std::net::SocketAddr) -> std::io::Result<()> =
+    chatty_net::Endpoint::canary;
+const _: fn(&chatty_net::Endpoint) -> chatty_net::hint::Hints = chatty_net::Endpoint::hints;
+const _: fn(chatty_net::pki::Validity) -> std::time::Duration =
+    |validity| validity.left(validity.begins().max(validity.ends()));
+const _: fn(chatty_net::endpoint::BindError) -> bool =
+    |error| matches!(error, chatty_net::endpoint::BindError::NotHere { .. });
+const _: fn(chatty_net::DialError) -> bool = |error| {
+    use chatty_net::DialError::{NoWay, OutOfTime, Unintelligible};
+    matches!(error, NoWay { .. } | OutOfTime { .. } | Unintelligible { .. })
+};

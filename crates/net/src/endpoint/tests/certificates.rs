@@ -194,7 +194,7 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     assert!(error.to_string().contains("renew it"), "{error}");
 
     let error = good.dial_peer(late_address, TIMEOUT).await.unwrap_err();
-    assert!(matches!(error, DialError::CertificateExpired { .. }), "{error:?}");
+    assert!(matches!(error, DialError::OutOfTime { .. }), "{error:?}");
     assert!(error.to_string().contains("renew"), "{error}");
 }
 
