@@ -38,7 +38,7 @@ pub struct Replica {
     pub(crate) chat: Chat,
 }
 
-/// The progress of a drain. See [`Input::DrainStatus`].
+/// The progress of a drain. See [`Input::Drain`].
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct DrainStatus {
     /// Clients still attached.

@@ -38,7 +38,7 @@ impl Client {
     }
 
     /// Makes no account if the configured name is taken, instead of accepting it with a suffix. The client then ends
-    /// with [`NAME_IN_USE`](crate::chat::features::check_name::NAME_IN_USE).
+    /// with [`NAME_IN_USE`](crate::chat::features::account::check_name::NAME_IN_USE).
     #[must_use]
     pub fn checking_name(mut self) -> Self {
         self.checks_name = self.token.is_empty() && self.nick.is_some();

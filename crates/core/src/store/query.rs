@@ -103,7 +103,7 @@ pub enum Rows {
     Waiting(Vec<Line>, Vec<(RoomId, Key)>),
     /// The result of [`Query::Message`].
     Message(Option<Line>),
-    /// The progress after a [`Query::RetentionCount`].
+    /// The progress after a [`Query::Count`].
     Counted(RetentionCount),
     /// The result of [`Query::Scrub`].
     Scrubbed(scrub::ScrubStep),

@@ -21,7 +21,7 @@ use crate::view::View;
 const NOW_PUBLIC_NOTICE: &str =
     "Everyone can now read this room, including its earlier messages. /room private undoes this.";
 
-/// A command about the active room, except for [`ModerationCommand::CreateGroup`].
+/// A command about the active room, except for [`ModerationCommand::Group`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ModerationCommand {
     /// Ban a user for this many milliseconds (0 means permanently), with a reason.

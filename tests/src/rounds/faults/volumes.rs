@@ -176,7 +176,7 @@ fn small_reserve() -> String {
     format!("disk_reserve_mib = {SMALL_RESERVE_MIB}")
 }
 
-/// Like [`move_onto`], with a small in-memory volume and a small reserve.
+/// Like `move_onto`, with a small in-memory volume and a small reserve.
 ///
 /// # Errors
 /// A system command failed. This needs root or `unshare -rm`.

@@ -1,7 +1,7 @@
 //! Invisible characters, which would let two different names look the same.
 //!
 //! Homoglyphs (such as a Latin and a Cyrillic `a`) are not handled here. Compare accounts where
-//! certainty matters. [`super::super::name`] handles equivalent spellings of one name.
+//! certainty matters. [`super::name`] handles equivalent spellings of one name.
 
 /// Whether a character is invisible: whitespace, control characters, Unicode's
 /// `Default_Ignorable_Code_Point` (which changes only within reserved ranges), and three symbols

@@ -53,7 +53,7 @@ pub struct Resident {
     pub seen: Seen,
     /// The number of rooms joined.
     pub rooms: u32,
-    /// The cluster role: see [`office`].
+    /// The cluster role: see `owner::cluster_role`.
     pub rank: Rank,
     /// The reason for the suspension, if suspended.
     pub suspended: Option<String>,
