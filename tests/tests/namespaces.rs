@@ -28,6 +28,7 @@ impl Machines {
         let lib = fs::read_to_string(repository().join("scripts/lib.sh")).expect("it is there");
         let build = lib.lines().find_map(|line| line.split_once("&& cargo build "));
         let arguments = build.and_then(|(_, rest)| rest.split(')').next()).expect("it builds");
+        let arguments = arguments.replace("--profile \"$profile\"", "--release");
         let cargo = format!("#!/usr/bin/env bash\n[[ $* == 'build {arguments}' ]]\n");
         let stub = folder.join("stubs/cargo");
         fs::write(&stub, cargo).expect("a new file");

@@ -156,7 +156,7 @@ fn related_mutants_and_one_per_function_are_tried_first() {
         reached(5, "chat/mod.rs", "i"),
     ];
     let tests_of = BTreeMap::from([(1, 1), (2, 9), (3, 9), (4, 2), (5, 1)]);
-    let order = nearest("chat::marks::tests::one", mutants.iter(), &tests_of);
+    let order = nearest("chat::read_markers::tests::one", mutants.iter(), &tests_of);
     assert_eq!(order.iter().map(|mutant| mutant.id).collect::<Vec<u32>>(), [4, 2, 3, 5, 1]);
 }
 

@@ -38,12 +38,12 @@ fn lagging_server_responds_with_staleness_warning() {
 
     let history = ann.run(&["history", ROOM]);
     assert_eq!(texts(&history), ["before"]);
-    assert!(history.errors.contains("s3 lacks"), "it is stale: {history:?}");
+    assert!(history.errors.contains("s3 is missing"), "it is stale: {history:?}");
     assert!(history.errors.contains("unreachable: s1, s2"), "{history:?}");
     for (nick, command) in [("bob", &["rooms"][..]), ("cid", &["who", ROOM])] {
         let ran = cluster.person(nick).on("s3").run(command);
         assert!(ran.status.success(), "{ran:?}");
-        assert!(ran.errors.contains("s3 lacks"), "it is stale: {ran:?}");
+        assert!(ran.errors.contains("s3 is missing"), "it is stale: {ran:?}");
     }
 
     cluster.start_all();
@@ -73,5 +73,5 @@ fn next_command_sees_previous_write_or_warns_on_any_server() {
     cluster.ok(&["start", "s3"]);
     let history = ann.on("s3").run(&["history", ROOM, "--last", "1"]);
     assert_eq!(texts(&history), ["s3"]);
-    assert!(history.errors.contains("s3 lacks"), "it is stale: {history:?}");
+    assert!(history.errors.contains("s3 is missing"), "it is stale: {history:?}");
 }

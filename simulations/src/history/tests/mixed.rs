@@ -125,8 +125,8 @@ fn last_change_wins_on_all_servers() {
     let good = set(["new"; 3], told());
     assert_eq!(check(&good), []);
     assert_eq!(judged(&good, Rule::Shared), 1);
-    only(&set(["old"; 3], told()), Rule::Shared, "the topic of lobby is \"old\" in the end");
-    only(&set([""; 3], told()), Rule::Shared, "is \"\" in the end");
+    only(&set(["old"; 3], told()), Rule::Shared, "the topic of lobby ends as \"old\"");
+    only(&set([""; 3], told()), Rule::Shared, "ends as \"\"");
     only(&set(["new", "new", "old"], told()), Rule::Shared, "s3");
     // A change was requested, but nobody was told of it.
     let asks = || did(ANN, ClientOp::Sets { subject: Subject::Topic(ROOM), value: "newer".into() });
@@ -134,7 +134,7 @@ fn last_change_wins_on_all_servers() {
     assert_eq!(check(&set(["newer"; 3], asked())), []);
     assert_eq!(check(&set(["new"; 3], asked())), []);
     let passed = || [asked(), vec![topic("newer", 55)]].concat();
-    only(&set(["newer"; 3], passed()), Rule::Shared, "is \"newer\" in the end");
+    only(&set(["newer"; 3], passed()), Rule::Shared, "ends as \"newer\"");
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn change_on_lost_disk_may_be_gone() {
     let lost = |server: usize| vec![topic("old", 50), topic("new", 60), OpKind::DiskLost(server)];
     let again = vec![attached(BOB, 1), topic("old", 50)];
     assert_eq!(check(&set(["old"; 3], [lost(1), again].concat())), []);
-    only(&set(["old"; 3], lost(0)), Rule::Shared, "is \"old\" in the end");
+    only(&set(["old"; 3], lost(0)), Rule::Shared, "ends as \"old\"");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn last_name_wins_and_members_agree() {
         with([named("annie", 50), named("ann", 60)].into_iter().chain(states).collect())
     };
     assert_eq!(check(&in_the_end([Some("ann"); 3])), []);
-    only(&in_the_end([Some("annie"); 3]), Rule::Shared, "\"annie\" in the end");
+    only(&in_the_end([Some("annie"); 3]), Rule::Shared, "ends as \"annie\"");
     only(&in_the_end([Some("ann"), Some("ann"), None]), Rule::Shared, "s3");
 }
 
