@@ -184,7 +184,7 @@ ssh root@10.0.0.1 'ls -ld /var/lib/chatty /var/lib/chatty/server.key; ls -l /pro
     );
     let out = machines.run();
 
-    let talk = under(&out, "5. Talk");
+    let talk = under(&out, "5. Start chatting");
     assert_eq!(talk.matches("hello from home").count(), 2, "at home and by URL: {talk}");
     assert!(talk.contains("chatty://10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400/#"), "{talk}");
     assert!(under(&out, "4. Start").contains("10.0.0.2:7400"), "{out}");
