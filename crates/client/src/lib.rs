@@ -39,18 +39,20 @@ pub mod cluster;
 pub mod identity;
 pub mod outbox;
 pub mod events;
-#[doc(hidden)]
-pub use events as view;
 pub mod driver;
 pub mod chat;
 pub mod session;
 pub mod front_end;
+pub mod query;
+pub mod sanitize;
+
+// The released paths of renamed modules.
+#[doc(hidden)]
+pub use events as view;
 #[doc(hidden)]
 pub use front_end as face;
-pub mod query;
 #[doc(hidden)]
 pub use query as ask;
-pub mod sanitize;
 #[doc(hidden)]
 pub use sanitize as safe;
 

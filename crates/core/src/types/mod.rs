@@ -5,8 +5,6 @@ pub mod event;
 pub mod id;
 pub mod secret_link;
 pub mod message_style;
-#[doc(hidden)]
-pub use message_style as manner;
 pub mod password;
 pub mod rng;
 pub mod secret;
@@ -16,6 +14,10 @@ pub mod text;
 pub mod time;
 pub mod token;
 pub mod vector;
+
+// The released paths of renamed modules.
+#[doc(hidden)]
+pub use message_style as manner;
 
 /// Serializes a value for storage or the wire.
 pub fn to_bytes(what: &impl serde::Serialize) -> Vec<u8> {

@@ -1,7 +1,8 @@
 //! Features: the requests that users can make about rooms and each other, one file each.
 //!
 //! A file defines the request, its cost, its permissions, its writes and its response. The list
-//! below maps it to its wire number. It reaches the rest of the server only through its `RequestContext`.
+//! below maps it to its wire number. It reaches the rest of the server only through its
+//! `RequestContext`.
 //!
 //! Messages and requests about the session or server (attach, ping) are not features. The wire
 //! format defines their types, and `chat/sessions` handles them.
@@ -14,32 +15,34 @@
 //!
 //! To add a feature, copy `pins.rs` if it is about a message, `quiet.rs` if about a user,
 //! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
-//! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!` below.
-//! `docs/architecture.md` lists the other files to change.
+//! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!`, in
+//! `chat/register_kinds.rs`. `docs/adding-a-feature.md` lists the other files to change.
 
 pub mod admin;
 pub mod members;
 pub mod moderation;
-#[doc(hidden)]
-pub use admin::census;
 pub mod account;
-#[doc(hidden)]
-pub use account::devices;
 pub mod room;
-#[doc(hidden)]
-pub use room::policy as doors;
 pub mod timeline;
 pub mod invite;
+pub mod refusal_detail;
+pub mod user_ref;
+
+// The released paths of renamed modules.
+#[doc(hidden)]
+pub use account::devices;
 #[doc(hidden)]
 pub use account::login;
 #[doc(hidden)]
-pub use members::member_list as people;
-pub mod refusal_detail;
-#[doc(hidden)]
 pub use account::settings;
 #[doc(hidden)]
+pub use admin::census;
+#[doc(hidden)]
 pub use admin::suspend;
-pub mod user_ref;
+#[doc(hidden)]
+pub use members::member_list as people;
+#[doc(hidden)]
+pub use room::policy as doors;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
