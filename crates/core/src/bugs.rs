@@ -166,6 +166,54 @@ mod chosen {
         MadeTwice = "made-twice",
         /// A delayed change undoes what another user has done since.
         LateUndoes = "late-undoes",
+        /// A voter accepts a ballot below one that it promised.
+        PromiseBroken = "promise-broken",
+        /// A proposer ignores the rosters that voters have already accepted.
+        AcceptedIgnored = "accepted-ignored",
+        /// One voter is enough to decide a roster.
+        MinorityDecides = "minority-decides",
+        /// A voter responds before its vote is on disk.
+        VoteBeforeFsync = "vote-before-fsync",
+        /// A disk that has lost data votes.
+        UnhealthyVotes = "unhealthy-votes",
+        /// The mark of a disk that has lost data counts towards the majority of marks.
+        UnhealthyMarks = "unhealthy-marks",
+        /// During a change, a majority of the old voters is enough for *replicated*.
+        OldMajorityOnly = "old-majority-only",
+        /// During a change, a majority of the next voters is enough for *replicated*.
+        NextMajorityOnly = "next-majority-only",
+        /// A server acknowledges events before it passes on the roster that it has stored.
+        RosterAfterHaves = "roster-after-haves",
+        /// A change is closed without the marks of a majority of the old voters.
+        MinorityOfMarks = "minority-of-marks",
+        /// A change is closed before the marked events are on the next voters.
+        ClosedBeforeCopying = "closed-before-copying",
+        /// Closing waits for what a dead server marked.
+        MarksOutliveLinks = "marks-outlive-links",
+        /// Closing waits for forked logs to be copied.
+        ForksAwaited = "forks-awaited",
+        /// A change that cannot be closed stays open.
+        NeverReverted = "never-reverted",
+        /// A removed server exits before the remaining voters know of its removal.
+        LeavesAtOnce = "leaves-at-once",
+        /// A newcomer accepts clients before it has been promoted.
+        JoinerServes = "joiner-serves",
+        /// A newcomer promotes itself before it has caught up.
+        PromotedAtOnce = "promoted-at-once",
+        /// A join link admits any number of servers.
+        JoinLinkReused = "join-link-reused",
+        /// The signature of a roster is not checked.
+        RosterUnverified = "roster-unverified",
+        /// A newer roster or era is accepted from a server that was removed.
+        RemovedServerBelieved = "removed-server-believed",
+        /// Servers link although their rosters contradict each other.
+        ConflictIgnored = "conflict-ignored",
+        /// A server with a fixed list stays linked when the voters change.
+        FixedListTrusted = "fixed-list-trusted",
+        /// A damaged disk does not count after a recovery.
+        SurvivorsStayUnhealthy = "survivors-stay-unhealthy",
+        /// Attached clients never learn of new servers.
+        ListsStayOld = "lists-stay-old",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

@@ -1,5 +1,7 @@
 //! All server parameters and limits, with their units, defaults and rationale.
 
+mod members;
+
 use std::time::Duration;
 
 use crate::types::event::Retention;
@@ -7,6 +9,10 @@ use crate::types::id::{ClusterId, Generation, Origin, ServerId, Slot};
 use crate::types::server::ServerAddr;
 use crate::types::token::TokenKey;
 use crate::wire::frame::SharedConfig;
+
+pub use crate::types::roster::VOTERS_MAX;
+pub use members::Members;
+pub(crate) use members::reached_by_majority;
 
 /// How many links may go on pushing a log to a server before it prunes the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -93,7 +99,8 @@ pub struct ServerIdentity {
 pub struct Config {
     /// This server.
     pub me: ServerIdentity,
-    /// All configured servers, including this one. Query them through [`Members`].
+    /// The fixed list of servers, including this one. A stored roster replaces it, so query the
+    /// servers through [`Members`].
     pub servers: Vec<ServerAddr>,
     /// The cluster's key for session tokens.
     pub token_key: TokenKey,
@@ -110,9 +117,9 @@ pub struct Config {
 }
 
 impl Config {
-    /// The cluster membership at the start of a run.
+    /// The members of the fixed list.
     pub fn members(&self) -> Members {
-        Members { me: self.me.slot.clone(), all: self.servers.clone() }
+        Members::fixed(self.me.slot.clone(), self.servers.clone())
     }
 
     /// The settings that must be equal on all servers.
@@ -123,41 +130,6 @@ impl Config {
         }
     }
 }
-
-/// The cluster membership. A running server consults this instead of its [`Config`], so that the
-/// list is in one place should it change at run time.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Members {
-    /// This server.
-    pub me: Slot,
-    /// All servers, this one included, in the same order everywhere.
-    pub all: Vec<ServerAddr>,
-}
-
-impl Members {
-    /// This server's index in the list.
-    pub fn index(&self) -> usize {
-        self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
-    }
-
-    /// All but this one.
-    pub fn others(&self) -> impl Iterator<Item = &ServerAddr> {
-        self.all.iter().filter(move |server| server.name != self.me)
-    }
-
-    /// The servers whose disks and clocks count towards a quorum: the first [`VOTERS_MAX`].
-    pub fn voters(&self) -> impl Iterator<Item = &Slot> {
-        self.all.iter().take(VOTERS_MAX).map(|server| &server.name)
-    }
-
-    /// On how many voters' disks an event must be to count as replicated.
-    pub fn majority(&self) -> usize {
-        self.voters().count() / 2 + 1
-    }
-}
-
-/// The maximum number of voters. Further servers replicate without a vote.
-pub const VOTERS_MAX: usize = 7;
 
 /// Timeouts and intervals. All except the skew are measured by the monotonic clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -12,19 +12,21 @@ mod inspect;
 
 use std::sync::Arc;
 
-use crate::chat::Chat;
 use crate::chat::features::SINCE;
 use crate::chat::features::account::reset::ResetLink;
 use crate::chat::features::invite::LinkPreview;
 use crate::chat::sessions::auth::reset::operator_link;
-use crate::config::Config;
+use crate::chat::{Chat, handover};
+use crate::config::{Config, Members};
 use crate::io::{Input, Output, Peer, Severity};
 use crate::node::Node;
 use crate::node::broadcast::Broadcast;
 use crate::node::health::HealthAction;
+use crate::node::membership::{Greeting, Membership, Progress, RosterChange};
 use crate::store::{Committed, LoadedState, Rows};
 use crate::types::id::{LinkId, PersistToken, ReadToken, Slot};
 use crate::types::rng::Rng;
+use crate::types::roster::StoredRoster;
 use crate::types::secret::Secret;
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
@@ -62,7 +64,7 @@ impl Replica {
     /// Starts a new run from the state on disk. `seed` is the only source of randomness.
     pub fn new(config: Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
         let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
-        let chat = Chat::new(&node.config, loaded, node.time.at(now));
+        let chat = Chat::new(&node, loaded, node.time.at(now));
         Self { node, chat }
     }
 
@@ -153,6 +155,7 @@ impl Replica {
             chat.release(node, now);
         }
         chat.check_acks(node, now);
+        handover::advance(chat, node, now.time);
         chat.shed_slow_clients(node);
         chat.collect_presence_changes(now);
         let links: Vec<LinkId> = node.links.keys().copied().collect();
@@ -184,6 +187,39 @@ impl Replica {
     /// The reason, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         self.node.admits(peer)
+    }
+
+    /// Reads what a server's `Hello` says about the roster, and then checks as [`Self::admits`].
+    /// Call it for every `Hello`, since this is how servers that were away learn of changes.
+    ///
+    /// # Errors
+    /// Why the server may not link, and what its operator should do.
+    pub fn greet(&mut self, now: Now, peer: &Peer, greeting: &Greeting) -> Result<(), String> {
+        let node = &mut self.node;
+        node.membership.greet(&mut node.broadcast, now.time, peer, greeting)?;
+        node.admits(peer)
+    }
+
+    /// Takes the next step towards a change of the roster. Call it until it is done or refused.
+    pub fn change_roster(&mut self, now: Now, change: &RosterChange) -> Progress {
+        let now = Now { time: self.node.tick(now).time, wall_ms: self.time_ms(now) };
+        self.node.membership.request(&mut self.node.broadcast, now, change)
+    }
+
+    /// Replaces the fixed list by a roster with the same voters. Does nothing if there already is
+    /// one. It is complete once [`Membership::saved`] returns it.
+    pub fn adopt(&mut self, now: Now, state: StoredRoster) {
+        self.node.membership.adopt(&mut self.node.broadcast, now.time, state);
+    }
+
+    /// Read access to the roster protocol.
+    pub const fn membership(&self) -> &Membership {
+        &self.node.membership
+    }
+
+    /// The cluster's current members.
+    pub const fn members(&self) -> &Members {
+        self.node.members()
     }
 
     fn on_link_up(&mut self, now: Now, link: LinkId, peer: &Peer) {

@@ -16,14 +16,16 @@ use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chatty_core::config::{Feeds, Limits, Members, Timing};
+use chatty_core::config::{Feeds, Limits, Timing};
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
+use chatty_core::types::roster::MEMBERS_MAX;
 use chatty_net::is_address;
 use serde::{Deserialize, Serialize};
 use toml::de::DeValue;
 
+use crate::store::roster_file;
 use crate::system::files::{self, FileError};
 
 pub use proxies::Proxies;
@@ -34,7 +36,7 @@ pub(crate) use web::is_loopback;
 pub use web::{Certificate, GuestPolicy, Web};
 
 /// The most servers that a mesh may have.
-pub const SERVERS_MAX: usize = 64;
+pub const SERVERS_MAX: usize = MEMBERS_MAX;
 
 /// The default interval between checks for expired messages.
 const CHECK_SECONDS: u64 = 3600;
@@ -110,7 +112,8 @@ pub struct Config {
     pub authority: PathBuf,
     /// The cluster's key for session tokens.
     pub token_key: PathBuf,
-    /// All servers, this one included.
+    /// All servers when the file was read, this one included: those of the roster in the data
+    /// folder if there is one, and otherwise `[[servers]]`. A running server follows the roster.
     pub servers: Vec<ServerAddr>,
     /// How many links push each log to this server.
     pub feeds: Feeds,
@@ -138,12 +141,6 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns the cluster's members. A running server uses this rather than `servers`, from which
-    /// it is derived.
-    pub fn members(&self) -> Members {
-        Members { me: self.name.clone(), all: self.servers.clone() }
-    }
-
     /// Returns the address at which the others reach this server.
     pub fn address(&self) -> &str {
         let own = self.servers.iter().find(|server| server.name == self.name);
@@ -219,7 +216,9 @@ pub(crate) struct RawServer {
 /// # Errors
 /// See [`ConfigError`].
 pub fn load(file: &Path) -> Result<Config, ConfigError> {
-    parse(file, &files::read(file)?)
+    parse_with(file, &files::read(file)?, |data| {
+        Ok(roster_file::read(data)?.map(|stored| stored.view.servers()))
+    })
 }
 
 /// Parses one of our TOML files, with an error that shows the offending line.
@@ -252,6 +251,15 @@ fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
 /// # Errors
 /// See [`ConfigError`].
 pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
+    parse_with(file, text, |_| Ok(None))
+}
+
+/// `roster` reads the servers of the roster in a data folder.
+fn parse_with(
+    file: &Path,
+    text: &str,
+    roster: impl FnOnce(&Path) -> Result<Option<Vec<ServerAddr>>, FileError>,
+) -> Result<Config, ConfigError> {
     let mut top = Section::parse_file(Source { file, text }, &KEYS)?;
     let (name, at) = top.text("name", "s1")?;
     let name =
@@ -273,7 +281,12 @@ pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
     let token_key = path("token_key", "token.key")?;
     let feeds = feeds(&mut top)?;
     let guests = web::guests(&mut top, GuestPolicy::Allowed)?;
-    let (servers, listed) = servers_of(&mut top, &name)?;
+    // With a fixed list, an unreadable data folder is reported by whatever opens it.
+    let (servers, listed) = match roster(&data) {
+        Ok(Some(members)) => roster_servers(&mut top, &name, listen, members)?,
+        Err(error) if !top.has("servers") => return Err(error.into()),
+        Ok(None) | Err(_) => servers_of(&mut top, &name)?,
+    };
     let web = web::web(&mut top, listen, &listed)?;
 
     let mut given = top.section("limits", &LIMITS)?;
@@ -384,6 +397,28 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
         },
     };
     Ok(LogConfig { level, format })
+}
+
+/// The servers of a roster. Only the `page` keys of a `[[servers]]` list still apply.
+fn roster_servers(
+    top: &mut Section<'_>,
+    me: &Slot,
+    listen: SocketAddr,
+    mut members: Vec<ServerAddr>,
+) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
+    let (fixed, entries) =
+        if top.has("servers") { servers_of(top, me)? } else { Default::default() };
+    if !members.iter().any(|server| server.name == *me) {
+        // It has been removed, and runs only to make sure that the others know.
+        members.push(ServerAddr { name: me.clone(), addr: listen.to_string() });
+    }
+    let listed = |server: &ServerAddr| {
+        let entry = fixed.iter().zip(&entries).find(|(fixed, _)| fixed.name == server.name);
+        let page = entry.and_then(|(_, entry)| entry.page.clone());
+        ListedServer { is_me: server.name == *me, addr: server.addr.clone(), page }
+    };
+    let listed = members.iter().map(listed).collect();
+    Ok((members, listed))
 }
 
 fn servers_of(

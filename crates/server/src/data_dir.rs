@@ -2,22 +2,30 @@
 //! ID.
 //!
 //! `lock` is held while a server runs, `identity.toml` records the owner and the layout version,
-//! and `db` is the database. All are created at the first start.
+//! and `db` is the database. All are created at the first start. A server that has a roster also
+//! keeps it here ([`roster_file`]).
 
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use chatty_core::id::{ClusterId, ServerId};
+use chatty_core::store::{Batch, Committed, LoadedState, Store, StoreError};
+use chatty_core::types::roster::StoredRoster;
 use chatty_net::Identity;
 use serde::{Deserialize, Serialize};
 
 use crate::config::{ConfigError, from_toml};
+use crate::store::roster_file;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
 
-/// The layout of the folder that this version makes and reads.
-const FORMAT: u32 = 1;
+/// The layout of a folder whose server has a fixed list.
+const FIXED_FORMAT: u32 = 1;
+/// The layout of a folder with a roster. Older versions refuse it, since they would go by the list
+/// in `server.toml`.
+const FORMAT: u32 = 2;
 
 /// Why a data folder cannot be used. Nothing in it was changed.
 #[derive(Debug, thiserror::Error)]
@@ -62,6 +70,15 @@ pub enum DataDirError {
         /// The folder.
         dir: PathBuf,
     },
+    /// It had a roster, and both copies are gone.
+    #[error(
+        "{}: the server list (roster.1 and roster.2) is missing; add this server again with `chatty-server join`",
+        dir.display()
+    )]
+    NoRoster {
+        /// The folder.
+        dir: PathBuf,
+    },
     /// Another version wrote it.
     #[error("{}: the data has format {held}, this version reads format {FORMAT}; upgrade chatty-server", dir.display())]
     Format {
@@ -83,6 +100,18 @@ struct IdentityFile {
     format: u32,
     cluster: ClusterId,
     server: ServerId,
+}
+
+impl IdentityFile {
+    fn read(dir: &Path) -> Result<Self, DataDirError> {
+        let file = dir.join("identity.toml");
+        Ok(from_toml(&file, &files::read(&file)?)?)
+    }
+
+    fn write(&self, dir: &Path) -> Result<(), FileError> {
+        let text = toml::to_string(self).unwrap_or_default();
+        files::write(&dir.join("identity.toml"), &text, Readable::ByAll)
+    }
 }
 
 /// A data folder in use by this process, until dropped.
@@ -111,10 +140,8 @@ impl DataDir {
         check_permissions(&database(dir))?;
         // Check again under the lock, since the folder may have changed.
         if check_identity(dir, identity)? == Contents::Nothing {
-            let held =
-                IdentityFile { format: FORMAT, cluster: identity.cluster, server: identity.server };
-            let text = toml::to_string(&held).unwrap_or_default();
-            files::write(&dir.join("identity.toml"), &text, Readable::ByAll)?;
+            let Identity { cluster, server, .. } = *identity;
+            IdentityFile { format: FIXED_FORMAT, cluster, server }.write(dir)?;
         }
         Ok(Self { dir: dir.to_owned(), _lock: lock })
     }
@@ -122,6 +149,78 @@ impl DataDir {
     /// Where the database is.
     pub fn database(&self) -> PathBuf {
         database(&self.dir)
+    }
+
+    /// Reads the roster, if there is one, and repairs a damaged or outdated copy.
+    ///
+    /// # Errors
+    /// The folder had a roster, but it is gone or unreadable.
+    pub fn roster(&self) -> Result<Option<Arc<StoredRoster>>, DataDirError> {
+        let state = roster_file::read(&self.dir)?;
+        match &state {
+            // A full disk must not keep the server from starting.
+            Some(state) => self.save_roster(state).unwrap_or_else(|why| tracing::warn!("{why}")),
+            None if IdentityFile::read(&self.dir)?.format == FORMAT => {
+                return Err(DataDirError::NoRoster { dir: self.dir.clone() });
+            }
+            None => {}
+        }
+        Ok(state.map(Arc::new))
+    }
+
+    /// Stores a roster durably.
+    ///
+    /// # Errors
+    /// Any I/O error.
+    pub fn save_roster(&self, state: &StoredRoster) -> Result<(), DataDirError> {
+        save_roster(&self.dir, state)
+    }
+
+    /// Wraps the folder's database, so that it also stores the rosters in its batches.
+    pub(crate) fn with_rosters<S>(&self, database: S) -> RosterStore<S> {
+        RosterStore { dir: self.dir.clone(), database }
+    }
+}
+
+/// The format is raised last. Until then the server has neither used nor announced the roster.
+fn save_roster(dir: &Path, state: &StoredRoster) -> Result<(), DataDirError> {
+    as_owner_of(dir, || {
+        roster_file::write(dir, state)?;
+        let held = IdentityFile::read(dir)?;
+        if held.format != FORMAT {
+            IdentityFile { format: FORMAT, ..held }.write(dir)?;
+        }
+        Ok(())
+    })
+}
+
+/// A database that syncs a batch's roster before the rest of it.
+pub(crate) struct RosterStore<S> {
+    dir: PathBuf,
+    database: S,
+}
+
+impl<S: Store> Store for RosterStore<S> {
+    type Reader = S::Reader;
+
+    fn load(&mut self) -> Result<LoadedState, StoreError> {
+        let roster = roster_file::read(&self.dir).map_err(|why| StoreError::Io(why.to_string()))?;
+        Ok(LoadedState { roster: roster.map(Arc::new), ..self.database.load()? })
+    }
+
+    fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
+        if let Some(state) = &batch.roster {
+            save_roster(&self.dir, state).map_err(|why| StoreError::Io(why.to_string()))?;
+        }
+        self.database.commit(batch)
+    }
+
+    fn check_space(&self) -> Result<(), String> {
+        self.database.check_space()
+    }
+
+    fn reader(&self) -> Self::Reader {
+        self.database.reader()
     }
 }
 
@@ -211,7 +310,7 @@ fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirEr
     };
     let held: IdentityFile = from_toml(&file, &text)?;
     let dir = dir.to_owned();
-    if held.format != FORMAT {
+    if !(FIXED_FORMAT..=FORMAT).contains(&held.format) {
         return Err(DataDirError::Format { dir, held: held.format });
     }
     if held.cluster != identity.cluster {
@@ -238,6 +337,25 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
+
+    #[test]
+    fn a_roster_raises_the_format_and_must_then_be_there() {
+        let (cluster, server) = (ClusterId::new(1), ServerId::new(5));
+        let identity = Identity { cluster, slot: Slot::new("s1").unwrap(), generation: 0, server };
+        let folder = TempDir::new().unwrap();
+        let format = || IdentityFile::read(folder.path()).unwrap().format;
+        let data = DataDir::open(folder.path(), &identity).unwrap();
+        assert_eq!((data.roster().unwrap(), format()), (None, 1), "releases still open it");
+
+        let (state, copies) =
+            (roster_file::tests::state("new:1"), roster_file::paths(folder.path()));
+        data.save_roster(&state).unwrap();
+        fs::remove_file(&copies[0]).unwrap();
+        assert_eq!((data.roster().unwrap(), format()), (Some(Arc::new(state)), 2));
+
+        copies.iter().for_each(|restored| fs::remove_file(restored).unwrap());
+        assert!(matches!(data.roster(), Err(DataDirError::NoRoster { .. })));
+    }
 
     #[test]
     fn identity_mismatch_says_where_the_old_certificate_is() {

@@ -5,11 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::config::{
-    Config as CoreConfig, InitialPush, Members, Mesh, ServerIdentity, Timing,
-};
+use chatty_core::config::{Config as CoreConfig, InitialPush, Mesh, ServerIdentity, Timing};
 use chatty_core::id::Origin;
 use chatty_core::io::Input;
+use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::store::{Store, StoreError};
@@ -28,9 +27,10 @@ use crate::gateway::{Sessions, quic, web};
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
 use crate::identity::owner_link::OwnerLinks;
-use crate::links::{GreetError, Greeter, Links, dial_all};
+use crate::links::{Gates, GreetError, Greeter, Links, dial_all};
 use crate::logging;
 use crate::operator::{self, OperatorContext};
+use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
@@ -80,6 +80,12 @@ pub enum RunError {
     /// A fatal error occurred while running.
     #[error("stopped: {0}")]
     Failed(String),
+    /// A recovery started a new era without this server.
+    #[error(
+        "stopped: `chatty-server recover` declared this server lost, and the cluster went on without it. Its keys \
+         and messages are kept; to bring them back, run `chatty-server join` here"
+    )]
+    Excluded,
     /// The database is damaged. That is recorded, and the next start repairs it.
     #[error("the database is damaged ({0}); restart the server to repair it")]
     Damaged(String),
@@ -153,6 +159,7 @@ struct RunningServer {
     /// The tasks that produce work. They are stopped first.
     sources: JoinSet<()>,
     reloader: CertificateReloader,
+    cluster: ClusterWatch,
     _watchdog: Watchdog,
     // Held until the database is closed.
     data: DataDir,
@@ -177,11 +184,13 @@ impl RunningServer {
         let data = DataDir::open(&config.data, &proof.identity).map_err(CheckError::from)?;
         let broken = |source| RunError::Store { data: config.data.clone(), source };
         let clock = Clock::start();
-        let members = config.members();
+        let roster = data.roster().map_err(CheckError::from)?;
+        let index = config.servers.iter().position(|server| server.name == config.name);
         let begun = as_owner_of(&config.data, || {
-            store::open_for_run(&data.database(), origin, members.index()).map_err(broken)
+            store::open_for_run(&data.database(), origin, index.unwrap_or(0)).map_err(broken)
         })?;
-        let store::OpenedStore { store, prev, loaded } = begun;
+        let store::OpenedStore { store, prev, mut loaded } = begun;
+        loaded.roster = roster;
         let store = store.with_reserve(config.disk_reserve);
         let seed = random::bits64()?;
         tracing::info!(
@@ -192,28 +201,29 @@ impl RunningServer {
         let socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
         let identity = Arc::new(proof.identity.clone());
-        let standing = watch::Sender::new(loaded.disk_health);
-        let core = core_config(&config, &members, &proof, (origin, prev));
+        let core = core_config(&config, &proof, (origin, prev));
+        let mut rng = Rng::new(seed);
+        let replica = Replica::new(core, &loaded, rng.bits(), clock.now());
+        let state = watch::Sender::new(ClusterState::of(&replica));
+        let cluster = state.subscribe();
         let (doors, inbox) = inbox();
         let over_tcp = config.web.tcp_addresses(config.listen, config.address());
         doors.send(InboxEvent::Input(Input::TcpAddresses(over_tcp)));
         doors.send(InboxEvent::Input(Input::WebAddresses(config.web_addresses().collect())));
-        let links = Links::new(identity.server, &members);
+        let gates = Gates::default();
+        let links = Links::new(identity.server, gates.clone());
+        let bells = replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
         let greeter = Greeter {
             me: identity,
             origin,
-            addr: config.address().into(),
-            health: standing.subscribe(),
-            common: core.common().into(),
+            cluster: cluster.clone(),
+            retention: config.retention,
             mismatches: Arc::default(),
-            members: members.into(),
-            gates: links.gates().into(),
+            gates,
             inbox: doors.clone(),
         };
         let mut sources = JoinSet::new();
-        let mut rng = Rng::new(seed);
-        let bells = dial_all(&endpoint, &greeter, &mut rng, &mut sources);
-        let replica = Replica::new(core, &loaded, rng.bits(), clock.now());
+        sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
         let places = config.limits.sessions;
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
         let ownership = OwnerLinks::of(&config, &proof);
@@ -222,17 +232,21 @@ impl RunningServer {
         let reader = store.reader();
         let pulse = Heartbeat::default();
         let watchdog = Watchdog::start(pulse.clone(), config.watchdog, watchdog::end_process)?;
-        let (aside, heard) = (reader.clone(), standing.subscribe());
-        sources.spawn(salvage::run(data.database(), aside, heard, doors.clone()));
-        let links = (links, standing);
-        let store = disk(store);
+        sources.spawn(salvage::run(
+            data.database(),
+            reader.clone(),
+            cluster.clone(),
+            doors.clone(),
+        ));
+        let links = (links, state);
+        let store = data.with_rosters(disk(store));
         let driver = Driver::start(replica, clock, store, links, (doors.clone(), inbox), pulse)?;
         let driver = tokio::spawn(driver.run());
         let (name, listen) = (config.name.clone(), config.listen);
         let shown = (endpoint.clone(), page.certificates());
         let renewer = CertificateReloader::new(config, shown, doors.clone(), &proof, bells);
-        let Identity { cluster, slot, server, .. } = proof.identity;
-        let source = Source { cluster, slot, server };
+        let Identity { slot, server, .. } = proof.identity;
+        let source = Source { cluster: proof.identity.cluster, slot, server };
         page.start_listening(places, &mut sources);
         let (commands, renewing) = (doors.clone(), renewer.clone());
         let door = OperatorContext {
@@ -256,6 +270,7 @@ impl RunningServer {
             driver,
             sources,
             reloader: renewer,
+            cluster,
             _watchdog: watchdog,
             data,
         })
@@ -268,7 +283,13 @@ impl RunningServer {
         self.endpoint.close("the server is stopping");
         // Peers that miss the close will time out.
         let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
+        let status = self.cluster.borrow().status;
         match ended {
+            Ok(Ok(())) if status == MemberStatus::Excluded => Err(RunError::Excluded),
+            Ok(Ok(())) if status == MemberStatus::Removed => {
+                tracing::info!("stopped: this server has been removed from the cluster");
+                Ok(())
+            }
             Ok(Ok(())) => {
                 tracing::info!("stopped");
                 Ok(())
@@ -291,7 +312,6 @@ impl RunningServer {
 /// Builds the core's configuration, including this run and the previous run on this disk.
 fn core_config(
     config: &Config,
-    members: &Members,
     proof: &credentials::ServerCredentials,
     (origin, prev): (Origin, Option<(Origin, u64)>),
 ) -> CoreConfig {
@@ -299,7 +319,7 @@ fn core_config(
     let addr = config.address().to_owned();
     CoreConfig {
         me: ServerIdentity { cluster, slot, generation, server, origin, prev, addr },
-        servers: members.all.clone(),
+        servers: config.servers.clone(),
         token_key: proof.token_key.clone(),
         feeds: config.feeds,
         // All servers of the configuration link to each other.

@@ -7,6 +7,7 @@ pub(crate) mod address_bans;
 mod away_status;
 pub(crate) mod balance;
 pub mod features;
+pub(crate) mod handover;
 pub(crate) mod invitation_uses;
 mod login_cache;
 mod account_cache;
@@ -24,7 +25,7 @@ pub(crate) mod ephemeral;
 
 use std::time::Duration;
 
-use crate::config::{Config, Limits};
+use crate::config::Limits;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
 use crate::types::id::{ReadToken, SessionId};
@@ -35,6 +36,7 @@ use crate::wire::session::{Item, Moving};
 use address_bans::Addresses;
 use away_status::AwayStatuses;
 use balance::Balance;
+use handover::Handover;
 use history_cache::HistoryCache;
 use invitation_uses::InvitationUses;
 use listeners::Listeners;
@@ -56,6 +58,7 @@ pub(crate) struct Chat {
     pub(crate) sessions: Sessions,
     pub(crate) retention: RetentionState,
     pub(crate) balance: Balance,
+    handover: Handover,
     pub(crate) tails: HistoryCache,
     pub(crate) marks: ReadMarkers,
     pub(crate) withheld: Withheld,
@@ -70,7 +73,8 @@ pub(crate) struct Chat {
 
 impl Chat {
     /// Builds the state from what was loaded from disk.
-    pub(crate) fn new(config: &Config, loaded: &LoadedState, now: Now) -> Self {
+    pub(crate) fn new(node: &Node, loaded: &LoadedState, now: Now) -> Self {
+        let config = &node.config;
         let rooms = Rooms::load(loaded);
         Self {
             invitations: InvitationUses::of(&rooms),
@@ -81,6 +85,7 @@ impl Chat {
             sessions: Sessions::new(config, loaded, now),
             retention: RetentionState::new(config.timing.floor_period, now),
             balance: Balance::default(),
+            handover: Handover::new(node),
             tails: HistoryCache::load(loaded),
             marks: ReadMarkers::default(),
             withheld: Withheld::load(loaded),
@@ -107,6 +112,7 @@ impl Chat {
             self.sessions.subscriptions.next_deadline(),
             self.retention.next_deadline(),
             self.marks.next_deadline(),
+            self.handover.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }

@@ -208,19 +208,19 @@ impl Chat {
     pub(super) fn is_cutoff_setter(&self, node: &Node, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
-        let is_here = |slot: &&Slot| *slot == me || node.is_linked(slot);
-        let here: Vec<&Slot> = members.voters().filter(is_here).collect();
+        let here = members.voters().filter(|slot| node.is_reachable(slot));
         let score = |slot: &Slot| {
             let mut hasher = blake3::Hasher::new();
             hasher.update(&room.to_bytes());
             hasher.update(slot.as_str().as_bytes());
             first_eight(&hasher.finalize())
         };
-        here.len() >= members.majority()
+        node.has_quorum()
+            && !node.is_departing()
             && !node.clock.is_fenced()
             && node.refuses_writes().is_none()
             && !node.broadcast.is_own_log_forked()
-            && here.into_iter().max_by_key(|slot| score(slot)) == Some(me)
+            && here.max_by_key(|slot| score(slot)) == Some(me)
     }
 
     /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.

@@ -14,6 +14,7 @@ use crate::store::{
 use crate::types::disk_health::Standing;
 use crate::types::event::{CHAIN_START, Event, Identity};
 use crate::types::id::{Log, RoomId, ServerId, Slot};
+use crate::types::roster::StoredRoster;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
@@ -40,6 +41,8 @@ pub struct Disk {
     pub standing: Standing,
     /// The cluster time at the last write.
     pub time: Option<SavedTime>,
+    /// The roster, which is outside the database.
+    pub roster: Option<Arc<StoredRoster>>,
 }
 
 impl Disk {
@@ -48,6 +51,7 @@ impl Disk {
     /// # Panics
     /// If the batch leaves a gap in a log or changes an event, which is a bug in the core.
     pub fn commit(&mut self, batch: &Batch) -> Committed {
+        self.roster = batch.roster.clone().or(self.roster.take());
         let Ok((rows, committed)) = plan(self, batch);
         for row in rows {
             self.write(row);
@@ -152,6 +156,7 @@ impl Disk {
             disks: self.disks.iter().map(|((server, log), upto)| (*server, *log, *upto)).collect(),
             slots: self.slots.values().cloned().collect(),
             disk_health: self.standing,
+            roster: self.roster.clone(),
             time: self.time,
         }
     }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::{Disk, START, commit_to_empty_disk, later, password, wire_bytes};
 use crate::config::{Config, ServerIdentity};
 use crate::io::{Input, Output, Peer};
+use crate::node::membership::Greeting;
 use crate::replica::Replica;
 use crate::types::disk_health::Standing;
 use crate::types::id::{LinkId, Log, Origin, SessionId};
@@ -83,11 +84,46 @@ impl Servers {
         let link = LinkId(self.last_link);
         self.links.insert(link, [a, b]);
         for (here, there) in [(a, b), (b, a)] {
-            let ServerIdentity { slot, generation, server, origin, .. } =
-                self.configs[there].me.clone();
-            let (standing, minor) = (Standing::Sound, self.minor);
-            let peer = Peer { slot, generation, server, origin, standing, minor };
-            self.input(here, Input::LinkUp(link, peer));
+            self.input(here, Input::LinkUp(link, self.peer(there)));
+        }
+    }
+
+    /// Exchanges the hellos of two running servers, and links them if both agree.
+    ///
+    /// # Errors
+    /// The first refusal.
+    pub fn greet_and_link(&mut self, a: usize, b: usize) -> Result<(), String> {
+        let greeting = |n: usize| {
+            let roster = self.replicas[n].as_ref().and_then(|it| it.membership().announced());
+            let fixed = Greeting::Fixed(Some(self.configs[n].common().voters));
+            (self.peer(n), roster.cloned().map_or(fixed, Greeting::Roster))
+        };
+        let [first, second] = [(a, greeting(b)), (b, greeting(a))].map(|(n, (peer, greeting))| {
+            let replica = self.replicas[n].as_mut().ok_or("it is not running")?;
+            replica.greet(self.now, &peer, &greeting)
+        });
+        first.and(second).map(|()| self.link(a, b))
+    }
+
+    /// Whether two servers are linked.
+    pub fn is_linked(&self, a: usize, b: usize) -> bool {
+        self.links.values().any(|ends| *ends == [a, b] || *ends == [b, a])
+    }
+
+    fn peer(&self, n: usize) -> Peer {
+        let ServerIdentity { slot, generation, server, origin, .. } = self.configs[n].me.clone();
+        Peer { slot, generation, server, origin, standing: Standing::Sound, minor: self.minor }
+    }
+
+    /// Takes down the links that servers have closed, and removes those outputs from
+    /// [`Self::others`].
+    pub fn close_links(&mut self) {
+        let is_close = |(_, output): &mut (usize, Output)| matches!(output, Output::Close(..));
+        for (_, output) in self.others.extract_if(.., is_close).collect::<Vec<_>>() {
+            let Output::Close(link, _) = output else { continue };
+            for end in self.links.remove(&link).into_iter().flatten() {
+                self.input(end, Input::LinkDown(link));
+            }
         }
     }
 

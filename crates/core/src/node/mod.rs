@@ -7,7 +7,9 @@
 pub mod broadcast;
 pub mod clock;
 pub mod health;
+pub mod membership;
 mod recovery;
+mod roster;
 mod catch_up;
 mod cluster_time;
 mod settle;
@@ -23,6 +25,7 @@ use crate::io::{Output, Peer, Severity};
 use crate::store::{Batch, FeatureVersions, LoadedState};
 use crate::types::id::{LinkId, Log, PersistToken, Slot};
 use crate::types::rng::Rng;
+use crate::types::roster::Stage;
 use crate::types::server::{LinkState, ServerAddr, ServerState};
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
@@ -33,6 +36,8 @@ use catch_up::CatchUp;
 use clock::{Clock, Fence};
 use cluster_time::{Basis, ClusterTime};
 use health::Health;
+use membership::Membership;
+pub(crate) use roster::Departure;
 use settle::Settling;
 use startup::Startup;
 use version::ClusterVersion;
@@ -50,10 +55,13 @@ pub(crate) struct Node {
     logged_behind: bool,
     pub(crate) broadcast: Broadcast,
     pub(crate) health: Health,
+    pub(crate) membership: Membership,
+    /// How far this server has got in leaving the cluster.
+    departure: Option<Departure>,
     pub(crate) links: BTreeMap<LinkId, Peer>,
     settling: Settling,
     version: ClusterVersion,
-    /// Links closed because their servers are too old, until [`Node::take_cut_off`] reports them.
+    /// Links closed because their servers are no longer admitted, until [`Node::take_cut_off`] reports them.
     cut_off: Vec<(LinkId, Peer)>,
     start: Startup,
     pub(crate) catch_up: CatchUp,
@@ -88,7 +96,8 @@ impl Node {
         now: Now,
     ) -> Self {
         let version = ClusterVersion::new(loaded, since);
-        let broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
+        let mut broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
+        let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
         let max_skew_ms = config.timing.max_skew_ms;
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
         let stamps = loaded.logs.iter().map(|log| log.hlc);
@@ -100,6 +109,8 @@ impl Node {
             time,
             logged_behind: false,
             broadcast,
+            membership,
+            departure: None,
             health: Health::new(config.timing.clone(), now),
             links: BTreeMap::new(),
             settling: Settling::default(),
@@ -129,6 +140,7 @@ impl Node {
     /// Ends a tick by sending and writing what has accumulated.
     pub(crate) fn flush(&mut self, now: Now) {
         self.broadcast.save_time(self.time.to_save(now.time, self.clock.last()));
+        self.membership.flush(&mut self.broadcast, now.time);
         self.broadcast.flush(now);
     }
 
@@ -152,6 +164,7 @@ impl Node {
             self.catch_up.next_deadline(),
             self.settling.next_deadline(),
             self.start.next_deadline(),
+            self.membership.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }
@@ -165,6 +178,7 @@ impl Node {
         }
         self.health.link_up(now, link, peer.slot.clone());
         self.links.insert(link, peer.clone());
+        self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
         true
     }
@@ -174,11 +188,19 @@ impl Node {
         let peer = self.links.remove(&link)?;
         self.health.link_down(link);
         self.broadcast.link_down(now, link);
+        self.membership.link_down(link);
         self.settling.link_down(link);
         self.time.link_down(link);
         self.judge_clock(now);
         self.check_start(now);
         Some(peer)
+    }
+
+    /// Closes a link on this server's own initiative.
+    fn cut_off(&mut self, now: Now, link: LinkId, why: String) {
+        self.emit(Output::Close(link, why));
+        let gone = self.link_down(now, link);
+        self.cut_off.extend(gone.map(|peer| (link, peer)));
     }
 
     /// The links that this server closed since the last call, with their peers.
@@ -213,6 +235,9 @@ impl Node {
                 if let Some(peer) = self.links.get(&link) {
                     self.settling.answered(link, Log::of(peer.origin), settled);
                 }
+            }
+            Frame::Roster(_) | Frame::Mark(_) | Frame::Vote(_) => {
+                return self.membership.frame(&mut self.broadcast, now.time, link, frame);
             }
             Frame::Hello(_) => return Err("a second Hello".into()),
             frame => {
@@ -263,6 +288,7 @@ impl Node {
     /// Handles a completed write and returns its batch.
     pub(crate) fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
+        self.roster_persisted(now, &batch);
         if std::mem::take(&mut self.disk_failing) {
             self.log(Severity::Info, "the disk accepts writes again".into());
         }
@@ -357,10 +383,10 @@ impl Node {
 
     /// What this server can do now.
     pub fn state(&self) -> ServerState {
-        if self.lifecycle != Lifecycle::Serving {
+        let is_behind = || self.broadcast.lag() > self.config.limits.attach_lag as u64;
+        if self.lifecycle != Lifecycle::Serving || self.departure.is_some() {
             ServerState::Stopping
-        } else if self.is_starting() || self.broadcast.lag() > self.config.limits.attach_lag as u64
-        {
+        } else if self.is_starting() || self.is_joining() || is_behind() {
             ServerState::CatchingUp
         } else if self.clock.is_fenced() {
             ServerState::Fenced
@@ -377,17 +403,29 @@ impl Node {
             let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *slot);
             links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up)
         };
-        let others: Vec<&ServerAddr> = self.members().others().collect();
+        let is_other = |server: &&ServerAddr| server.name != self.members().me;
+        let others: Vec<&ServerAddr> = self.members().serving().filter(is_other).collect();
         let up: Vec<&ServerAddr> =
             others.iter().copied().filter(|server| answers(&server.name)).collect();
         let named = if up.is_empty() { others } else { up };
         named.into_iter().cloned().collect()
     }
 
-    /// The names of the servers that are not linked.
+    /// The names of the servers that are not linked, except newcomers, which have no clients.
     pub(crate) fn unreachable(&self) -> Vec<Slot> {
-        let others = self.members().others().map(|server| &server.name);
-        others.filter(|slot| !self.is_linked(slot)).cloned().collect()
+        let servers = self.members().stages().filter(|(_, stage)| *stage != Stage::Joining);
+        let names = servers.map(|(server, _)| &server.name);
+        names.filter(|slot| !self.is_reachable(slot)).cloned().collect()
+    }
+
+    /// Whether this server and its linked peers are a quorum.
+    pub(crate) fn has_quorum(&self) -> bool {
+        self.members().is_quorum(|slot| self.is_reachable(slot))
+    }
+
+    /// Whether the server is this one, or linked.
+    pub(crate) fn is_reachable(&self, slot: &Slot) -> bool {
+        *slot == self.members().me || self.is_linked(slot)
     }
 
     pub(crate) fn is_linked(&self, slot: &Slot) -> bool {
@@ -514,6 +552,9 @@ impl Node {
     /// # Errors
     /// The reason, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
+        if self.membership.roster().is_some() {
+            return self.membership.admits(peer).and_then(|()| self.version.admits(peer));
+        }
         self.broadcast.admits(peer).map_err(|generation| {
             format!(
                 "fenced: {} is held by the certificate of generation {generation}, yours is {}. \

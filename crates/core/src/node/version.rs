@@ -140,9 +140,7 @@ impl Node {
         let refused: Vec<(LinkId, String)> = self.links.iter().filter_map(refused).collect();
         for (link, why) in refused {
             self.log(Severity::Error, format!("closed a link: {why}"));
-            self.emit(Output::Close(link, why));
-            let gone = self.link_down(now, link);
-            self.cut_off.extend(gone.map(|peer| (link, peer)));
+            self.cut_off(now, link, why);
         }
     }
 }

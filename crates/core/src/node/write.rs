@@ -1,6 +1,6 @@
 //! Appends events to this server's own log, and decides when client writes are rejected.
 
-use super::Node;
+use super::{Departure, Node};
 use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, Event};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
@@ -16,6 +16,8 @@ pub(crate) enum Unwritable {
     Disk(&'static str),
     /// The disk is behind.
     Behind,
+    /// This server is leaving the cluster.
+    Leaving,
 }
 
 impl Node {
@@ -24,6 +26,9 @@ impl Node {
     /// # Errors
     /// The reason why they are not.
     pub(crate) fn writable(&self) -> Result<(), Unwritable> {
+        if self.departure == Some(Departure::Closed) {
+            return Err(Unwritable::Leaving);
+        }
         if self.clock.is_fenced() {
             return Err(Unwritable::Clock);
         }

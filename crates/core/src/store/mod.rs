@@ -24,6 +24,7 @@ use crate::bugs::bug;
 use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Identity, first_eight};
 use crate::types::id::{Generation, Log, Mid, RoomId, ServerId, Slot};
+use crate::types::roster::StoredRoster;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use register::{Register, RegisterKey};
@@ -49,6 +50,8 @@ pub struct Entry {
 /// An atomic write: either all of it becomes durable or none of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Batch {
+    /// The new roster or vote. It is stored outside the database, and synced before the rest.
+    pub roster: Option<Arc<StoredRoster>>,
     /// Events; those of one log in order, without holes, right after what the disk holds.
     pub entries: Vec<Entry>,
     /// What other servers have announced to hold, as `(server, log, events)`.
@@ -96,6 +99,7 @@ impl Batch {
     /// Whether the batch has nothing urgent. Counts of peer disks can wait.
     pub fn can_wait(&self) -> bool {
         self.entries.is_empty()
+            && self.roster.is_none()
             && self.slots.is_empty()
             && self.disk_health.is_none()
             && self.sweep.is_none()
@@ -362,6 +366,8 @@ pub struct LoadedState {
     pub disk_health: Standing,
     /// The cluster time at the last write. Older releases and backups have none.
     pub time: Option<SavedTime>,
+    /// The roster, unless the server has a fixed list.
+    pub roster: Option<Arc<StoredRoster>>,
 }
 
 impl LoadedState {

@@ -7,6 +7,7 @@ pub mod secret_link;
 pub mod message_style;
 pub mod password;
 pub mod rng;
+pub mod roster;
 pub mod secret;
 pub mod server;
 pub mod disk_health;

@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Retention, first_eight};
 use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, Slot};
+use crate::types::roster::SignedRoster;
 use crate::types::server::ServerState;
+use crate::wire::membership::{Mark, VoteMessage};
 use crate::wire::{DecodeError, wire};
 
 /// The stream of a link that carries a frame. Control has priority and the others share the link.
@@ -95,6 +97,13 @@ wire! {
         18 => Settled(Settled),
         /// Replaces `Pong` while either side's cluster time differs from its wall clock.
         19 => TimePong(TimePong),
+        /// The roster on the sender's disk. It precedes everything that the sender acknowledges
+        /// after storing it.
+        20 => Roster(SignedRoster),
+        /// The sender's mark for a change of the roster.
+        21 => Mark(Mark),
+        /// A step in the vote on the next roster.
+        22 => Vote(VoteMessage),
     }
 }
 
@@ -115,6 +124,9 @@ pub const SETTLES_FROM: u16 = 3;
 /// From this minor version on a server reads a [`TimePong`]. An older one always gets a plain `Pong`.
 pub const TIME_PONGS_FROM: u16 = 4;
 
+/// From this minor version on a server can have a roster.
+pub const ROSTERS_FROM: u16 = 4;
+
 /// Identifies the sender beyond its certificate. The connection's driver reads it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Hello {
@@ -130,6 +142,8 @@ pub struct Hello {
     pub standing: Standing,
     /// The settings that must be equal on all servers. Present from minor version 1.
     pub common: Option<SharedConfig>,
+    /// The roster on the sender's disk, unless it has a fixed list. Present from [`ROSTERS_FROM`].
+    pub roster: Option<SignedRoster>,
 }
 
 /// The settings that must be equal on all servers of a cluster.
@@ -152,11 +166,15 @@ impl Hello {
         let malformed = |_| DecodeError::Malformed(0);
         let (first, rest) = postcard::take_from_bytes(body).map_err(malformed)?;
         let (minor, origin, wall_ms, addr, standing) = first;
-        let common = match minor {
-            0 => None,
+        let (common, rest) = match minor {
+            0 => (None, rest),
+            _ => postcard::take_from_bytes(rest).map_err(malformed)?,
+        };
+        let roster = match minor {
+            ..ROSTERS_FROM => None,
             _ => postcard::take_from_bytes(rest).map_err(malformed)?.0,
         };
-        Ok(Self { minor, origin, wall_ms, addr, standing, common })
+        Ok(Self { minor, origin, wall_ms, addr, standing, common, roster })
     }
 }
 
@@ -388,6 +406,7 @@ mod tests {
             addr: "s1:7".into(),
             standing: Standing::Lossy,
             common: Some(common),
+            roster: None,
         };
         let mut body = postcard::to_allocvec(&hello).unwrap();
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
@@ -396,10 +415,13 @@ mod tests {
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()), "a newer one goes on");
 
-        // Minor version 0 had fewer fields.
+        // Earlier versions had fewer fields.
+        hello.minor = ROSTERS_FROM - 1;
+        let body = postcard::to_allocvec(&hello).unwrap();
+        assert_eq!(Hello::decode(&body[..body.len() - 1]), Ok(hello.clone()));
         (hello.minor, hello.common) = (0, None);
         let mut body = postcard::to_allocvec(&hello).unwrap();
-        body.pop();
+        body.truncate(body.len() - 2);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello));

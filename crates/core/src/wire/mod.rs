@@ -4,6 +4,7 @@
 pub mod codec;
 pub mod framing;
 pub mod frame;
+pub mod membership;
 pub mod session;
 
 pub use codec::{DecodeError, FRAME_BYTES_MAX, Raw, Wire};

@@ -100,6 +100,11 @@ impl<'a> Section<'a> {
         list.into_iter().map(section).collect()
     }
 
+    /// Whether the section has this key.
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.table.keys().any(|name| name.get_ref() == key)
+    }
+
     /// The file that is read.
     pub(super) fn file(&self) -> &'a Path {
         self.source.file

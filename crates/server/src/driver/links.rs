@@ -14,16 +14,27 @@ use crate::transport::close::{self, CloseReason, DONE, DUPLICATE, DUPLICATE_DISK
 
 /// A link that closes sooner than this is logged once, however often that repeats.
 const SHORT_LIVED: Duration = Duration::from_secs(10);
+/// How long a refused connection stays open. Closing discards what the peer has not read, and it
+/// needs the roster in our hello.
+const REFUSAL_DELAY: Duration = Duration::from_millis(500);
 
 impl Driver {
     /// Handles a peer connection that has sent its hello. The old link stays until the new one is
     /// known to be valid.
     pub(super) fn on_link_ready(&mut self, ready: PendingLink) {
         let peer = &ready.peer;
-        if let Err(why) = self.replica.admits(peer) {
-            let line = format!("refused {} ({}): {why}", peer.slot, peer.server);
-            self.log(Severity::Error, line);
-            close::close(&ready.connection, REFUSED, &why);
+        if let Err(why) = self.replica.greet(self.clock.now(), peer, &ready.greeting) {
+            // A departing server and its former peers exchange hellos until all know of its removal.
+            let has_roster = self.replica.membership().roster().is_some();
+            let is_expected = has_roster && self.replica.membership().conflict().is_none();
+            let severity = if is_expected { Severity::Info } else { Severity::Error };
+            self.log(severity, format!("refused {} ({}): {why}", peer.slot, peer.server));
+            tokio::spawn(async move {
+                if has_roster {
+                    tokio::time::sleep(REFUSAL_DELAY).await;
+                }
+                close::close(&ready.connection, REFUSED, &why);
+            });
             return;
         }
         let Some((old, rival)) = self.links.rival(peer) else { return self.link(ready) };

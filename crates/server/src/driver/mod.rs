@@ -17,6 +17,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::id::{Origin, SessionId, Slot};
 use chatty_core::io::{Input, Output, Severity, Standing};
+use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::store::Store;
 use chatty_core::time::{Now, Time};
@@ -25,7 +26,8 @@ use chatty_core::wire::frame::Frame as CoreFrame;
 use tokio::sync::watch;
 
 use crate::links::{DuplicateChecks, Links};
-use crate::runtime::inbox::{DiskSnapshot, Inbox, InboxEvent, InboxSender, ReplicaRequest};
+use crate::runtime::cluster_state::ClusterState;
+use crate::runtime::inbox::{Inbox, InboxEvent, InboxSender, ReplicaRequest};
 use crate::runtime::passwords::PasswordWorker;
 use crate::runtime::watchdog::{Activity, BEAT_INTERVAL, Heartbeat};
 use crate::system::wall_clock::unix_ms;
@@ -82,8 +84,8 @@ pub(crate) struct Driver {
     disk: Disk,
     passwords: PasswordWorker,
     links: Links,
-    /// The disk health that this server announces in its hellos.
-    health: watch::Sender<Standing>,
+    /// What the other tasks know of the cluster, and what hellos announce.
+    cluster: watch::Sender<ClusterState>,
     contests: DuplicateChecks,
     sessions: BTreeMap<SessionId, Arc<SendQueue>>,
     pace: Pacer,
@@ -145,7 +147,7 @@ impl Driver {
         replica: Replica,
         clock: Clock,
         store: S,
-        (links, standing): (Links, watch::Sender<Standing>),
+        (links, cluster): (Links, watch::Sender<ClusterState>),
         (doors, inbox): (InboxSender, Inbox),
         pulse: Heartbeat,
     ) -> std::io::Result<Self> {
@@ -157,7 +159,7 @@ impl Driver {
             disk,
             passwords,
             links,
-            health: standing,
+            cluster,
             contests: DuplicateChecks::default(),
             sessions: BTreeMap::new(),
             pace: Pacer::start(Instant::now()),
@@ -182,6 +184,7 @@ impl Driver {
     /// The fatal error.
     pub(crate) async fn run(mut self) -> Result<(), DriverError> {
         let mut next_tick = Instant::now();
+        self.stop_if_no_member();
         loop {
             self.heartbeat.beat();
             self.heartbeat.set_activity(Activity::Waiting);
@@ -273,7 +276,7 @@ impl Driver {
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(|queue| queue.finish());
         }
-        self.publish_health();
+        self.publish_state();
         if let Stage::Stopping(since) = self.stage
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {
@@ -309,14 +312,32 @@ impl Driver {
         }
     }
 
-    /// Publishes the disk health for future hellos. Peers use the value from the hello that opened
-    /// their link. A rollback that one peer detected must reach all of them, so the links are
-    /// reopened.
-    fn publish_health(&mut self) {
-        let standing = self.replica.broadcast().disk_health();
-        if self.health.send_replace(standing) == standing || standing != Standing::RolledBack {
+    /// Publishes the members and the disk health if they changed, and stops a server that is no
+    /// longer a member.
+    fn publish_state(&mut self) {
+        if self.cluster.borrow().is_current(&self.replica) {
             return;
         }
+        let old = self.cluster.send_replace(ClusterState::of(&self.replica));
+        let health = self.replica.broadcast().disk_health();
+        if health == Standing::RolledBack && old.disk_health != health {
+            self.announce_rollback();
+        }
+        self.stop_if_no_member();
+    }
+
+    fn stop_if_no_member(&mut self) {
+        let status = self.replica.membership().status();
+        if matches!(status, MemberStatus::Removed | MemberStatus::Excluded)
+            && let Stage::Running = self.stage
+        {
+            self.stop();
+        }
+    }
+
+    /// Peers use the disk health from the hello that opened their link. A rollback that one peer
+    /// detected must reach all of them, so the links are reopened.
+    fn announce_rollback(&mut self) {
         for link in self.links.ids() {
             let why = "this server's disk was rolled back: reconnecting to announce it";
             self.log_link_end(link, "closed", why);
@@ -391,31 +412,11 @@ impl Driver {
                 self.handle(Input::Drain);
                 self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
             }
-            // The requester may be gone.
-            ReplicaRequest::DrainStatus(answer) => drop(answer.send(self.replica.drain())),
             ReplicaRequest::Resume => {
                 self.hand_over_at = None;
                 self.handle(Input::Resume);
             }
-            ReplicaRequest::Snapshot(answer) => drop(answer.send(DiskSnapshot {
-                vector: self.replica.durable().clone(),
-                holders: self.replica.broadcast().holders().cloned().collect(),
-                uses_changes: self.replica.uses_changes(),
-            })),
-            ReplicaRequest::State(answer) => drop(answer.send(self.replica.state())),
-            ReplicaRequest::ResetLink(nick, answer) => {
-                drop(answer.send(self.replica.reset_link(self.clock.now(), &nick)));
-            }
-            ReplicaRequest::Time(answer) => {
-                let _ = answer.send(self.replica.time_ms(self.clock.now()));
-            }
-            ReplicaRequest::Owner(answer) => drop(answer.send(self.replica.owner())),
-            ReplicaRequest::WebAddress(answer) => {
-                drop(answer.send(self.replica.web_address().map(str::to_owned)));
-            }
-            ReplicaRequest::PreviewLink(secret, answer) => {
-                drop(answer.send(self.replica.preview_link(self.clock.now(), &secret)));
-            }
+            ReplicaRequest::Call(call) => call(&mut self.replica, self.clock.now()),
         }
     }
 

@@ -1,17 +1,17 @@
 //! Dials the other servers, with one task for each. A task is idle while its server is linked and
 //! has seen our current certificate.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
 use chatty_net::endpoint::{can_reach, canonical};
 use chatty_net::{Connection, ConnectionError, Endpoint, Identity};
 use tokio::sync::{Notify, Semaphore, watch};
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 
 use super::{Greeter, Linked};
 use crate::transport::close;
@@ -44,31 +44,37 @@ enum DialStep {
     Stop,
 }
 
-/// Starts the diallers. Returns a signal for each that makes it redial although it is linked.
-pub(crate) fn dial_all(
-    endpoint: &Endpoint,
-    greeter: &Greeter,
-    rng: &mut Rng,
-    tasks: &mut JoinSet<()>,
-) -> Vec<(Slot, Arc<Notify>)> {
+/// Runs a dialler for each other member, following the roster and its addresses.
+pub(crate) async fn dial_all(endpoint: Endpoint, greeter: Greeter, mut rng: Rng) {
     let parallel = Arc::new(Semaphore::new(PARALLEL));
-    let mut bells = Vec::new();
-    for to in greeter.members.others() {
-        let Some(gate) = greeter.gates.get(&to.name) else { continue };
-        let bell = Arc::new(Notify::new());
-        bells.push((to.name.clone(), bell.clone()));
-        let dialler = Dialler {
-            endpoint: endpoint.clone(),
-            to: to.clone(),
-            greeter: greeter.clone(),
-            linked: gate.linked.clone(),
-            redial: bell,
-            parallel: parallel.clone(),
-            rng: Rng::new(rng.bits()),
-        };
-        tasks.spawn(dialler.run());
+    let mut cluster = greeter.cluster.clone();
+    // Dropping this set with the task aborts all diallers.
+    let mut tasks = JoinSet::new();
+    let mut running: BTreeMap<ServerAddr, AbortHandle> = BTreeMap::new();
+    loop {
+        let others: Vec<ServerAddr> =
+            cluster.borrow_and_update().members.others().cloned().collect();
+        running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
+        while tasks.try_join_next().is_some() {}
+        for to in others {
+            running.entry(to.clone()).or_insert_with(|| {
+                let gate = greeter.gates.of(&to.name);
+                let dialler = Dialler {
+                    endpoint: endpoint.clone(),
+                    to,
+                    greeter: greeter.clone(),
+                    linked: gate.linked.subscribe(),
+                    redial: gate.redial,
+                    parallel: parallel.clone(),
+                    rng: Rng::new(rng.bits()),
+                };
+                tasks.spawn(dialler.run())
+            });
+        }
+        if cluster.changed().await.is_err() {
+            return;
+        }
     }
-    bells
 }
 
 /// Dials one server.
@@ -165,7 +171,7 @@ impl Dialler {
         let (connection, identity) = self.dial_first(&addresses).await?;
         if identity.slot != self.to.name {
             let why = format!(
-                "{} answered at that address; compare the [[servers]] lists",
+                "{} answered at that address; compare the [[servers]] lists, or correct it with `chatty-server set-address`",
                 identity.slot
             );
             close::close(&connection, close::REFUSED, &why);

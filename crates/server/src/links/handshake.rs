@@ -8,21 +8,23 @@
 //! other side never waits, which would deadlock.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::config::Members;
+use chatty_core::event::Retention;
 use chatty_core::id::{Origin, ServerId, Slot};
-use chatty_core::io::{Peer, Standing};
+use chatty_core::io::Peer;
+use chatty_core::node::membership::Greeting;
 use chatty_core::wire::Wire;
 use chatty_core::wire::frame::{Class, Frame, Hello, SERVER_MINOR, SharedConfig};
 use chatty_net::frame::FrameError;
 use chatty_net::link::{self, LinkError, LinkStreams};
 use chatty_net::{Connection, Identity};
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Notify, watch};
 
 use super::config_check::{MismatchLog, voters_differ};
 use super::{Linked, may_link};
+use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::{InboxEvent, InboxSender, PendingLink, Streams};
 use crate::system::wall_clock::unix_ms;
 use crate::transport::close::{self, CONFIG_MISMATCH, CloseReason, DUPLICATE, PROTOCOL, REFUSED};
@@ -30,16 +32,34 @@ use crate::transport::close::{self, CONFIG_MISMATCH, CloseReason, DUPLICATE, PRO
 /// The longest time from the handshake to the other side's hello.
 const LIMIT: Duration = Duration::from_secs(5);
 
-/// Serializes the handshakes with one server.
+/// What the tasks that link with one server share.
 #[derive(Clone)]
-pub(crate) struct Gate {
-    pub(super) linked: watch::Receiver<Linked>,
+pub(super) struct Gate {
+    pub(super) linked: watch::Sender<Linked>,
+    /// Serializes the handshakes.
     turn: Arc<Mutex<()>>,
+    /// Makes the dialler reconnect although the server is linked.
+    pub(super) redial: Arc<Notify>,
 }
 
-impl Gate {
-    pub(super) fn new(linked: watch::Receiver<Linked>) -> Self {
-        Self { linked, turn: Arc::default() }
+/// The gate of each server name. They are bounded by the certificates that the authority issued.
+#[derive(Clone, Default)]
+pub(crate) struct Gates(Arc<std::sync::Mutex<BTreeMap<Slot, Gate>>>);
+
+impl Gates {
+    pub(super) fn of(&self, name: &Slot) -> Gate {
+        let new = || Gate {
+            linked: watch::Sender::new(Linked::No),
+            turn: Arc::default(),
+            redial: Arc::default(),
+        };
+        let mut gates = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        gates.entry(name.clone()).or_insert_with(new).clone()
+    }
+
+    /// The signal that makes a server's dialler reconnect although it is linked.
+    pub(crate) fn redial_signal(&self, name: &Slot) -> (Slot, Arc<Notify>) {
+        (name.clone(), self.of(name).redial)
     }
 }
 
@@ -48,14 +68,11 @@ impl Gate {
 pub(crate) struct Greeter {
     pub(crate) me: Arc<Identity>,
     pub(crate) origin: Origin,
-    pub(crate) addr: Arc<str>,
-    /// The current health of this server's disk.
-    pub(crate) health: watch::Receiver<Standing>,
-    pub(crate) common: Arc<SharedConfig>,
+    pub(crate) cluster: ClusterWatch,
+    pub(crate) retention: Retention,
     /// The configuration mismatches that were already logged.
     pub(crate) mismatches: Arc<MismatchLog>,
-    pub(crate) members: Arc<Members>,
-    pub(crate) gates: Arc<BTreeMap<Slot, Gate>>,
+    pub(crate) gates: Gates,
     pub(crate) inbox: InboxSender,
 }
 
@@ -86,16 +103,17 @@ impl Greeter {
         other: Identity,
         dialled_by: ServerId,
     ) -> Result<(), GreetError> {
-        let gate = self.gates.get(&other.slot).filter(|_| self.me.server < other.server).cloned();
-        let Some(mut gate) = gate else {
+        if self.me.server >= other.server {
             let ready = self.greet(connection, other, dialled_by, Linked::No).await?;
             self.inbox.send(InboxEvent::LinkReady(Box::new(ready)));
             return Ok(());
-        };
-        let before = *gate.linked.borrow_and_update();
+        }
+        let gate = self.gates.of(&other.slot);
+        let mut linked = gate.linked.subscribe();
+        let before = *linked.borrow_and_update();
         // The handshake timeout bounds each wait.
         let _turn = gate.turn.lock().await;
-        let now = *gate.linked.borrow_and_update();
+        let now = *linked.borrow_and_update();
         if now != before && now != Linked::No {
             close::close(&connection, DUPLICATE, "already linked by another connection");
             return Err(GreetError::Duplicate);
@@ -104,7 +122,7 @@ impl Greeter {
         self.inbox.send(InboxEvent::LinkReady(Box::new(ready)));
         // Hold the gate until the outcome is known, so that the next connection sees it.
         tokio::select! {
-            _ = gate.linked.wait_for(|linked| *linked != now && *linked != Linked::No) => {}
+            _ = linked.wait_for(|linked| *linked != now && *linked != Linked::No) => {}
             _ = connection.closed() => {}
         }
         Ok(())
@@ -118,7 +136,8 @@ impl Greeter {
         dialled_by: ServerId,
         linked: Linked,
     ) -> Result<PendingLink, GreetError> {
-        let done = match may_link(&self.members, &self.me, &other) {
+        let allowed = may_link(&self.cluster.borrow(), &self.me, &other);
+        let done = match allowed {
             Ok(()) => tokio::time::timeout(LIMIT, self.exchange(&connection, dialled_by, linked))
                 .await
                 .unwrap_or(Err(GreetError::TimedOut))
@@ -128,9 +147,18 @@ impl Greeter {
         match done {
             Ok((hello, ours, theirs)) => {
                 let Identity { slot, generation, server, .. } = other;
-                let Hello { origin, standing, minor, .. } = hello;
+                let Hello { origin, standing, minor, common, roster, .. } = hello;
+                let fixed = || Greeting::Fixed(common.map(|common| common.voters));
+                let greeting = roster.map_or_else(fixed, Greeting::Roster);
                 let peer = Peer { slot, generation, server, origin, standing, minor };
-                Ok(PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs })
+                Ok(PendingLink {
+                    peer,
+                    greeting,
+                    dialled_by,
+                    connection,
+                    outgoing: ours,
+                    incoming: theirs,
+                })
             }
             Err(error) => {
                 let code = match error {
@@ -153,11 +181,21 @@ impl Greeter {
     /// Checks that the peer's configuration is compatible. Older versions do not send it.
     fn compare(&self, other: &Identity, hello: &Hello) -> Result<(), GreetError> {
         let Some(theirs) = &hello.common else { return Ok(()) };
-        if let Some(why) = voters_differ((&self.me.slot, &self.common), (&other.slot, theirs)) {
+        // With a roster, the core compares the voters.
+        let (ours, has_roster) = (self.common(), self.cluster.borrow().roster.is_some());
+        let differs = voters_differ((&self.me.slot, &ours), (&other.slot, theirs));
+        if let Some(mut why) = differs.filter(|_| !has_roster) {
+            if hello.roster.is_some() {
+                why = format!(
+                    "the cluster's servers have changed, but {} still has a fixed list; run \
+                     `chatty-server adopt` again",
+                    self.me.slot
+                );
+            }
             self.mismatches.error(&other.slot, &why);
             return Err(GreetError::ConfigMismatch(why));
         }
-        self.mismatches.compare_retention(&other.slot, self.common.retention, theirs.retention);
+        self.mismatches.compare_retention(&other.slot, self.retention, theirs.retention);
         Ok(())
     }
 
@@ -199,14 +237,22 @@ impl Greeter {
         control.flush().await.map_err(LinkError::from)
     }
 
+    fn common(&self) -> SharedConfig {
+        let voters = self.cluster.borrow().members.voters().cloned().collect();
+        SharedConfig { voters, retention: self.retention }
+    }
+
     fn hello(&self) -> Frame {
+        let (common, cluster) = (self.common(), self.cluster.borrow());
+        let me = cluster.members.all.iter().find(|server| server.name == self.me.slot);
         Frame::Hello(Hello {
             minor: SERVER_MINOR,
             origin: self.origin,
             wall_ms: unix_ms(SystemTime::now()),
-            addr: self.addr.to_string(),
-            standing: *self.health.borrow(),
-            common: Some(SharedConfig::clone(&self.common)),
+            addr: me.map(|me| me.addr.clone()).unwrap_or_default(),
+            standing: cluster.disk_health,
+            common: Some(common),
+            roster: cluster.roster.clone(),
         })
     }
 }

@@ -21,22 +21,20 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chatty_core::config::Members;
 use chatty_core::id::{LinkId, Origin, ServerId, Slot};
 use chatty_core::io::Peer;
 use chatty_core::wire::frame::Class;
 use chatty_net::endpoint::canonical;
 use chatty_net::{Connection, Identity};
-use tokio::sync::watch;
 
 pub(crate) use dial::dial_all;
 pub(crate) use duplicate_run::{DuplicateChecks, duplicate_message};
-pub(crate) use handshake::{GreetError, Greeter};
+pub(crate) use handshake::{Gates, GreetError, Greeter};
 
+use crate::runtime::cluster_state::ClusterState;
 use crate::runtime::inbox::{InboxSender, PendingLink};
 use crate::transport::close::{self, DUPLICATE};
 use crate::transport::send_queue::{EncodedFrame, SendQueue};
-use handshake::Gate;
 
 /// Two connections within this time were dialled at the same moment.
 const RACE: Duration = Duration::from_secs(2);
@@ -72,7 +70,7 @@ pub(crate) struct Links {
     me: ServerId,
     last: u64,
     live: BTreeMap<LinkId, Link>,
-    linked: BTreeMap<Slot, watch::Sender<Linked>>,
+    gates: Gates,
 }
 
 struct Link {
@@ -92,16 +90,8 @@ pub(crate) enum Admission {
 
 impl Links {
     /// Creates an empty set of links.
-    pub(crate) fn new(me: ServerId, members: &Members) -> Self {
-        let others = members.others().map(|server| server.name.clone());
-        let linked = others.map(|slot| (slot, watch::Sender::new(Linked::No)));
-        Self { me, last: 0, live: BTreeMap::new(), linked: linked.collect() }
-    }
-
-    /// Returns the handshake gate of each other server.
-    pub(crate) fn gates(&self) -> BTreeMap<Slot, Gate> {
-        let gate = |linked: &watch::Sender<Linked>| Gate::new(linked.subscribe());
-        self.linked.iter().map(|(slot, linked)| (slot.clone(), gate(linked))).collect()
+    pub(crate) fn new(me: ServerId, gates: Gates) -> Self {
+        Self { me, last: 0, live: BTreeMap::new(), gates }
     }
 
     /// Returns the link to a different run with the same server ID.
@@ -144,7 +134,8 @@ impl Links {
         }
         self.last += 1;
         let id = LinkId(self.last);
-        let PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs } = ready;
+        let PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs, .. } =
+            ready;
         let queues = streams::start(id, &connection, ours, theirs, doors);
         let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now() };
         self.publish(&peer.slot, Linked::Yes(made));
@@ -190,18 +181,17 @@ impl Links {
     }
 
     fn publish(&self, slot: &Slot, state: Linked) {
-        if let Some(linked) = self.linked.get(slot) {
-            linked.send_replace(state);
-        }
+        self.gates.of(slot).linked.send_replace(state);
     }
 }
 
-/// Checks by its certificate whether a server may link with this one. The core checks generations.
-fn may_link(members: &Members, me: &Identity, other: &Identity) -> Result<(), String> {
+/// Checks by its certificate whether a server may link with this one. The core checks generations,
+/// and membership in a roster, which the hello may yet change.
+fn may_link(cluster: &ClusterState, me: &Identity, other: &Identity) -> Result<(), String> {
     if other.server == me.server || other.slot == me.slot {
         return Err(format!("{} is this server itself, or an older disk of it", other.slot));
     }
-    if !members.others().any(|server| server.name == other.slot) {
+    if cluster.roster.is_none() && !cluster.members.others().any(|it| it.name == other.slot) {
         return Err(format!("{} is not in the configuration of {}", other.slot, me.slot));
     }
     Ok(())
@@ -210,8 +200,12 @@ fn may_link(members: &Members, me: &Identity, other: &Identity) -> Result<(), St
 #[cfg(test)]
 mod tests {
     use super::*;
+    use chatty_core::config::Members;
     use chatty_core::id::ClusterId;
+    use chatty_core::io::Standing;
+    use chatty_core::node::membership::MemberStatus;
     use chatty_core::session::ServerAddr;
+    use chatty_core::types::roster::Stage;
 
     #[test]
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
@@ -233,8 +227,13 @@ mod tests {
             server: ServerId::new(server),
         };
         let all = ["s1", "s2"].map(|name| ServerAddr { name: slot(name), addr: String::new() });
-        let members = Members { me: slot("s1"), all: all.into() };
-        let may = |name, server| may_link(&members, &identity("s1", 1), &identity(name, server));
+        let cluster = ClusterState {
+            members: Members::fixed(slot("s1"), all.into()),
+            roster: None,
+            status: MemberStatus::Member(Stage::Full),
+            disk_health: Standing::Sound,
+        };
+        let may = |name, server| may_link(&cluster, &identity("s1", 1), &identity(name, server));
         assert_eq!(may("s2", 2), Ok(()));
         assert!(may("s1", 3).unwrap_err().contains("this server itself"));
         assert!(may("s2", 1).unwrap_err().contains("this server itself"));

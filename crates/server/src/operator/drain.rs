@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use chatty_core::replica::DrainStatus;
 
-use super::{ControlConnection, request};
+use super::ControlConnection;
 use crate::control::{OnTimeout, Reply};
 use crate::runtime::inbox::{InboxEvent, InboxSender, ReplicaRequest};
 
@@ -38,7 +38,7 @@ pub(super) async fn drain(
     let mut draining = Draining(Some(doors));
     let mut told = String::new();
     loop {
-        let Some(state) = request(doors, ReplicaRequest::DrainStatus).await else {
+        let Some(state) = doors.ask(|replica, _| replica.drain()).await else {
             return link.reply(&Reply::Error("the server is stopping".into())).await;
         };
         if state.is_done() {

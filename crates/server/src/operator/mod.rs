@@ -9,7 +9,7 @@ use std::time::Duration;
 use chatty_core::types::secret::Secret;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use crate::backup;
@@ -17,7 +17,7 @@ use crate::control::{Command, Reply, Socket};
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::owner_link::{self, OwnerLinks};
-use crate::runtime::inbox::{InboxEvent, InboxSender, ReplicaRequest};
+use crate::runtime::inbox::{DiskSnapshot, InboxSender};
 use crate::runtime::reload::reload_all;
 use crate::store::FjallReader;
 
@@ -119,7 +119,7 @@ async fn send_reset_link(
     door: &OperatorContext,
     nick: String,
 ) -> std::io::Result<()> {
-    let reply = match request(&door.inbox, |answer| ReplicaRequest::ResetLink(nick, answer)).await {
+    let reply = match door.inbox.ask(move |replica, now| replica.reset_link(now, &nick)).await {
         Some(Ok(made)) => {
             tracing::info!(nick = made.name, "created a password reset link");
             Reply::Done(made.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
@@ -134,16 +134,17 @@ async fn send_owner_link(
     link: &mut ControlConnection,
     door: &OperatorContext,
 ) -> std::io::Result<()> {
-    if let Some(Some(owner)) = request(&door.inbox, ReplicaRequest::Owner).await {
+    if let Some(Some(owner)) = door.inbox.ask(|replica, _| replica.owner()).await {
         let what = format!("{owner} owns this cluster until somebody opens the link");
         link.reply(&Reply::Progress(what)).await?;
     }
-    let Some(now_ms) = request(&door.inbox, ReplicaRequest::Time).await else {
+    let Some(now_ms) = door.inbox.ask(|replica, now| replica.time_ms(now)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     let reply = match door.ownership.link_at(now_ms) {
         Ok(made) => {
-            let address = request(&door.inbox, ReplicaRequest::WebAddress).await.flatten();
+            let address = door.inbox.ask(|replica, _| replica.web_address().map(str::to_owned));
+            let address = address.await.flatten();
             if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))
             {
                 let how = format!("Open this link in a browser: {}", web.reveal());
@@ -158,7 +159,7 @@ async fn send_owner_link(
 }
 
 async fn send_backup(link: &mut ControlConnection, door: &OperatorContext) -> std::io::Result<()> {
-    let Some(held) = request(&door.inbox, ReplicaRequest::Snapshot).await else {
+    let Some(held) = door.inbox.ask(|replica, _| DiskSnapshot::of(replica)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     link.reply(&Reply::Bytes).await?;
@@ -170,16 +171,6 @@ async fn send_backup(link: &mut ControlConnection, door: &OperatorContext) -> st
     link.stream.shutdown().await?;
     tracing::info!("backup finished");
     Ok(())
-}
-
-/// Asks the replica's task; `None` if it is gone.
-async fn request<T>(
-    doors: &InboxSender,
-    what: impl FnOnce(oneshot::Sender<T>) -> ReplicaRequest,
-) -> Option<T> {
-    let (answer, answered) = oneshot::channel();
-    doors.send(InboxEvent::Request(what(answer)));
-    answered.await.ok()
 }
 
 /// A command's connection.

@@ -9,14 +9,12 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use chatty_core::chat::features::account::reset::ResetLink;
-use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::id::{LinkId, ServerId, SessionId};
 use chatty_core::io::{ClientSource, Input, Peer};
-use chatty_core::replica::DrainStatus;
-use chatty_core::session::ServerState;
+use chatty_core::node::membership::Greeting;
+use chatty_core::replica::Replica;
 use chatty_core::store::NameHolder;
-use chatty_core::types::secret::Secret;
+use chatty_core::time::Now;
 use chatty_core::vector::Vector;
 use chatty_core::wire::frame::Class;
 use chatty_net::link::LinkStreams;
@@ -58,6 +56,7 @@ pub(crate) enum InboxEvent {
 /// A connection on which both sides have exchanged hellos.
 pub(crate) struct PendingLink {
     pub(crate) peer: Peer,
+    pub(crate) greeting: Greeting,
     pub(crate) dialled_by: ServerId,
     pub(crate) connection: Connection,
     /// The outgoing streams.
@@ -73,24 +72,10 @@ pub(crate) type Streams = Vec<(Class, FrameReader<RecvStream>)>;
 pub(crate) enum ReplicaRequest {
     /// Stop accepting clients, and redirect the connected ones.
     Drain,
-    /// The progress of the drain.
-    DrainStatus(oneshot::Sender<DrainStatus>),
     /// Accept clients again.
     Resume,
-    /// What is on the disk now.
-    Snapshot(oneshot::Sender<DiskSnapshot>),
-    /// The server's current state.
-    State(oneshot::Sender<ServerState>),
-    /// The cluster time, in unix milliseconds.
-    Time(oneshot::Sender<u64>),
-    /// Who owns the cluster.
-    Owner(oneshot::Sender<Option<String>>),
-    /// The address that links for browsers use.
-    WebAddress(oneshot::Sender<Option<String>>),
-    /// Make a password reset link for the account of this name.
-    ResetLink(String, oneshot::Sender<Result<ResetLink, String>>),
-    /// The state of the link with this secret.
-    PreviewLink(Secret, oneshot::Sender<LinkPreview>),
+    /// Run this on the replica. See [`InboxSender::ask`].
+    Call(Box<dyn FnOnce(&mut Replica, Now) + Send>),
 }
 
 /// What a server has on disk at one moment.
@@ -102,6 +87,16 @@ pub(crate) struct DiskSnapshot {
     pub(crate) holders: Vec<NameHolder>,
     /// Whether features have changed anything, which servers of the first release cannot read.
     pub(crate) uses_changes: bool,
+}
+
+impl DiskSnapshot {
+    pub(crate) fn of(replica: &Replica) -> Self {
+        Self {
+            vector: replica.durable().clone(),
+            holders: replica.broadcast().holders().cloned().collect(),
+            uses_changes: replica.uses_changes(),
+        }
+    }
 }
 
 /// An event from the network, which holds part of the byte budget until it is handled.
@@ -128,6 +123,19 @@ impl InboxSender {
     pub(crate) fn send(&self, event: InboxEvent) {
         // If the task is gone, nobody needs the result.
         let _ = self.internal.send(event);
+    }
+
+    /// Runs a short function in the replica's task, with the host's clocks. Returns `None` if the
+    /// server is stopping.
+    pub(crate) async fn ask<T: Send + 'static>(
+        &self,
+        call: impl FnOnce(&mut Replica, Now) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (answer, answered) = oneshot::channel();
+        // The requester may be gone.
+        let call = move |replica: &mut Replica, now| drop(answer.send(call(replica, now)));
+        self.send(InboxEvent::Request(ReplicaRequest::Call(Box::new(call))));
+        answered.await.ok()
     }
 
     /// Sends network input, waiting while the inbox is full. Preserves each sender's order.

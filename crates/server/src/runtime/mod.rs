@@ -1,5 +1,6 @@
 //! Support for a running server: its inbox, signals, reloading, restarts and background work.
 
+pub(crate) mod cluster_state;
 pub(crate) mod inbox;
 pub(crate) mod passwords;
 pub(crate) mod reload;

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::io::{Input, Standing};
 use chatty_core::store::StoreError;
-use tokio::sync::watch;
 
+use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::{InboxEvent, InboxSender};
 use crate::store::{self, FjallReader};
 
@@ -18,11 +18,11 @@ const TRIES: u32 = 5;
 pub(crate) async fn run(
     folder: PathBuf,
     reader: FjallReader,
-    mut standing: watch::Receiver<Standing>,
+    mut cluster: ClusterWatch,
     doors: InboxSender,
 ) {
     if store::unrecovered(&folder).is_empty()
-        || standing.wait_for(|standing| *standing == Standing::Sound).await.is_err()
+        || cluster.wait_for(|cluster| cluster.disk_health == Standing::Sound).await.is_err()
     {
         return;
     }

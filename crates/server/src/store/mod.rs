@@ -7,11 +7,13 @@
 //! - `encoding`, `tables`, `view`, `writes`: reading and writing the keyspaces
 //! - `decode_row`: decoding an arbitrary row
 //! - `recent_ids`: skipping lookups for new messages
+//! - `roster_file`: the roster, which is outside the database
 //! - `startup`: opening the database, with a repair if needed
 //! - `integrity`: detecting damage and torn writes before opening
 //! - `repair`: quarantining, rebuilding and salvaging a damaged database
 
 pub(crate) mod repair;
+pub mod roster_file;
 mod startup;
 pub(crate) mod integrity;
 mod recent_ids;

@@ -94,6 +94,7 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
     let events: Vec<_> = drafts.iter().flat_map(|draft| &draft.events).map(event).collect();
     let mut entries = Disk::default().batch(&events).entries.into_iter();
     let batch = |draft: &DraftBatch| Batch {
+        roster: None,
         entries: entries.by_ref().take(draft.events.len()).collect(),
         disks: draft.disks.iter().map(|(s, l, n)| (ServerId::new(*s), log(*l), *n)).collect(),
         slots: draft.slot.iter().map(|(slot, server)| holder(*slot, *server)).collect(),

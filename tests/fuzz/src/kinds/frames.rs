@@ -4,14 +4,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use chatty_core::event::{CHAIN_START, Retention};
-use chatty_core::id::{AccountId, EventId, Slot};
+use chatty_core::id::{AccountId, EventId, ServerId, Slot};
 use chatty_core::session::ServerState;
+use chatty_core::types::roster::{
+    Ballot, ClusterView, Member, Roster, RosterKey, SignedRoster, Stage,
+};
 use chatty_core::wire::Wire as _;
 use chatty_core::wire::frame::{
     Digest, EphemeralBatch, Events, Frame, Have, Haves, Hello, Lagging, Leaving, Load, Logs, Ping,
     PresenceUpdate, Push, Range, RawEphemeral, RolledBack, SERVER_MINOR, Settle, Settled,
     SharedConfig, TimePong, Want,
 };
+use chatty_core::wire::membership::{Mark, VoteMessage, VoteStep};
 
 use super::{
     Kind, LOG, STANDINGS, account, count, event, every, number_of, numbered, numbers, room, text,
@@ -29,6 +33,7 @@ pub(super) fn values() -> Vec<Kind> {
     let first = hellos.iter().map(|hello| (text(FIRST), hello_body(hello)));
     let mut all = count(first.collect());
     let frames = hellos.into_iter().map(Frame::Hello).chain(others()).chain(wants());
+    let frames = frames.chain(membership());
     all.extend(numbered(frames.collect()));
     all
 }
@@ -58,7 +63,38 @@ fn hello(standing: chatty_core::io::Standing) -> Hello {
     let voters = ["s1", "s2"].map(|name| Slot::new(name).expect("a name")).into();
     let common = Some(SharedConfig { voters, retention: Retention { age_ms: 7, messages: 8 } });
     let (origin, addr) = (LOG.origin, "s1:7".into());
-    Hello { minor: SERVER_MINOR, origin, wall_ms: 9, addr, standing, common }
+    Hello {
+        minor: SERVER_MINOR,
+        origin,
+        wall_ms: 9,
+        addr,
+        standing,
+        common,
+        roster: Some(signed_roster()),
+    }
+}
+
+fn signed_roster() -> SignedRoster {
+    let (name, disk) = (Slot::new("s1").expect("a name"), ServerId::new(1));
+    let first_address = "s1:7".into();
+    let member = Member { name, generation: 0, disk, stage: Stage::Full, first_address };
+    let view = ClusterView::of(Roster::first(vec![member], Some("chat.example.org".into())));
+    SignedRoster::new(&RosterKey::derive(b"key"), disk, view, true)
+}
+
+fn membership() -> Vec<Frame> {
+    let signed = signed_roster();
+    let (roster, ballot) = (signed.view.roster.clone(), Ballot { round: 1, proposer: LOG.origin });
+    let mark = Mark { roster: roster.id, is_healthy: true, forked: vec![LOG] };
+    let steps = [
+        VoteStep::Prepare,
+        VoteStep::Promise(Some((ballot, roster.clone()))),
+        VoteStep::Accept(roster.clone()),
+        VoteStep::Accepted,
+        VoteStep::Rejected(ballot),
+    ];
+    let votes = steps.map(|step| Frame::Vote(VoteMessage { after: roster.id, ballot, step }));
+    [Frame::Roster(signed), Frame::Mark(mark)].into_iter().chain(votes).collect()
 }
 
 fn wants() -> impl Iterator<Item = Frame> {

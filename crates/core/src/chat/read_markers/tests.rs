@@ -88,8 +88,8 @@ fn full_buffer_still_updates_existing_markers() {
 /// A single server with an empty disk.
 fn alone() -> (Chat, Node) {
     let config = kit::config(1, 1);
-    let chat = Chat::new(&config, &LoadedState::default(), NOW);
-    (chat, Node::new(config, &LoadedState::default(), SINCE, Rng::new(1), NOW))
+    let node = Node::new(config, &LoadedState::default(), SINCE, Rng::new(1), NOW);
+    (Chat::new(&node, &LoadedState::default(), NOW), node)
 }
 
 #[test]

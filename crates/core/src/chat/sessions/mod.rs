@@ -155,6 +155,10 @@ impl Sessions {
         self.all.keys().copied()
     }
 
+    pub(crate) fn contains(&self, id: SessionId) -> bool {
+        self.all.contains_key(&id)
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.all.len()
     }

@@ -145,13 +145,16 @@ impl Broadcast {
 
     /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
     pub(super) fn hold_slot(&mut self, peer: &Peer) {
-        let holder = NameHolder {
+        self.set_holder(NameHolder {
             slot: peer.slot.clone(),
             server: peer.server,
             generation: peer.generation,
             minor: Some(peer.minor),
-        };
-        let old = self.slots.insert(peer.slot.clone(), holder.clone());
+        });
+    }
+
+    pub(super) fn set_holder(&mut self, holder: NameHolder) {
+        let old = self.slots.insert(holder.slot.clone(), holder.clone());
         if old.as_ref() == Some(&holder) {
             return;
         }
@@ -172,30 +175,27 @@ impl Broadcast {
     /// On how many voters' disks an event is known to be.
     pub fn replicas(&self, event: EventId) -> usize {
         let has = |slot: &&Slot| self.on_disk_of(slot, event.log) >= event.seq;
-        self.members.voters().filter(has).count()
+        let names = self.members.all.iter().map(|server| &server.name);
+        names.filter(|slot| self.members.counts(slot)).filter(has).count()
     }
 
-    /// How many events of a log are stored by a majority of voters: the length of the `majority`-th
-    /// longest prefix.
+    /// How many events of a log are stored by a quorum.
     pub fn replicated_upto(&self, log: Log) -> u64 {
-        let mut held: Vec<u64> =
-            self.members.voters().map(|slot| self.on_disk_of(slot, log)).collect();
-        held.sort_unstable_by(|a, b| b.cmp(a));
-        held.get(self.members.majority() - 1).copied().unwrap_or(0)
+        self.members.reached_by_quorum(|slot| self.on_disk_of(slot, log))
     }
 
     /// How many events of a log are known to be on the newest disk of the named server. A
     /// rolled-back disk does not count, and neither does a forked log, since peers may hold
     /// different events under its numbers.
     pub fn on_disk_of(&self, slot: &Slot, log: Log) -> u64 {
-        if *slot == self.members.me {
+        let holder = self.slots.get(slot).map(|holder| holder.server);
+        if holder == Some(self.server) {
             let counts = self.disk_health != Standing::RolledBack;
             return if counts { self.durable.upto(log) } else { 0 };
         }
         if self.is_forked(log) {
             return 0;
         }
-        let holder = self.slots.get(slot).map(|holder| holder.server);
         let sound = holder.filter(|server| !self.rolled_back.contains(server));
         let disk = sound.and_then(|server| self.disks.get(&server));
         disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)

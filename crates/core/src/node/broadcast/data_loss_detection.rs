@@ -29,7 +29,7 @@ impl Broadcast {
     }
 
     /// Sends the full vector. A frame that is not full marks the end.
-    pub(super) fn send_vector(&mut self, link: LinkId) {
+    pub(crate) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
         let full = haves.len() / HAVES_MAX;
         let (full, rest) = haves.split_at(full * HAVES_MAX);
@@ -146,7 +146,7 @@ impl Broadcast {
         ));
     }
 
-    fn set_disk_health(&mut self, standing: Standing) {
+    pub(super) fn set_disk_health(&mut self, standing: Standing) {
         self.disk_health = standing;
         self.writing.next.disk_health = Some(standing);
     }

@@ -18,6 +18,7 @@
 //! - `write_queue.rs`: batches on their way to disk
 //! - `acks.rs`: what is durable, here and on peers
 //! - `data_loss_detection.rs`: detecting disks that lost data
+//! - `members.rs`: what the roster protocol needs
 //!
 //! These need the `models` feature, which no released program enables:
 //!
@@ -31,6 +32,7 @@ mod acks;
 mod feeds;
 mod link;
 mod log;
+mod members;
 #[cfg(any(test, feature = "models"))]
 mod lossy;
 mod initial_feeds;
@@ -343,6 +345,9 @@ impl Broadcast {
             | Frame::Ping(_)
             | Frame::Pong(_)
             | Frame::TimePong(_)
+            | Frame::Roster(_)
+            | Frame::Mark(_)
+            | Frame::Vote(_)
             | Frame::Leaving(_)
             | Frame::Load(_)
             | Frame::Words(_)

@@ -84,7 +84,7 @@ impl Broadcast {
         }
     }
 
-    pub(super) fn send_control(&mut self, link: LinkId, frame: Frame) {
+    pub(crate) fn send_control(&mut self, link: LinkId, frame: Frame) {
         let frame = Arc::new(frame);
         self.out.push_back(Output::Send {
             links: vec![link],

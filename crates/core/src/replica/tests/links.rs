@@ -79,6 +79,7 @@ fn protocol_violation_closes_link() {
         addr: String::new(),
         standing: Standing::Sound,
         common: None,
+        roster: None,
     };
     assert_eq!(cut(Frame::Hello(hello)), "closed the link to s2: it sent a second Hello");
     let want = crate::wire::frame::Want {

@@ -6,10 +6,9 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::SECRET_BYTES_MAX;
 use hyper::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use hyper::{HeaderMap, StatusCode};
-use tokio::sync::oneshot;
 
 use super::assets::{HttpResponse, json, plain_text, set_header};
-use crate::runtime::inbox::{InboxEvent, InboxSender, ReplicaRequest};
+use crate::runtime::inbox::InboxSender;
 
 /// Answers with a [`LinkPreview`](chatty_core::chat::features::invite::LinkPreview).
 pub(super) async fn preview(doors: &InboxSender, headers: &HeaderMap) -> HttpResponse {
@@ -21,10 +20,9 @@ pub(super) async fn preview(doors: &InboxSender, headers: &HeaderMap) -> HttpRes
         set_header(&mut answer, WWW_AUTHENTICATE, "Bearer");
         return answer;
     };
-    let (answer, answered) = oneshot::channel();
-    doors.send(InboxEvent::Request(ReplicaRequest::PreviewLink(Secret::new(secret), answer)));
-    match answered.await {
-        Ok(preview) => json(serde_json::to_vec(&preview).unwrap_or_default()),
-        Err(_) => plain_text(StatusCode::SERVICE_UNAVAILABLE, "This server is stopping."),
+    let secret = Secret::new(secret);
+    match doors.ask(move |replica, now| replica.preview_link(now, &secret)).await {
+        Some(preview) => json(serde_json::to_vec(&preview).unwrap_or_default()),
+        None => plain_text(StatusCode::SERVICE_UNAVAILABLE, "This server is stopping."),
     }
 }

@@ -13,13 +13,11 @@ use hyper::{HeaderMap, Method, Request, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde::Serialize;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::assets::{HttpResponse, empty, json, plain_text, set_header};
 use super::{Caller, Exposure, WebGateway, invitation, origin, upgrade};
 use crate::config::{GuestPolicy, Web};
-use crate::runtime::inbox::{InboxEvent, ReplicaRequest};
 
 /// The largest head of a request, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
@@ -169,9 +167,8 @@ impl WebGateway {
     /// # Errors
     /// Why not.
     pub(super) async fn accepts_clients(&self) -> Result<(), String> {
-        let (answer, answered) = oneshot::channel();
-        self.0.inbox.send(InboxEvent::Request(ReplicaRequest::State(answer)));
-        let state = answered.await.unwrap_or(ServerState::Stopping);
+        let state = self.0.inbox.ask(|replica, _| replica.state()).await;
+        let state = state.unwrap_or(ServerState::Stopping);
         match state {
             ServerState::CatchingUp | ServerState::Stopping => Err(state.to_string()),
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => {

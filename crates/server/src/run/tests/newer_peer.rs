@@ -56,6 +56,7 @@ impl NewerPeer {
                 voters: config.servers.iter().map(|server| server.name.clone()).collect(),
                 retention: config.retention,
             }),
+            roster: None,
         });
         let mut body = Vec::new();
         hello.encode_body(&mut body);

@@ -18,7 +18,7 @@ impl Tell for ServersUpdate {}
 impl ServersUpdate {
     /// Builds the list, given the unreachable servers.
     pub(crate) fn of(members: &Members, away: &[Slot]) -> Self {
-        let names = members.all.iter().map(|server| server.name.clone());
+        let names = members.serving().map(|server| server.name.clone());
         let mut servers: Vec<ServerReachability> =
             names.map(|name| ServerReachability { is_up: !away.contains(&name), name }).collect();
         servers.sort_by(|one, other| one.name.cmp(&other.name));

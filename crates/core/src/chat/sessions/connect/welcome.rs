@@ -56,7 +56,7 @@ impl Chat {
             cluster: node.config.me.cluster,
             server: node.config.me.slot.clone(),
             origin: node.config.me.origin,
-            servers: node.members().all.clone(),
+            servers: node.members().serving().cloned().collect(),
             account,
             nick: nick.clone(),
             clock_ms,

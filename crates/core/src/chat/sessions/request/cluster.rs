@@ -64,9 +64,7 @@ impl RequestContext<'_> {
     /// Whether this server and its linked peers form a majority of the voters. At most one side of
     /// a partition does.
     pub(crate) fn has_quorum(&self) -> bool {
-        let members = self.node.members();
-        let is_heard = |slot: &&Slot| **slot == members.me || self.node.is_linked(slot);
-        members.voters().filter(is_heard).count() >= members.majority()
+        self.node.has_quorum()
     }
 
     /// Whether this server is linked to all others.

@@ -25,6 +25,9 @@ impl Chat {
                 let why = "this server is running twice (its machine was cloned), so it is not accepting writes";
                 refusal(request, Why::NotReady, why)
             }
+            Unwritable::Leaving => {
+                refusal(request, Why::NotReady, "this server is leaving the cluster")
+            }
             Unwritable::Disk(why) => refusal(request, Why::Storage, why),
             Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })

@@ -1,0 +1,104 @@
+//! The cluster's servers as replication and sessions see them, whether they come from a fixed list
+//! or from a roster.
+
+use std::collections::BTreeSet;
+
+use crate::bugs::bug;
+use crate::types::id::Slot;
+use crate::types::roster::{ClusterView, Stage, VOTERS_MAX};
+use crate::types::server::ServerAddr;
+
+/// The current members of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Members {
+    /// This server.
+    pub me: Slot,
+    /// All servers, in the same order everywhere.
+    pub all: Vec<ServerAddr>,
+    /// The stage of each of `all`.
+    stages: Vec<Stage>,
+    voters: Vec<Slot>,
+    next_voters: Option<Vec<Slot>>,
+}
+
+impl Members {
+    /// Roster 0: a fixed list, of which the first [`VOTERS_MAX`] are the voters.
+    pub fn fixed(me: Slot, all: Vec<ServerAddr>) -> Self {
+        let voters = all.iter().take(VOTERS_MAX).map(|server| server.name.clone()).collect();
+        Self { me, stages: vec![Stage::Full; all.len()], all, voters, next_voters: None }
+    }
+
+    /// The members of a roster.
+    pub fn of(me: Slot, view: &ClusterView) -> Self {
+        let list = |voters: &BTreeSet<Slot>| voters.iter().cloned().collect();
+        Self {
+            me,
+            all: view.servers(),
+            stages: view.roster.members.iter().map(|member| member.stage).collect(),
+            voters: list(&view.roster.voters),
+            next_voters: view.roster.next_voters.as_ref().map(list),
+        }
+    }
+
+    /// This server's index in the list.
+    pub fn index(&self) -> usize {
+        self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
+    }
+
+    /// All but this one.
+    pub fn others(&self) -> impl Iterator<Item = &ServerAddr> {
+        self.all.iter().filter(move |server| server.name != self.me)
+    }
+
+    /// Every server with its stage.
+    pub fn stages(&self) -> impl Iterator<Item = (&ServerAddr, Stage)> {
+        self.all.iter().zip(self.stages.iter().copied())
+    }
+
+    /// The servers that clients should use: those that are neither joining nor leaving.
+    pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
+        self.stages().filter(|(_, stage)| *stage == Stage::Full).map(|(server, _)| server)
+    }
+
+    /// The servers whose disks and clocks count towards a quorum. During a change, the old ones.
+    pub fn voters(&self) -> impl Iterator<Item = &Slot> {
+        self.voters.iter()
+    }
+
+    /// Whether the server is a voter, or becomes one in the change that is open.
+    pub fn counts(&self, name: &Slot) -> bool {
+        self.voter_sets().any(|voters| voters.contains(name))
+    }
+
+    /// The size of a majority of [`Self::voters`].
+    pub const fn majority(&self) -> usize {
+        self.voters.len() / 2 + 1
+    }
+
+    /// The highest value that a quorum has reached: a majority of the voters and, during a change,
+    /// also a majority of the next voters.
+    pub fn reached_by_quorum(&self, value: impl Fn(&Slot) -> u64) -> u64 {
+        self.voter_sets().map(|voters| reached_by_majority(voters, &value)).min().unwrap_or(0)
+    }
+
+    /// Whether these servers are a quorum. At most one side of a partition is.
+    pub fn is_quorum(&self, includes: impl Fn(&Slot) -> bool) -> bool {
+        self.reached_by_quorum(|name| u64::from(includes(name))) > 0
+    }
+
+    fn voter_sets(&self) -> impl Iterator<Item = &Vec<Slot>> {
+        let next = self.next_voters.as_ref().filter(|_| !bug!(OldMajorityOnly));
+        let old = Some(&self.voters).filter(|_| next.is_none() || !bug!(NextMajorityOnly));
+        old.into_iter().chain(next)
+    }
+}
+
+/// The highest value that more than half of the voters have reached.
+pub(crate) fn reached_by_majority<'a>(
+    voters: impl IntoIterator<Item = &'a Slot>,
+    value: impl Fn(&Slot) -> u64,
+) -> u64 {
+    let mut values: Vec<u64> = voters.into_iter().map(value).collect();
+    values.sort_unstable_by(|a, b| b.cmp(a));
+    values.get(values.len() / 2).copied().unwrap_or(0)
+}

@@ -1,0 +1,48 @@
+//! Connects the roster protocol ([`super::membership`]) to the rest of the node.
+
+use super::Node;
+use super::membership::MemberStatus;
+use crate::bugs::bug;
+use crate::store::Batch;
+use crate::types::roster::Stage;
+use crate::types::time::Now;
+
+/// How far a server has got in leaving the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Departure {
+    /// It accepts no new clients.
+    MovingClients,
+    /// It accepts no writes either.
+    Closed,
+}
+
+impl Node {
+    /// Whether this server still has to catch up before it may accept its first client.
+    pub(crate) fn is_joining(&self) -> bool {
+        self.membership.status() == MemberStatus::Member(Stage::Joining) && !bug!(JoinerServes)
+    }
+
+    pub(crate) const fn is_departing(&self) -> bool {
+        self.departure.is_some()
+    }
+
+    /// Advances this server's departure, or cancels it.
+    pub(crate) fn set_departure(&mut self, departure: Option<Departure>) {
+        self.departure = departure;
+        if departure == Some(Departure::Closed) {
+            self.membership.handed_over();
+        }
+    }
+
+    /// Passes on a roster that has reached the disk, and closes the links that it excludes.
+    pub(super) fn roster_persisted(&mut self, now: Now, batch: &Batch) {
+        if batch.roster.is_none() {
+            return;
+        }
+        for (link, why) in self.membership.persisted(&mut self.broadcast, batch) {
+            self.cut_off(now, link, why);
+        }
+        // The voters may have changed.
+        self.judge_clock(now);
+    }
+}

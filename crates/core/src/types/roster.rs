@@ -1,0 +1,288 @@
+//! The roster: the versioned list of a cluster's servers. See `docs/membership.md`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::{Generation, Origin, ServerId, Slot};
+use crate::types::server::ServerAddr;
+use crate::types::to_bytes;
+
+/// The maximum number of servers in a cluster.
+pub const MEMBERS_MAX: usize = 64;
+
+/// The maximum number of voters. Further servers replicate without a vote.
+pub const VOTERS_MAX: usize = 7;
+
+/// A series of rosters in which each was decided by the voters of the one before. Only a recovery
+/// starts a new era.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Era {
+    /// The number of recoveries so far.
+    pub counter: u32,
+    /// Random, to tell independent recoveries apart. 0 in the first era.
+    pub id: u64,
+}
+
+/// Identifies a roster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RosterId {
+    /// Its era.
+    pub era: Era,
+    /// Its number, from 1. The fixed list in `server.toml` counts as roster 0.
+    pub number: u64,
+}
+
+impl RosterId {
+    /// Whether this roster replaces the other.
+    pub fn is_after(self, other: Self) -> bool {
+        (self.era.counter, self.number) > (other.era.counter, other.number)
+    }
+}
+
+/// How far a server is in or out of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Stage {
+    /// It is fetching the cluster's data, and accepts no clients.
+    Joining,
+    /// It serves clients.
+    Full,
+    /// It is handing over its clients and data.
+    Leaving,
+}
+
+/// A server in a roster. A member is a disk: a server that loses its data has to join again.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Member {
+    /// Its name, which a later member may reuse.
+    pub name: Slot,
+    /// The generation of its certificate.
+    pub generation: Generation,
+    /// Its disk.
+    pub disk: ServerId,
+    /// Its stage.
+    pub stage: Stage,
+    /// Its host:port when it joined. [`ClusterView::address`] gives the current one.
+    pub first_address: String,
+}
+
+/// One use of a join link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LinkUse {
+    /// The link's [`JoinTicket::id`].
+    pub id: u64,
+    /// When the link expires, in Unix milliseconds.
+    pub expires_ms: u64,
+}
+
+/// The servers of a cluster, as its voters decided.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Roster {
+    /// Its era and number.
+    pub id: RosterId,
+    /// The servers, in the order in which they joined.
+    pub members: Vec<Member>,
+    /// The servers that decide the next roster, and whose disks count.
+    pub voters: BTreeSet<Slot>,
+    /// The voters after the change that is open, if one is. Their disks count too.
+    pub next_voters: Option<BTreeSet<Slot>>,
+    /// The highest generation that any member has had. A server with this or a lower one that is
+    /// not a member has been removed.
+    pub generation: Generation,
+    /// One DNS name for all servers.
+    pub public_name: Option<String>,
+    /// Only join links of this epoch are valid.
+    pub link_epoch: u32,
+    /// The uses of join links that expired recently or not yet.
+    pub link_uses: Vec<LinkUse>,
+}
+
+impl Roster {
+    /// Roster 1 of a new or adopted cluster. As in a fixed list, the first members are the voters.
+    pub fn first(members: Vec<Member>, public_name: Option<String>) -> Self {
+        Self {
+            id: RosterId { era: Era::default(), number: 1 },
+            voters: members.iter().take(VOTERS_MAX).map(|member| member.name.clone()).collect(),
+            next_voters: None,
+            generation: members.iter().map(|member| member.generation).max().unwrap_or(0),
+            members,
+            public_name,
+            link_epoch: 0,
+            link_uses: Vec::new(),
+        }
+    }
+
+    /// The member with this disk.
+    pub fn member(&self, disk: ServerId) -> Option<&Member> {
+        self.members.iter().find(|member| member.disk == disk)
+    }
+
+    /// The member with this name.
+    pub fn named(&self, name: &Slot) -> Option<&Member> {
+        self.members.iter().find(|member| member.name == *name)
+    }
+
+    /// Whether the disk belongs to one of [`Self::voters`].
+    pub fn is_voter(&self, disk: ServerId) -> bool {
+        self.member(disk).is_some_and(|member| self.voters.contains(&member.name))
+    }
+
+    /// Whether more than half of `voters` have a disk that `counts`.
+    pub fn has_majority(&self, voters: &BTreeSet<Slot>, counts: impl Fn(ServerId) -> bool) -> bool {
+        let counted = |member: &&Member| voters.contains(&member.name) && counts(member.disk);
+        self.members.iter().filter(counted).count() * 2 > voters.len()
+    }
+}
+
+/// A corrected address. It needs no vote: the highest version wins.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Address {
+    /// At least the cluster time of the correction, in Unix milliseconds.
+    pub version: u64,
+    /// host:port.
+    pub addr: String,
+}
+
+/// A roster with the current addresses of its members.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ClusterView {
+    /// The roster.
+    pub roster: Arc<Roster>,
+    /// The addresses that changed after their members joined.
+    pub addresses: BTreeMap<ServerId, Address>,
+}
+
+impl ClusterView {
+    /// A view in which no address has changed.
+    pub fn of(roster: Roster) -> Self {
+        Self { roster: Arc::new(roster), addresses: BTreeMap::new() }
+    }
+
+    /// A member's host:port.
+    pub fn address<'a>(&'a self, member: &'a Member) -> &'a str {
+        self.addresses.get(&member.disk).map_or(&member.first_address, |address| &address.addr)
+    }
+
+    /// The names and addresses of all members.
+    pub fn servers(&self) -> Vec<ServerAddr> {
+        let server = |member: &Member| ServerAddr {
+            name: member.name.clone(),
+            addr: self.address(member).to_owned(),
+        };
+        self.roster.members.iter().map(server).collect()
+    }
+}
+
+/// Signs rosters and join links. It is derived from the authority's key, which every member has,
+/// so a MAC proves as much as a public-key signature would.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RosterKey([u8; 32]);
+
+impl RosterKey {
+    /// Derives the key from the authority's private key in DER.
+    pub fn derive(authority_key: &[u8]) -> Self {
+        Self(blake3::derive_key("chatty 4 roster", authority_key))
+    }
+
+    /// `blake3::Hash` compares in constant time.
+    fn mac(&self, purpose: &str, what: &impl Serialize) -> blake3::Hash {
+        blake3::keyed_hash(&self.0, &to_bytes(&(purpose, what)))
+    }
+}
+
+impl fmt::Debug for RosterKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RosterKey(..)")
+    }
+}
+
+/// What a server says about the roster on its disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct SignedRoster {
+    /// The roster and the addresses.
+    pub view: ClusterView,
+    /// Whether the sender's disk is healthy, so that it may vote.
+    pub is_healthy: bool,
+    signature: [u8; 32],
+}
+
+impl SignedRoster {
+    /// The signature names the sender, so that no other server can replay it.
+    pub fn new(key: &RosterKey, sender: ServerId, view: ClusterView, is_healthy: bool) -> Self {
+        let signature = key.mac("roster", &(sender, &view, is_healthy)).into();
+        Self { view, is_healthy, signature }
+    }
+
+    /// Whether `sender` signed it with this key.
+    pub fn is_signed(&self, key: &RosterKey, sender: ServerId) -> bool {
+        key.mac("roster", &(sender, &self.view, self.is_healthy)) == self.signature
+    }
+}
+
+/// The content of a join link. It is signed, so any server accepts it without having seen it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct JoinTicket {
+    /// Random.
+    pub id: u64,
+    /// The [`Roster::link_epoch`] when it was made.
+    pub epoch: u32,
+    /// When it expires in cluster time, in Unix milliseconds.
+    pub expires_ms: u64,
+    /// How many servers it admits.
+    pub places: u8,
+}
+
+impl JoinTicket {
+    /// The secret part of the link.
+    pub fn seal(&self, key: &RosterKey) -> Vec<u8> {
+        to_bytes(&(self, key.mac("join", self).as_bytes()))
+    }
+
+    /// The inverse of [`Self::seal`], or `None` if the secret was not made with this key.
+    pub fn open(key: &RosterKey, secret: &[u8]) -> Option<Self> {
+        let (ticket, mac): (Self, [u8; 32]) = postcard::from_bytes(secret).ok()?;
+        (key.mac("join", &ticket) == mac).then_some(ticket)
+    }
+}
+
+/// A Paxos ballot. The proposer is a run, so a restarted server never reuses one.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct Ballot {
+    /// Raised for every attempt.
+    pub round: u64,
+    /// The run that proposes.
+    pub proposer: Origin,
+}
+
+/// A voter's Paxos state for the next roster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Vote {
+    /// Lower ballots are rejected.
+    pub promised: Ballot,
+    /// The last proposal that was accepted.
+    pub accepted: Option<(Ballot, Arc<Roster>)>,
+}
+
+/// What a member stores outside its database, because a repair discards the database.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct StoredRoster {
+    /// The cluster's key for rosters.
+    pub key: RosterKey,
+    /// The newest roster that this server knows.
+    pub view: ClusterView,
+    /// The last era in which this server was a member.
+    pub member_era: Era,
+    /// Its vote on the next roster.
+    pub vote: Vote,
+}
+
+impl StoredRoster {
+    /// The state of a server that has just become a member.
+    pub fn new(key: RosterKey, view: ClusterView) -> Self {
+        Self { key, member_era: view.roster.id.era, view, vote: Vote::default() }
+    }
+}

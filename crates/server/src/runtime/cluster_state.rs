@@ -1,0 +1,40 @@
+//! The cluster's current members, which the driver publishes to the server's other tasks.
+
+use chatty_core::config::Members;
+use chatty_core::io::Standing;
+use chatty_core::node::membership::MemberStatus;
+use chatty_core::replica::Replica;
+use chatty_core::types::roster::SignedRoster;
+use tokio::sync::watch;
+
+/// Follows the [`ClusterState`].
+pub(crate) type ClusterWatch = watch::Receiver<ClusterState>;
+
+/// The cluster's members, and this server's place among them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ClusterState {
+    pub(crate) members: Members,
+    /// The roster on disk, or `None` with a fixed list.
+    pub(crate) roster: Option<SignedRoster>,
+    pub(crate) status: MemberStatus,
+    pub(crate) disk_health: Standing,
+}
+
+impl ClusterState {
+    pub(crate) fn of(replica: &Replica) -> Self {
+        Self {
+            members: replica.members().clone(),
+            roster: replica.membership().announced().cloned(),
+            status: replica.membership().status(),
+            disk_health: replica.broadcast().disk_health(),
+        }
+    }
+
+    /// Whether this equals [`Self::of`]. It runs in every tick, so it allocates nothing.
+    pub(crate) fn is_current(&self, replica: &Replica) -> bool {
+        self.members == *replica.members()
+            && self.roster.as_ref() == replica.membership().announced()
+            && self.status == replica.membership().status()
+            && self.disk_health == replica.broadcast().disk_health()
+    }
+}
