@@ -45,9 +45,14 @@ impl Machines {
         self.types_headings(|heading| heading.starts_with(char::is_numeric));
     }
 
-    /// Adds the commands under the selected headings of `docs/operate.md`.
+    /// Adds the commands under the selected headings of `docs/offline-authority.md`.
     fn types_headings(&mut self, are_wanted: impl Fn(&str) -> bool) {
-        let text = fs::read_to_string(repository().join("docs/operate.md")).expect("it is there");
+        self.types_page("docs/offline-authority.md", are_wanted);
+    }
+
+    /// Adds the commands under the selected headings of a page.
+    fn types_page(&mut self, page: &str, are_wanted: impl Fn(&str) -> bool) {
+        let text = fs::read_to_string(repository().join(page)).expect("it is there");
         for section in text.split("\n## ") {
             let heading = section.lines().next().unwrap_or_default();
             if !are_wanted(heading) {
@@ -172,7 +177,11 @@ fn under<'a>(out: &'a str, heading: &str) -> &'a str {
 #[test]
 fn documented_three_machine_setup_works() {
     let mut machines = Machines::new();
-    machines.types_headings(|_| true);
+    machines.types_setup();
+    machines.types_page("docs/operate.md", |heading| {
+        ["Stopping", "What to back up", "Clocks"].iter().any(|begin| heading.starts_with(begin))
+    });
+    machines.types_headings(|heading| !heading.starts_with(char::is_numeric));
     machines.types(
         r#"
 echo "=== after all"

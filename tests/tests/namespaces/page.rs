@@ -117,7 +117,7 @@ target/release/chatty --cluster cluster history lobby --last 100 --json | grep -
 "#;
 
 impl Machines {
-    /// Sets up the servers as in `docs/operate.md`, configures the web app with `pages`, and runs
+    /// Sets up the servers as in `docs/offline-authority.md`, configures the web app with `pages`, and runs
     /// the steps in `life` as Ann.
     #[track_caller]
     fn live(mut self, pages: &str, life: &[&str]) -> Vec<String> {
