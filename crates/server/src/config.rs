@@ -33,7 +33,7 @@ use reader::{Section, Source, describe_value};
 pub(crate) use template::template;
 use web::ListedServer;
 pub(crate) use web::is_loopback;
-pub use web::{Certificate, GuestPolicy, Web};
+pub use web::{Acme, Certificate, GuestPolicy, Https, Web};
 
 /// The most servers that a mesh may have.
 pub const SERVERS_MAX: usize = MEMBERS_MAX;

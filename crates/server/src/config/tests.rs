@@ -197,6 +197,33 @@ fn web_guests_are_allowed_by_default_only_on_loopback() {
 }
 
 #[test]
+fn https_keys_are_read_and_checked() {
+    let with = |keys: &str| text().replace("# trusted_proxies = []", keys);
+    let https = |keys| parse(Path::new("/etc/chatty/server.toml"), &with(keys)).unwrap().web.https;
+    assert_eq!([https(""), https("https = 'private'")], [None, Some(Https::Private)]);
+    let own = Acme {
+        directory: "https://ca.example/dir".to_owned(),
+        authority: Some("/etc/chatty/root.pem".into()),
+        email: Some("ann@example.org".to_owned()),
+    };
+    let keys = "https = 'acme'\nacme_directory = 'https://ca.example/dir'\n\
+                acme_authority = 'root.pem'\nacme_email = 'ann@example.org'";
+    assert_eq!(https(keys), Some(Https::Acme(own)));
+    for (keys, expected) in [
+        ("https = 'yes'", "use \"acme\" or \"private\""),
+        ("https = 'acme'\ncertificate = 'a'\nkey = 'b'", "conflicts with certificate"),
+        ("https = 'private'\nlisten = []", "needs a listener"),
+        ("https = 'private'\nacme_email = 'a@b'", "no effect without https = \"acme\""),
+        ("https = 'acme'\nacme_directory = 'http://ca.example'", "not an HTTPS URL"),
+        ("https = 'acme'\nacme_directory = 'https://c a'", "not an HTTPS URL"),
+        ("https = 'acme'\nacme_email = 'ann'", "not an email address"),
+    ] {
+        let error = error(&with(keys));
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
 fn crlf_line_endings_are_accepted() {
     let parse = |text: &str| parse(Path::new("f"), text).unwrap();
     assert_eq!(parse(&text().replace('\n', "\r\n")), parse(&text()));

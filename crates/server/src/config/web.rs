@@ -11,7 +11,20 @@ use super::reader::{KeyLocation, Section};
 use super::{Config, ConfigError, Proxies};
 
 /// The keys of the section.
-const KEYS: [&str; 6] = ["listen", "address", "certificate", "key", "trusted_proxies", "guests"];
+const KEYS: [&str; 10] = [
+    "listen",
+    "address",
+    "https",
+    "acme_directory",
+    "acme_authority",
+    "acme_email",
+    "certificate",
+    "key",
+    "trusted_proxies",
+    "guests",
+];
+/// The default ACME directory.
+const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 
 /// How a server is reached over TCP.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -20,7 +33,9 @@ pub struct Web {
     pub listen: Vec<SocketAddr>,
     /// The public origin of this server's web app: `https://`, a host and an optional port.
     pub address: Option<String>,
-    /// The certificate presented to browsers.
+    /// How the server gets a certificate for browsers by itself.
+    pub https: Option<Https>,
+    /// The certificate presented to browsers, if the operator provides it.
     pub certificate: Option<Certificate>,
     /// The proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Proxies,
@@ -59,6 +74,26 @@ impl Config {
         let names = self.servers.iter().map(|server| server.name.clone());
         names.zip(self.web.addresses.clone())
     }
+}
+
+/// How a server gets and renews its certificate for browsers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Https {
+    /// From a certificate authority, by ACME (RFC 8555).
+    Acme(Acme),
+    /// From the cluster's own root certificate, which users install on their devices.
+    Private,
+}
+
+/// The certificate authority to order from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Acme {
+    /// The URL of its directory.
+    pub directory: String,
+    /// A root certificate to trust for that URL, instead of the system's.
+    pub authority: Option<PathBuf>,
+    /// The contact address of the account.
+    pub email: Option<String>,
 }
 
 /// The files of a certificate that browsers trust.
@@ -103,6 +138,7 @@ pub(super) fn web(
         Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
     };
     let certificate = certificate(&mut given)?;
+    let https = https(&mut given, certificate.is_some(), !listen.is_empty())?;
     let mut trusted_proxies = Proxies::default();
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.error(what))?;
@@ -127,7 +163,59 @@ pub(super) fn web(
             pages.push(page);
         }
     }
-    Ok(Web { listen, address, certificate, trusted_proxies, guests, pages, addresses })
+    Ok(Web { listen, address, https, certificate, trusted_proxies, guests, pages, addresses })
+}
+
+/// Reads `https` and the keys that belong to it.
+fn https(
+    given: &mut Section<'_>,
+    has_certificate: bool,
+    has_listener: bool,
+) -> Result<Option<Https>, ConfigError> {
+    let https = match given.optional_text("https", "acme")? {
+        None => None,
+        Some((_, at)) if has_certificate => {
+            return Err(at.error("it conflicts with certificate and key; remove one or the other"));
+        }
+        Some((_, at)) if !has_listener => {
+            return Err(at.error("it needs a listener; add a line such as listen = [\"[::]:443\"]"));
+        }
+        Some((text, at)) => match text.to_lowercase().as_str() {
+            "acme" => Some(Https::Acme(acme(given)?)),
+            "private" => Some(Https::Private),
+            _ => {
+                return Err(at.error(format!("{text:?} is not valid; use \"acme\" or \"private\"")));
+            }
+        },
+    };
+    for key in ["acme_directory", "acme_authority", "acme_email"] {
+        if let Some((at, _)) = given.take(key) {
+            return Err(
+                at.error("it has no effect without https = \"acme\"; add that or remove it")
+            );
+        }
+    }
+    Ok(https)
+}
+
+fn acme(given: &mut Section<'_>) -> Result<Acme, ConfigError> {
+    let folder = given.file().parent().unwrap_or(Path::new("."));
+    let directory = match given.optional_text("acme_directory", LETS_ENCRYPT)? {
+        None => LETS_ENCRYPT.to_owned(),
+        // The ACME library panics on a URL that it cannot parse.
+        Some((url, _)) if url.starts_with("https://") && url.parse::<hyper::Uri>().is_ok() => url,
+        Some((url, at)) => {
+            return Err(at.error(format!("{url:?} is not an HTTPS URL such as {LETS_ENCRYPT:?}")));
+        }
+    };
+    let authority = given.optional_text("acme_authority", "acme-root.pem")?;
+    let email = match given.optional_text("acme_email", "admin@example.org")? {
+        Some((email, at)) if !email.contains('@') => {
+            return Err(at.error(format!("{email:?} is not an email address")));
+        }
+        email => email.map(|(email, _)| email),
+    };
+    Ok(Acme { directory, authority: authority.map(|(file, _)| folder.join(file)), email })
 }
 
 /// The files of a certificate that browsers trust, if they are named.

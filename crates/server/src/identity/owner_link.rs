@@ -9,6 +9,7 @@ use std::time::SystemTime;
 use chatty_core::id::ClusterId;
 use chatty_core::session::ServerAddr;
 use chatty_core::token::TokenKey;
+use chatty_core::types::roster::{ClusterView, Stage};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::{LinkPurpose, OwnerPass, link, parts};
 use chatty_net::Fingerprint;
@@ -23,6 +24,19 @@ use crate::system::wall_clock::unix_ms;
 /// Builds the cluster's URL from its servers' addresses and its authority's fingerprint.
 pub(crate) fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
     let addresses: Vec<&str> = servers.iter().map(|server| server.addr.as_str()).collect();
+    format!("chatty://{}/#{authority}", addresses.join(","))
+}
+
+/// Builds the current URL of a cluster with a roster: its public name, then its serving members.
+pub(crate) fn cluster_url(view: &ClusterView, authority: Fingerprint) -> String {
+    let serving = view.roster.members.iter().filter(|member| member.stage == Stage::Full);
+    let mut addresses: Vec<String> = serving.map(|member| view.address(member).into()).collect();
+    let port = addresses.first().and_then(|address| address.rsplit_once(':'));
+    if let (Some(name), Some((_, port))) = (&view.roster.public_name, port) {
+        let public = format!("{name}:{port}");
+        addresses.retain(|address| *address != public);
+        addresses.insert(0, public);
+    }
     format!("chatty://{}/#{authority}", addresses.join(","))
 }
 

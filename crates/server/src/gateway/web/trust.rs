@@ -19,6 +19,9 @@ pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     if web.listen.is_empty() {
         return Some("disabled: set listen in [web]".to_owned());
     }
+    if web.https.is_some() {
+        return None;
+    }
     let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
         let why = "browsers on other machines cannot open it: set certificate and key in [web]";
