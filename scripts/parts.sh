@@ -82,6 +82,22 @@ need_browser() {
   left_out+=(browser)
 }
 
+# Provides prometheus and promtool. Debian's packages are only unpacked, because installing them starts a service.
+need_prometheus() {
+  local tools=$PWD/target/tools/prometheus
+  PATH=$PATH:$tools/usr/bin
+  command -v prometheus >/dev/null && command -v promtool >/dev/null && return
+  say 'downloading prometheus and promtool (for tests of monitoring)'
+  mkdir -p "$tools"
+  (
+    cd "$tools" || exit
+    apt-get download -q prometheus promtool || { apt-get update -q && apt-get download -q prometheus promtool; } || exit
+    for package in *.deb; do dpkg-deb -x "$package" . && rm "$package" || exit; done
+  ) </dev/null >/dev/null 2>&1 && return
+  say "${0##*/}: 'prometheus' or 'promtool' is missing (tests of monitoring); on Debian: apt-get install prometheus promtool"
+  return 1
+}
+
 # Reports a missing prerequisite. Tests that need it are skipped and count as passed.
 untried() { # NAME WHAT
   say "not tried here: $2"

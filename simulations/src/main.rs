@@ -111,6 +111,8 @@ fn directed(seeds: u64) -> ExitCode {
             ("a holder dies", catch_panic(|| startup::the_only_holder_dies(seed).map(drop))),
             ("old clocks", catch_panic(|| clock_reset::all_boot_with_old_clocks(seed))),
             ("a clock was ahead", catch_panic(|| clock_reset::one_clock_was_ahead(seed))),
+            ("a jump in isolation", catch_panic(|| clock_reset::isolated_server_jumps_ahead(seed))),
+            ("a sole server jumps", catch_panic(|| clock_reset::sole_server_jumps_ahead(seed))),
             ("a ring of feeds", catch_panic(|| ring::ring_opens(seed).map(drop))),
             ("scenes in peace", catch_panic(|| scenarios::run_all_fault_free(seed))),
         ];

@@ -5,7 +5,9 @@
 use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
+use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_core::chat::features::admin::health::{GetHealth, HealthReport};
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::id::RequestId;
 use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
@@ -37,6 +39,22 @@ pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<St
             return None;
         }
         Some(part)
+    })
+    .await
+}
+
+/// Returns the problems of the server at host:port and of the servers that it is linked to.
+///
+/// # Errors
+/// A description of why there is no answer. Servers before version 0.2.0 refuse the query.
+pub async fn health(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+) -> Result<HealthReport, String> {
+    ask(cluster, addr, limit, &[GetHealth {}.before_attach(RequestId(1))], |item| {
+        let Item::Fact(fact) = item else { return None };
+        HealthReport::read(&fact)
     })
     .await
 }

@@ -79,6 +79,10 @@ mod chosen {
         AccusedForGood = "accused-for-good",
         /// The clock is not checked against the certificate's validity period.
         CertificateIgnored = "certificate-ignored",
+        /// An isolated server accepts writes after its date has jumped far ahead.
+        DateJumpWrites = "date-jump-writes",
+        /// A sole server applies retention after its date has jumped far ahead.
+        DateJumpErases = "date-jump-erases",
         /// A scrub compares neither chains nor sums.
         BlindScrub = "blind-scrub",
         /// The first link that pushes a log stays its feed, even if a later one is much better.

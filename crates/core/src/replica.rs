@@ -9,11 +9,13 @@
 
 #[cfg(any(test, feature = "models"))]
 mod inspect;
+mod monitoring;
 
 use std::sync::Arc;
 
 use crate::chat::features::SINCE;
 use crate::chat::features::account::reset::ResetLink;
+use crate::chat::features::admin::health;
 use crate::chat::features::invite::LinkPreview;
 use crate::chat::sessions::auth::reset::operator_link;
 use crate::chat::{Chat, handover};
@@ -157,6 +159,7 @@ impl Replica {
         chat.check_acks(node, now);
         handover::advance(chat, node, now.time);
         chat.shed_slow_clients(node);
+        health::notify_owner(chat);
         chat.collect_presence_changes(now);
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for update in chat.presence.changes() {
@@ -252,6 +255,7 @@ impl Replica {
 
     fn forget_link(&mut self, now: Now, link: LinkId, peer: &Peer) {
         self.chat.balance.link_down(link);
+        self.chat.problems.forget(&peer.slot);
         self.chat.presence.link_down(now, &peer.slot);
         self.chat.servers_changed();
     }

@@ -75,6 +75,7 @@ const REQUESTS: Numbers = &[
     ("account::reset::ResetPassword", 41),
     ("account::check_name::CheckName", 42),
     ("moderation::quiet::GetReadOnly", 43),
+    ("admin::health::GetHealth", 44),
 ];
 
 /// The updates.
@@ -97,6 +98,7 @@ const UPDATES: Numbers = &[
     ("account::reset::PasswordResets", 21),
     ("moderation::removed::Removed", 27),
     ("moderation::quiet::ReadOnlyStatus", 28),
+    ("admin::health::HealthReport", 29),
 ];
 
 /// The values stored on disk.
@@ -144,6 +146,7 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("login_cache.rs LOGIN_EVENT", 3),
     ("address_bans.rs ADDRESS_EVENT", 4),
     ("listeners.rs LISTENERS_EVENT", 5),
+    ("problems.rs PROBLEMS_EVENT", 6),
 ];
 
 /// The advice for a new entry in a list.

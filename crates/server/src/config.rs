@@ -7,6 +7,7 @@ mod duplicate;
 mod reader;
 mod log_level;
 mod lookalikes;
+mod monitoring;
 mod proxies;
 mod template;
 mod web;
@@ -28,6 +29,7 @@ use toml::de::DeValue;
 use crate::store::roster_file;
 use crate::system::files::{self, FileError};
 
+pub use monitoring::Monitoring;
 pub use proxies::Proxies;
 use reader::{Section, Source, describe_value};
 pub(crate) use template::template;
@@ -55,7 +57,7 @@ const WATCHDOG: Duration = Duration::from_secs(30);
 const QUEUE_KIB_MIN: u64 = 64;
 
 /// The top-level keys and sections.
-const KEYS: [&str; 14] = [
+const KEYS: [&str; 15] = [
     "name",
     "listen",
     "data",
@@ -69,6 +71,7 @@ const KEYS: [&str; 14] = [
     "limits",
     "retention",
     "log",
+    "monitoring",
     "servers",
 ];
 const LIMITS: [&str; 19] = [
@@ -138,6 +141,8 @@ pub struct Config {
     pub watchdog: Duration,
     /// The log settings.
     pub log: LogConfig,
+    /// The listener for health checks and metrics.
+    pub monitoring: Monitoring,
 }
 
 impl Config {
@@ -343,6 +348,7 @@ fn parse_with(
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
         watchdog,
         log,
+        monitoring: monitoring::monitoring(&mut top)?,
     })
 }
 

@@ -17,6 +17,7 @@ pub mod run;
 mod driver;
 mod links;
 mod gateway;
+mod monitoring;
 pub mod control;
 mod operator;
 pub mod identity;

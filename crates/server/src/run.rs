@@ -29,6 +29,7 @@ use crate::identity::credentials;
 use crate::identity::owner_link::OwnerLinks;
 use crate::links::{Gates, GreetError, Greeter, Links, dial_all};
 use crate::logging;
+use crate::monitoring::{Monitor, WebCertificate};
 use crate::operator::{self, OperatorContext};
 use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
@@ -228,7 +229,9 @@ impl RunningServer {
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
         let ownership = OwnerLinks::of(&config, &proof);
         doors.send(InboxEvent::Input(Input::ClusterUrls(ownership.url.iter().cloned().collect())));
-        let page = web::WebGateway::new(&config, &proof, sessions.clone(), doors.clone());
+        let monitor = Monitor::new(&config, doors.clone());
+        let page =
+            web::WebGateway::new(&config, &proof, sessions.clone(), doors.clone(), monitor.clone());
         let reader = store.reader();
         let pulse = Heartbeat::default();
         let watchdog = Watchdog::start(pulse.clone(), config.watchdog, watchdog::end_process)?;
@@ -240,8 +243,19 @@ impl RunningServer {
         ));
         let links = (links, state);
         let store = data.with_rosters(disk(store));
-        let driver = Driver::start(replica, clock, store, links, (doors.clone(), inbox), pulse)?;
+        let driver = Driver::start(
+            replica,
+            clock,
+            store,
+            links,
+            (doors.clone(), inbox),
+            pulse,
+            monitor.probe(),
+        )?;
         let driver = tokio::spawn(driver.run());
+        sources.spawn(web::serve_monitoring(config.monitoring.clone(), monitor.clone()));
+        let certificates = page.certificates();
+        sources.spawn(monitor.run(move || web_certificate(&certificates)));
         let (name, listen) = (config.name.clone(), config.listen);
         let shown = (endpoint.clone(), page.certificates());
         let renewer = CertificateReloader::new(config, shown, doors.clone(), &proof, bells);
@@ -331,6 +345,14 @@ fn core_config(
         },
         limits: config.limits.clone(),
         retention: config.retention,
+    }
+}
+
+/// The state of the web app's certificate, for the monitor.
+fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
+    WebCertificate {
+        validity: certificates.validity().map(|it| (it.not_before(), it.not_after())),
+        has_order_failed: false,
     }
 }
 

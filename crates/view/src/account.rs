@@ -14,6 +14,7 @@ use chatty_core::chat::features::admin::appoint::Appoint;
 use chatty_core::chat::features::admin::census::{CensusPage, GetCensus};
 use chatty_core::chat::features::admin::chat_name::SetChatName;
 use chatty_core::chat::features::admin::free_name::FreeName;
+use chatty_core::chat::features::admin::health::HealthReport;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
@@ -182,6 +183,8 @@ impl View {
         }
         if let Some(DeviceList { devices }) = DeviceList::read(fact) {
             affairs.devices = devices.into_iter().map(Into::into).collect();
+        } else if let Some(report) = HealthReport::read(fact) {
+            affairs.problems = report.problems.into_iter().map(Into::into).collect();
         } else if let Some(status) = quiet::ReadOnlyStatus::read(fact) {
             let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
             affairs.read_only = Some(ReadOnlyStatus { room, account, is_read_only });

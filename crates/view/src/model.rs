@@ -27,4 +27,4 @@ pub use conversation::{
 pub use directory::{Directory, DirectoryRoom};
 pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
 pub use invitation::{ChatSummary, InvitationSummary};
-pub use snapshot::{ConnectionState, Notification, ServerStatus, Snapshot};
+pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};

@@ -29,6 +29,7 @@ impl View {
             offers_password: self.should_offer_password(),
             connection: self.connection.state(self.now),
             servers: self.server_statuses(),
+            problems: self.account_state.problems.clone(),
             conversations: self.conversation_list(),
             active: self.active.and_then(|conv| self.active_conversation(conv, look)),
             clock_ms: self.clock_ms(),

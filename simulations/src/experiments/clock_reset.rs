@@ -1,11 +1,12 @@
 //! All servers restart with an old clock, as machines without a battery-backed clock do after a power cut; and all
-//! restart after one of them wrote with a clock that was ahead.
+//! restart after one of them wrote with a clock that was ahead; and a server starts alone with a date far ahead.
 
 use std::time::Duration;
 
 use chatty_core::event::Retention;
 use chatty_core::id::{Mid, RoomId};
 use chatty_core::kit::WALL_MS;
+use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerState;
 
@@ -26,7 +27,7 @@ const MESSAGES: usize = 6;
 /// violated.
 pub fn all_boot_with_old_clocks(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
-    let mut world = world_with_retention(&mut rng)?;
+    let mut world = world_with_retention(&mut rng, SERVERS)?;
     let first = rng.below(SERVERS as u64) as usize;
     world.kill(first);
     world.run_to(world.time + Duration::from_secs(10))?;
@@ -60,7 +61,7 @@ pub fn all_boot_with_old_clocks(seed: u64) -> Result<(), Failure> {
 /// The cluster followed that clock, a message was erased, or another invariant was violated.
 pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
-    let mut world = world_with_retention(&mut rng)?;
+    let mut world = world_with_retention(&mut rng, SERVERS)?;
     let before = send(&mut world, 0)?;
     (0..SERVERS).for_each(|n| world.kill(n));
     world.servers[0].drift_ms = (24 * HOUR_MS).cast_signed();
@@ -98,10 +99,53 @@ pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     world.settle().map(drop)
 }
 
+/// One of three servers starts alone with a date far ahead, and is corrected later.
+///
+/// # Errors
+/// It accepted messages meanwhile or none afterwards, or another invariant was violated.
+pub fn isolated_server_jumps_ahead(seed: u64) -> Result<(), Failure> {
+    let mut world = world_with_retention(&mut Rng::new(seed), SERVERS)?;
+    let before = send(&mut world, 0)?;
+    start_alone_far_ahead(&mut world)?;
+    let state = world.servers[0].replica.as_ref().map(Replica::state);
+    if send(&mut world, 0)? != before || state != Some(ServerState::Fenced) {
+        return Err(world.failure("an isolated server accepts writes after a jump".into()));
+    }
+    world.servers[0].drift_ms = 0;
+    (1..SERVERS).for_each(|server| world.later(0, Action::Start { server }));
+    all_ready(&mut world)?;
+    let after = send(&mut world, 0)?;
+    expect_appended(&world, &before, &after)?;
+    world.settle().map(drop)
+}
+
+/// A cluster of one restarts with a date far ahead, which is corrected later.
+///
+/// # Errors
+/// It erased messages or stopped serving, or another invariant was violated.
+pub fn sole_server_jumps_ahead(seed: u64) -> Result<(), Failure> {
+    let mut world = world_with_retention(&mut Rng::new(seed), 1)?;
+    let before = send(&mut world, 0)?;
+    start_alone_far_ahead(&mut world)?;
+    all_ready(&mut world)?;
+    if before.is_empty() || timeline(&world, 0) != before {
+        return Err(world.failure("retention ran on an unconfirmed date".into()));
+    }
+    Ok(())
+}
+
+/// Kills all servers, and starts the first with a clock that is a year ahead.
+fn start_alone_far_ahead(world: &mut World) -> Result<(), Failure> {
+    (0..world.swarm.servers).for_each(|n| world.kill(n));
+    world.servers[0].drift_ms = (365 * 24 * HOUR_MS).cast_signed();
+    world.later(0, Action::Start { server: 0 });
+    world.run_to(world.time + Duration::from_secs(5))
+}
+
 /// A healthy cluster that retains messages for an hour.
-fn world_with_retention(rng: &mut Rng) -> Result<World, Failure> {
+fn world_with_retention(rng: &mut Rng, servers: usize) -> Result<World, Failure> {
     let retention = Retention { age_ms: HOUR_MS, messages: 0 };
-    let swarm = Swarm { retention, ..Swarm::calm(SERVERS, MESSAGES) };
+    let swarm = Swarm { retention, ..Swarm::calm(servers, MESSAGES) };
     let mut world = World::with(swarm, Rng::new(rng.bits()));
     world.wait_for_clients()?;
     world.run_to(world.time + Duration::from_secs(1))?;
@@ -127,8 +171,12 @@ fn all_ready(world: &mut World) -> Result<(), Failure> {
 fn send(world: &mut World, n: usize) -> Result<Vec<Mid>, Failure> {
     world.send_messages(MESSAGES, Duration::from_secs(1))?;
     world.run_to(world.time + Duration::from_secs(5))?;
+    Ok(timeline(world, n))
+}
+
+fn timeline(world: &World, n: usize) -> Vec<Mid> {
     let timeline = world.servers[n].disk.timeline(RoomId::public(&room_name(0)));
-    Ok(timeline.iter().filter_map(|entry| Some(entry.event.identity()?.mid)).collect())
+    timeline.iter().filter_map(|entry| Some(entry.event.identity()?.mid)).collect()
 }
 
 fn expect_appended(world: &World, old: &[Mid], new: &[Mid]) -> Result<(), Failure> {

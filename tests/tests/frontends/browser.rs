@@ -14,6 +14,7 @@ use serde_json::Value;
 mod invitations;
 mod rooms;
 mod composer;
+mod health;
 mod passwords;
 mod slow_link;
 

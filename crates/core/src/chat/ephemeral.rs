@@ -2,7 +2,9 @@
 //!
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
-use crate::chat::{Chat, address_bans, away_status, listeners, login_cache, read_markers};
+use crate::chat::{
+    Chat, address_bans, away_status, listeners, login_cache, problems, read_markers,
+};
 use crate::node::Node;
 use crate::types::id::{LinkId, Slot};
 use crate::types::time::Now;
@@ -36,6 +38,7 @@ impl Chat {
                 }
             }
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
+            problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
             _ => {
                 // A kind from a newer server.
             }
@@ -58,6 +61,7 @@ impl Chat {
             .chain(self.away_statuses.events_for_new_link())
             .chain(self.login_cache.events_for_new_link());
         let own = self.listeners.event_for_new_link(&node.config.me.slot);
+        let own = own.into_iter().chain(self.problems.event_for_new_link());
         send(
             node,
             &[link],

@@ -15,6 +15,7 @@ mod listeners;
 pub(crate) mod read_markers;
 mod nicknames;
 pub mod presence;
+mod problems;
 mod register_kinds;
 pub(crate) mod retention;
 pub mod rooms;
@@ -42,6 +43,7 @@ use invitation_uses::InvitationUses;
 use listeners::Listeners;
 use login_cache::LoginCache;
 use presence::Presence;
+use problems::Problems;
 use read_markers::ReadMarkers;
 use retention::RetentionState;
 use rooms::Rooms;
@@ -65,6 +67,7 @@ pub(crate) struct Chat {
     pub(crate) addresses: Addresses,
     pub(crate) invitations: InvitationUses,
     pub(crate) listeners: Listeners,
+    pub(crate) problems: Problems,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     /// Ephemeral events to broadcast at the end of the tick.
@@ -91,6 +94,7 @@ impl Chat {
             withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
             listeners: Listeners::default(),
+            problems: Problems::default(),
             public_urls: Vec::new(),
             ephemeral_outbox: Vec::new(),
         }

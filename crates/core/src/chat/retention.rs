@@ -138,7 +138,7 @@ impl Chat {
         }
         while let Some(room) = self.retention.rooms.pop_front() {
             let keep = self.retention_of(node, room);
-            if keep.is_for_ever() || !self.is_cutoff_setter(node, room) {
+            if keep.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
                 continue;
             }
             let Retention { age_ms, messages } = keep;
@@ -188,7 +188,7 @@ impl Chat {
             // hour.
             Rows::Counted(count)
                 if self.retention.moved
-                    || !self.is_cutoff_setter(node, room)
+                    || !self.is_cutoff_setter(node, now, room)
                     || self.retention_of(node, room).messages != count.keep => {}
             Rows::Counted(count) if !count.is_finished => return self.count(node, room, count),
             Rows::Counted(count) => {
@@ -205,7 +205,7 @@ impl Chat {
     }
 
     /// Whether this server is currently responsible for a room's cutoff.
-    pub(super) fn is_cutoff_setter(&self, node: &Node, room: RoomId) -> bool {
+    pub(super) fn is_cutoff_setter(&self, node: &Node, now: Now, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
         let here = members.voters().filter(|slot| node.is_reachable(slot));
@@ -218,6 +218,7 @@ impl Chat {
         node.has_quorum()
             && !node.is_departing()
             && !node.clock.is_fenced()
+            && !node.is_expiry_suspended(now.time)
             && node.refuses_writes().is_none()
             && !node.broadcast.is_own_log_forked()
             && here.max_by_key(|slot| score(slot)) == Some(me)

@@ -6,9 +6,9 @@
 //! allowed skew from the lower median of itself and its linked voters, it rejects client writes but
 //! keeps replicating and serving reads.
 //!
-//! A server that cannot reach a majority can compare its clock only with its certificate. If the
-//! clock is outside the validity period, no other server could legitimately link with it. It then
-//! rejects writes until a majority confirms the clock.
+//! A server that cannot reach a majority can compare its clock only with its certificate's validity
+//! period, and with the last date that a majority agreed on. If the clock is outside the one or far
+//! beyond the other, it rejects writes until a majority confirms the clock.
 //!
 //! While the wall clock is behind a time that is known to have passed, `cluster_time.rs` replaces
 //! it.
@@ -26,6 +26,9 @@ pub enum Fence {
     /// Writes are rejected because the clock is outside the certificate's validity period and no
     /// majority confirms it.
     Unverified,
+    /// Writes are rejected because the date is far beyond the last one that a majority agreed on,
+    /// and no majority confirms it.
+    Jumped,
 }
 
 /// A wall clock that moves by more than this relative to the monotonic clock was stepped. A slewed
@@ -46,6 +49,8 @@ pub struct Clock {
     certified_ms: Option<(u64, u64)>,
     /// Whether this clock is outside that period.
     outside: bool,
+    /// Whether the date has jumped far ahead, and needs a majority to confirm it.
+    jumped: bool,
     /// The last wall-clock reading, and when it was taken.
     last_reading: Option<(u64, Time)>,
 }
@@ -62,6 +67,7 @@ impl Clock {
             judged: false,
             certified_ms: None,
             outside: false,
+            jumped: false,
             last_reading: None,
         }
     }
@@ -161,6 +167,11 @@ impl Clock {
         self.certified_ms = Some((begins_ms, ends_ms));
     }
 
+    /// Sets whether the date has jumped far ahead, and needs a majority to confirm it.
+    pub const fn set_jumped(&mut self, jumped: bool) {
+        self.jumped = jumped;
+    }
+
     /// Compares the clock with the certificate, and returns whether it was stepped since the last
     /// check. If so, it must be compared with the other clocks again before it issues a timestamp.
     pub fn check(&mut self, now: Now) -> bool {
@@ -179,6 +190,8 @@ impl Clock {
             Fence::Skewed
         } else if self.outside && !self.judged {
             Fence::Unverified
+        } else if self.jumped && !self.judged {
+            Fence::Jumped
         } else {
             Fence::Open
         }

@@ -13,6 +13,10 @@
 //! bounds. That is safe: every majority includes a server that stored the newest replicated
 //! message, and saved its time with it.
 //!
+//! In the other direction, a date far beyond the last one that a majority or the operator vouched for
+//! is *unconfirmed*. A sole voter has no majority to ask, so it vouches for its own clock for as long
+//! as that does not jump.
+//!
 //! The rest of the core sees cluster time as [`Now::wall_ms`]. See
 //! `docs/decisions/0021-cluster-time.md`.
 
@@ -23,6 +27,9 @@ use crate::store::{LoadedState, SavedTime};
 use crate::types::id::LinkId;
 use crate::types::time::{Hlc, Now, Time};
 use crate::wire::frame::{Ping, TimePong};
+
+/// A date that is further than this beyond the last one that was vouched for is unconfirmed.
+const DATE_JUMP_MAX_MS: u64 = 30 * 86_400_000;
 
 /// A clock reading in Unix milliseconds, and the monotonic time at which it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -90,6 +97,8 @@ pub(crate) struct ClusterTime {
     wall: Reading,
     agreed: Option<Reading>,
     stamped: Option<Reading>,
+    /// See [`SavedTime::confirmed_ms`].
+    confirmed: Option<Reading>,
     /// One for each link.
     reports: BTreeMap<LinkId, Report>,
     basis: Basis,
@@ -110,7 +119,7 @@ impl ClusterTime {
             let ends = || loaded.logs.iter().map(|log| log.hlc.ms());
             let is_behind = ends().all(|ms| ms > now.wall_ms.saturating_add(max_skew_ms));
             let ms = ends().max().filter(|_| is_behind).unwrap_or(0);
-            SavedTime { agreed_ms: ms, stamped_ms: ms }
+            SavedTime { agreed_ms: ms, stamped_ms: ms, confirmed_ms: 0 }
         });
         let resume = |ms| (ms > 0 && !bug!(TimeForgotten)).then_some(Reading(ms, now.time));
         Self {
@@ -118,6 +127,7 @@ impl ClusterTime {
             wall: Reading(now.wall_ms, now.time),
             agreed: resume(saved.agreed_ms),
             stamped: resume(saved.stamped_ms),
+            confirmed: resume(saved.confirmed_ms),
             reports: BTreeMap::new(),
             basis: if voters > 1 { Basis::Unconfirmed } else { Basis::Estimate },
             wall_confirmed: false,
@@ -197,7 +207,29 @@ impl ClusterTime {
     pub(super) fn to_save(&self, time: Time, last: Hlc) -> SavedTime {
         // Timestamps that a majority has overruled are not carried into the next run.
         let limit = self.now(time).wall_ms.saturating_add(self.max_skew_ms);
-        SavedTime { agreed_ms: self.agreed_ms(time), stamped_ms: last.ms().min(limit) }
+        SavedTime {
+            agreed_ms: self.agreed_ms(time),
+            stamped_ms: last.ms().min(limit),
+            confirmed_ms: self.confirmed_ms(time),
+        }
+    }
+
+    fn confirmed_ms(&self, time: Time) -> u64 {
+        self.confirmed.map_or(0, |confirmed| confirmed.at(time))
+    }
+
+    /// Whether the date is far beyond the last one that was vouched for. Issuing a certificate
+    /// vouches for its start. A disk that has no such date accepts any.
+    pub(crate) fn is_date_unconfirmed(&self, time: Time) -> bool {
+        let vouched_ms = self.agreed_ms(time).max(self.confirmed_ms(time));
+        let limit_ms = vouched_ms.max(self.earliest_ms).saturating_add(DATE_JUMP_MAX_MS);
+        vouched_ms > 0 && self.now(time).wall_ms > limit_ms
+    }
+
+    /// Vouches for the current date.
+    pub(super) fn confirm(&mut self, time: Time) {
+        let ms = self.now(time).wall_ms.max(self.confirmed_ms(time));
+        self.confirmed = Some(Reading(ms, time));
     }
 
     /// The longer answer to `ping`, if `pong` alone would mislead the peer or leave it behind.

@@ -12,6 +12,8 @@ mod recovery;
 mod roster;
 mod catch_up;
 mod cluster_time;
+mod date;
+pub mod observation;
 mod settle;
 mod startup;
 mod version;
@@ -35,6 +37,8 @@ use broadcast::Broadcast;
 use catch_up::CatchUp;
 use clock::{Clock, Fence};
 use cluster_time::{Basis, ClusterTime};
+pub use date::DateConfirmation;
+use date::DateGuard;
 use health::Health;
 use membership::Membership;
 pub(crate) use roster::Departure;
@@ -51,6 +55,7 @@ pub(crate) struct Node {
     pub(crate) rng: Rng,
     pub(crate) clock: Clock,
     pub(crate) time: ClusterTime,
+    date: DateGuard,
     /// Whether the log last said that the wall clock is behind the cluster time.
     logged_behind: bool,
     pub(crate) broadcast: Broadcast,
@@ -107,6 +112,7 @@ impl Node {
             started: now.time,
             clock,
             time,
+            date: DateGuard::new(loaded),
             logged_behind: false,
             broadcast,
             membership,
@@ -139,7 +145,11 @@ impl Node {
 
     /// Ends a tick by sending and writing what has accumulated.
     pub(crate) fn flush(&mut self, now: Now) {
-        self.broadcast.save_time(self.time.to_save(now.time, self.clock.last()));
+        let time = self.time.to_save(now.time, self.clock.last());
+        self.broadcast.save_time(time);
+        if self.date.needs_write(time) {
+            self.broadcast.write_time();
+        }
         self.membership.flush(&mut self.broadcast, now.time);
         self.broadcast.flush(now);
     }
@@ -289,6 +299,7 @@ impl Node {
     pub(crate) fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
         self.roster_persisted(now, &batch);
+        self.date.persisted(&batch);
         if std::mem::take(&mut self.disk_failing) {
             self.log(Severity::Info, "the disk accepts writes again".into());
         }
@@ -491,6 +502,7 @@ impl Node {
             Basis::Estimate => self.time.now(now.time),
         };
         let was_set = self.clock.check(own);
+        self.check_date(now.time);
         self.log_fence_change(before);
         if was_set {
             self.judge_clock(now);
@@ -535,6 +547,12 @@ impl Node {
                             too few servers to check the clock: it rejects writes. Fix the clock \
                             if it is wrong; otherwise renew the certificate.";
                 self.log(Severity::Error, what.into());
+            }
+            Fence::Jumped => {
+                let what = "the date is far beyond the last one that the servers agreed on: this \
+                            server rejects writes until it reaches a majority. If the date is \
+                            right and the others stay off, run `chatty-server confirm-date`.";
+                self.log(Severity::Warn, what.into());
             }
             Fence::Open if self.logged_behind => {
                 let what = "the servers agree on the cluster time: accepting writes";

@@ -22,7 +22,7 @@ pub(super) struct ClusterVersion {
     /// nothing. It never decreases.
     needed: u16,
     /// Whether this server stores data that it does not enforce.
-    is_behind: bool,
+    pub(super) is_behind: bool,
 }
 
 impl ClusterVersion {

@@ -5,6 +5,10 @@ use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, Event};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
+/// How far a message's id may be ahead of an estimated cluster time. Retention goes by ids, so this
+/// is also how much longer a client can make its message last.
+const OUTAGE_MAX_MS: u64 = 90 * 86_400_000;
+
 /// Why client writes are rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unwritable {
@@ -56,11 +60,13 @@ impl Node {
     /// The latest time that a new message's id may carry.
     ///
     /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
-    /// right clock, may be far ahead of it. Then only the end of the certificate is a limit.
+    /// right clock, may be far ahead of it. It may then be up to [`OUTAGE_MAX_MS`] ahead, but not beyond
+    /// the end of the certificate.
     pub(crate) fn latest_id_ms(&self, now: Now) -> u64 {
         let latest = self.clock.client_time_ms(now).saturating_add(self.config.timing.max_skew_ms);
         let is_estimate = self.time.lead_ms(now.time) > 0;
-        self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, |ends| ends.max(latest))
+        let limit = |ends: u64| ends.clamp(latest, latest.saturating_add(OUTAGE_MAX_MS));
+        self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, limit)
     }
 
     /// Appends an event with a timestamp later than what its writer has seen. It is pushed and

@@ -71,13 +71,23 @@ pub struct Batch {
     pub compact: Option<Compaction>,
 }
 
-/// Lower bounds of the cluster time for the next run, in Unix milliseconds, or 0 if unknown.
+/// What the next run needs to know of the time, in Unix milliseconds, or 0 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct SavedTime {
     /// The time that a majority of the voters agreed on, advanced by the monotonic clock.
     pub agreed_ms: u64,
     /// The newest timestamp that this server issued or followed.
     pub stamped_ms: u64,
+    /// The date that the operator confirmed or a sole voter reached without a jump, advanced by the
+    /// monotonic clock.
+    pub confirmed_ms: u64,
+}
+
+impl SavedTime {
+    /// The last date that a majority or the operator vouched for.
+    pub fn vouched_ms(self) -> u64 {
+        self.agreed_ms.max(self.confirmed_ms)
+    }
 }
 
 /// One step of erasing superseded register writes.

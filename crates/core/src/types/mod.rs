@@ -6,6 +6,7 @@ pub mod id;
 pub mod secret_link;
 pub mod message_style;
 pub mod password;
+pub mod problem;
 pub mod rng;
 pub mod roster;
 pub mod secret;

@@ -283,6 +283,13 @@ members: number,
 moderators: number,
 };
 
+export type ServerProblem = {
+/** What is wrong. */
+summary: string,
+/** What to do. Commands are in backticks. */
+action: string,
+};
+
 export type ServerStatus = {
 /** The server's name. */
 name: string,
@@ -303,6 +310,8 @@ offers_password: boolean,
 connection: ConnectionState,
 /** The cluster's servers, sorted by name. */
 servers: Array<ServerStatus>,
+/** What is wrong with the servers. Empty unless the user is the owner. */
+problems: Array<ServerProblem>,
 /** Rooms by name, then direct messages, most recent first. */
 conversations: Array<ConversationSummary>,
 /** The active conversation. Absent only until the first one opens. */

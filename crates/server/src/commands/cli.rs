@@ -11,6 +11,7 @@ use clap::{Args, Parser, Subcommand};
 
 use crate::backup::{Destination, Summary};
 use crate::control::{ControlError, OnTimeout};
+use crate::identity::certificate::NEVER_EXPIRES_DAYS;
 use crate::init::{self, Cluster, ClusterSpec, InitError};
 use crate::run::{self, RunError};
 use crate::system::console::{print_err, print_out};
@@ -145,6 +146,18 @@ enum Command {
         #[arg(long)]
         config: PathBuf,
     },
+    /// Confirm that this machine's date is right, after it has jumped ahead by more than 30 days.
+    ///
+    /// Until then, a cluster of one server deletes no expired messages, and a server that reaches no majority rejects
+    /// messages. Check the output of `date` first: messages that have expired by that date are deleted for good.
+    ConfirmDate {
+        /// The cluster's folder [default: as for `up`].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+        /// The configuration file of a running server, if the cluster's folder is on another machine.
+        #[arg(long, conflicts_with = "dir")]
+        config: Option<PathBuf>,
+    },
     /// Check that a server would start with this configuration, and that browsers would trust its web app.
     ///
     /// This changes nothing, and works while the server is running.
@@ -264,6 +277,7 @@ pub fn main() -> ExitCode {
         Command::Backup { config, out } => backup(&config, &out),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
         Command::ResetClock { config } => reset_clock(&config),
+        Command::ConfirmDate { dir, config } => confirm_date(dir.as_deref(), config),
         Command::Check { config } => check(&config),
         Command::Run { config } => run(&config),
         Command::Live { config } => live(&config),
@@ -325,8 +339,11 @@ fn reissue(dir: &Path, name: &str) -> CommandResult {
 
 fn check(config: &Path) -> CommandResult {
     let (config, proof) = check::check(config)?;
-    let left = proof.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400;
-    print_out(format!("{}: good; its certificate is valid for {left} more days", config.name))?;
+    let validity = match proof.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400 {
+        NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
+        days => format!("is valid for {days} more days"),
+    };
+    print_out(format!("{}: good; its certificate {validity}", config.name))?;
     for trouble in check::web_problems(&config) {
         print_out(format!("{}: web app: {trouble}", config.name))?;
     }
@@ -344,6 +361,10 @@ fn reset_clock(config: &Path) -> CommandResult {
         "{}: reset; its cluster time {was} this machine's clock. Reset all servers before you start any.",
         config.name
     ))?)
+}
+
+fn confirm_date(dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
+    Ok(print_out(query_any_server(dir, config, control::confirm_date)?)?)
 }
 
 fn live(config: &Path) -> CommandResult {

@@ -143,6 +143,12 @@ token_key = "token.key"
 # Seconds between checks for expired messages.
 # check_seconds = {CHECK_SECONDS}
 
+[monitoring]
+# A separate TCP address for /health and /metrics over plain HTTP (docs/monitoring.md), and the
+# addresses or networks that it answers. By default there is none, and it answers private networks.
+#   listen = "0.0.0.0:9740"
+#   allow = ["10.0.0.9"]
+
 [log]
 # "error", "warn", "info", "debug", "trace" or "off", optionally with levels for modules, as in
 # "info,chatty_server=debug". Apply a change to a running server with: chatty-server reload

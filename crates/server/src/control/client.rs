@@ -120,6 +120,14 @@ pub fn reload(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Reload)?.finish(|_| {})
 }
 
+/// Confirms the date of a running server, and returns the outcome.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn confirm_date(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::ConfirmDate)?.finish(|_| {})
+}
+
 /// Asks a running server for a link to the `/live` dashboard, valid for an hour.
 ///
 /// # Errors

@@ -12,7 +12,9 @@ mod socket;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use client::listen_address;
-pub use client::{ControlError, backup, drain, live_link, owner_link, reload, reset_link};
+pub use client::{
+    ControlError, backup, confirm_date, drain, live_link, owner_link, reload, reset_link,
+};
 pub(crate) use socket::Socket;
 
 /// An operator's command.
@@ -31,6 +33,8 @@ pub(crate) enum Command {
     Reload,
     /// Report the UDP listening address.
     Where,
+    /// Confirm a date that has jumped far ahead.
+    ConfirmDate,
     /// Send a backup of everything on disk.
     Backup,
     /// Create a link to the `/live` dashboard.

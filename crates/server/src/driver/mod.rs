@@ -26,6 +26,7 @@ use chatty_core::wire::frame::Frame as CoreFrame;
 use tokio::sync::watch;
 
 use crate::links::{DuplicateChecks, Links};
+use crate::monitoring::Probe;
 use crate::runtime::cluster_state::ClusterState;
 use crate::runtime::inbox::{Inbox, InboxEvent, InboxSender, ReplicaRequest};
 use crate::runtime::passwords::PasswordWorker;
@@ -100,6 +101,7 @@ pub(crate) struct Driver {
     /// When to close the sessions that have not left after a drain redirected them.
     hand_over_at: Option<Instant>,
     heartbeat: Heartbeat,
+    probe: Probe,
     recent_logs: BTreeMap<String, Instant>,
     /// Runs whose last link was short-lived.
     short_lived: BTreeMap<Slot, Origin>,
@@ -150,6 +152,7 @@ impl Driver {
         (links, cluster): (Links, watch::Sender<ClusterState>),
         (doors, inbox): (InboxSender, Inbox),
         pulse: Heartbeat,
+        probe: Probe,
     ) -> std::io::Result<Self> {
         let disk = Disk::start(store, &doors)?;
         let passwords = PasswordWorker::start(&doors)?;
@@ -171,6 +174,7 @@ impl Driver {
             stage: Stage::Running,
             hand_over_at: None,
             heartbeat: pulse,
+            probe,
             recent_logs: BTreeMap::new(),
             short_lived: BTreeMap::new(),
             damage: None,
@@ -272,6 +276,7 @@ impl Driver {
         self.deliver();
         let now = Instant::now();
         self.pace.end_tick(now);
+        self.probe.tick_ended(&self.replica, now);
         self.release_held(now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(|queue| queue.finish());
@@ -353,7 +358,10 @@ impl Driver {
                     self.pace.add(1);
                 }
                 match &input {
-                    Input::Persisted(..) => self.writing = Writing::No,
+                    Input::Persisted(..) => {
+                        self.writing = Writing::No;
+                        self.probe.write_ended();
+                    }
                     Input::SessionDown(id) => drop(self.sessions.remove(id)),
                     Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
                     _ => {}
@@ -450,6 +458,7 @@ impl Driver {
                     return; // this run acknowledges no more writes
                 }
                 self.writing = Writing::Yes;
+                self.probe.write_began(&batch, self.replica.own_log());
                 if self.disk.write(token, batch).is_err() {
                     self.fail("the disk writer thread exited");
                 }

@@ -26,6 +26,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const WARN_BELOW: Duration = Duration::from_hours(30 * 24);
 /// With less validity left than this, an error is logged.
 const ERROR_BELOW: Duration = Duration::from_hours(7 * 24);
+/// A certificate with this many days left ends in the year 9999, which stands for no expiry (RFC
+/// 5280, section 4.1.2.5).
+pub(crate) const NEVER_EXPIRES_DAYS: u64 = 1_000_000;
 /// The same alert is repeated after this.
 const REPEAT_AFTER: Duration = Duration::from_hours(24);
 
@@ -187,6 +190,7 @@ fn describe_validity(validity: Validity) -> String {
     match left {
         0 => "expired".into(),
         1..172_800 => format!("valid for {} more minutes", left / 60),
+        _ if left / 86_400 >= NEVER_EXPIRES_DAYS => "it does not expire".into(),
         _ => format!("valid for {} more days", left / 86_400),
     }
 }

@@ -1,6 +1,7 @@
 //! The server side of [`crate::control`]: accepts the operator's commands and executes them. The
 //! command length, the number of connections and the time to send a command are all bounded.
 
+mod confirm_date;
 mod drain;
 
 use std::sync::Arc;
@@ -105,6 +106,10 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
             link.reply(&reply).await
         }
         Command::Where => link.reply(&Reply::Done(door.reloader.config().listen.to_string())).await,
+        Command::ConfirmDate => {
+            let outcome = confirm_date::confirm_date(&door.inbox).await;
+            link.reply(&outcome.map_or_else(Reply::Error, Reply::Done)).await
+        }
         Command::Backup => send_backup(link, door).await,
         Command::Live => {
             link.reply(&door.web.live_link().map_or_else(Reply::Error, Reply::Done)).await

@@ -108,7 +108,11 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         disk_health: draft
             .slot
             .map(|(slot, _)| [Standing::Lossy, Standing::Sound][usize::from(slot % 2)]),
-        time: draft.slot.map(|(slot, _)| SavedTime { agreed_ms: slot.into(), stamped_ms: 1 << 40 }),
+        time: draft.slot.map(|(slot, _)| SavedTime {
+            agreed_ms: slot.into(),
+            stamped_ms: 1 << 40,
+            confirmed_ms: 7,
+        }),
     };
     drafts.iter().map(batch).collect()
 }

@@ -43,6 +43,9 @@ pub(crate) fn store(state: &mut AccountState, fact: &Fact) -> bool {
         state.invitations = state.listed.iter().map(Into::into).collect();
     } else if let Some(info) = ChatInfo::read(fact) {
         state.is_owner = info.is_owner;
+        if !info.is_owner {
+            state.problems.clear();
+        }
         state.chat = info.into();
     } else {
         return false;

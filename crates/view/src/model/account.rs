@@ -119,6 +119,9 @@ pub struct AccountState {
     /// See [`Snapshot::chat`](super::Snapshot::chat).
     #[serde(skip)]
     pub(crate) chat: ChatSummary,
+    /// See [`Snapshot::problems`](super::Snapshot::problems).
+    #[serde(skip)]
+    pub(crate) problems: Vec<super::ServerProblem>,
     /// The cluster's users, sorted by account.
     pub users: Vec<UserSummary>,
     /// The cluster's rooms, sorted by id.

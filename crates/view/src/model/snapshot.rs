@@ -1,6 +1,7 @@
 //! What the view gives to a front end.
 
 use chatty_core::id::Slot;
+use chatty_core::types::problem::Problem;
 use serde::Serialize;
 
 use super::{ActiveConversation, ChatSummary, ConversationId, ConversationSummary};
@@ -20,6 +21,8 @@ pub struct Snapshot {
     pub connection: ConnectionState,
     /// The cluster's servers, sorted by name.
     pub servers: Vec<ServerStatus>,
+    /// What is wrong with the servers. Empty unless the user is the owner.
+    pub problems: Vec<ServerProblem>,
     /// Rooms by name, then direct messages, most recent first.
     pub conversations: Vec<ConversationSummary>,
     /// The active conversation. Absent only until the first one opens.
@@ -66,6 +69,23 @@ impl ServerStatus {
     /// The status of the server `name`.
     pub const fn new(name: Slot, is_up: bool, is_current: bool) -> Self {
         Self { name, is_up, is_current }
+    }
+}
+
+/// A problem with the servers that a person must act on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ServerProblem {
+    /// What is wrong.
+    pub summary: String,
+    /// What to do. Commands are in backticks.
+    pub action: String,
+}
+
+impl From<Problem> for ServerProblem {
+    fn from(Problem { summary, action, .. }: Problem) -> Self {
+        Self { summary, action }
     }
 }
 

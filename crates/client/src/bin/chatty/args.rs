@@ -340,6 +340,8 @@ pub enum Command {
         #[arg(long)]
         strict: bool,
     },
+    /// List the problems that need attention, and what to do. Fails if there are any, or if no server responds.
+    Health,
     /// Check every server's stored data and compare the servers.
     Verify,
     /// Benchmark the cluster. Fails if a message is lost or duplicated.

@@ -181,6 +181,7 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
             };
             commands::status::run(cluster, out, needed).await
         }
+        Some(Command::Health) => commands::health::run(cluster, out).await,
         Some(Command::Verify) => commands::verify::run(cluster, out).await,
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }

@@ -185,6 +185,7 @@ features! {
     41 => account::reset::ResetPassword,
     42 => account::check_name::CheckName,
     43 => moderation::quiet::GetReadOnly,
+    44 => admin::health::GetHealth,
 }
 
 macro_rules! told {
@@ -216,6 +217,7 @@ told! {
     21 => account::reset::PasswordResets,
     27 => moderation::removed::Removed,
     28 => moderation::quiet::ReadOnlyStatus,
+    29 => admin::health::HealthReport,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -285,6 +287,9 @@ pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     let mut sight = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
     if admin::owner::owner(&chat.rooms).is_some() {
         sight.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
+    }
+    if admin::owner::owner(&chat.rooms) == Some(account) {
+        sight.push(admin::health::HealthReport::of(chat).to_fact());
     }
     sight
 }

@@ -362,6 +362,11 @@ impl Broadcast {
         self.writing.next.time = Some(time);
     }
 
+    /// Writes the time of [`Self::save_time`] even if there is nothing else to write.
+    pub(crate) const fn write_time(&mut self) {
+        self.writing.is_time_due = true;
+    }
+
     /// Ends a tick: pushes applied events, announces durable ones and starts a write.
     pub fn flush(&mut self, now: Now) {
         for pushing in std::mem::take(&mut self.pushing) {

@@ -28,6 +28,8 @@ pub(super) struct WriteQueue {
     pub(super) since: Time,
     /// The number of the newest batch.
     pub(super) last: u64,
+    /// Whether the time in the next batch is reason enough to write it.
+    pub(super) is_time_due: bool,
 }
 
 impl WriteQueue {
@@ -53,9 +55,10 @@ impl WriteQueue {
         now: Time,
         floors: &RetentionCutoffs,
     ) -> Option<(PersistToken, Arc<Batch>)> {
-        if self.in_flight.is_some() || self.next.can_wait() {
+        if self.in_flight.is_some() || (self.next.can_wait() && !self.is_time_due) {
             return None;
         }
+        self.is_time_due = false;
         self.next.floors = floors.clone();
         let mut batch = std::mem::take(&mut self.next);
         let fits = chunks(&batch.entries, BATCH_BYTES_MAX).next().map_or(0, <[Entry]>::len);

@@ -23,7 +23,7 @@ fn boot_with(loaded: &LoadedState, wall_ms: u64) -> ClusterTime {
 }
 
 fn boot(wall_ms: u64, agreed_ms: u64, stamped_ms: u64) -> ClusterTime {
-    let time = Some(SavedTime { agreed_ms, stamped_ms });
+    let time = Some(SavedTime { agreed_ms, stamped_ms, confirmed_ms: 0 });
     boot_with(&LoadedState { time, ..LoadedState::default() }, wall_ms)
 }
 
@@ -94,7 +94,7 @@ fn timestamps_of_an_isolated_clock_that_was_ahead_are_not_adopted() {
     assert_eq!(corrected.now(START).wall_ms, T + DAY, "alone it cannot tell");
     assert_eq!(meet([&mut right, &mut corrected], START), [T; 2]);
     let saved = corrected.to_save(START, Hlc::at_ms(T + DAY));
-    assert_eq!(saved, SavedTime { agreed_ms: T, stamped_ms: T + SKEW });
+    assert_eq!(saved, SavedTime { agreed_ms: T, stamped_ms: T + SKEW, confirmed_ms: 0 });
 
     let mut wrong_again = boot(EPOCH, T, T + DAY);
     assert_eq!(meet([&mut boot(T, T, T), &mut wrong_again], START), [T, T + DAY]);
@@ -143,4 +143,22 @@ fn messages_with_an_estimated_time_are_kept_for_their_full_age() {
     server.tick(Now { time: START, wall_ms: right });
     assert_eq!(server.expired_upto_ms(after(DAY - 1), right + DAY - 1, DAY), T - SKEW);
     assert_eq!(server.expired_upto_ms(after(DAY), right + DAY, DAY), right);
+}
+
+#[test]
+fn a_date_far_beyond_the_last_agreed_one_is_unconfirmed_until_a_majority_shares_it() {
+    let limit = T + DATE_JUMP_MAX_MS;
+    assert!(!boot(limit, T, T).is_date_unconfirmed(START));
+    assert!(!boot(limit + 1, 0, T).is_date_unconfirmed(START), "nothing to compare with");
+    let mut renewed = boot(limit + 1, T, T);
+    renewed.certified(T + 1);
+    assert!(!renewed.is_date_unconfirmed(START));
+
+    let (mut a, mut b) = (boot(limit + 1, T, T), boot(limit + 1, T, T));
+    assert!(a.is_date_unconfirmed(START));
+    meet([&mut a, &mut boot(T, T, T)], START);
+    assert!(a.is_date_unconfirmed(START), "the other clock differs");
+    meet([&mut a, &mut b], START);
+    assert!(!a.is_date_unconfirmed(START));
+    assert!(!a.is_date_unconfirmed(after(3650 * DAY)), "running for years is no jump");
 }

@@ -14,6 +14,7 @@ import { Sidebar } from "./layout/sidebar";
 import { Timeline } from "./timeline/timeline";
 import { totalMentions } from "./util/unread-counts";
 import { NotificationBanner, ConnectionBanner } from "./layout/banners";
+import { HealthBanner } from "./layout/health-banner";
 import { type DialogState, ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
@@ -148,6 +149,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           />
         )}
         <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
+        <HealthBanner problems={snapshot.problems} />
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
           <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
         )}

@@ -64,6 +64,7 @@ export class FakeSession implements ChatSession {
     { name: "s2", is_up: true, is_current: true },
     { name: "s3", is_up: true, is_current: false },
   ];
+  problems: Snapshot["problems"] = [];
   me = "bosun";
   /** If not empty, messages are rejected with this reason. */
   rejection = "";
@@ -149,6 +150,7 @@ export class FakeSession implements ChatSession {
       offers_password: false,
       connection: this.connectionState,
       servers: this.servers,
+      problems: this.problems,
       conversations: this.#conversations.map((place) => this.#entry(place)),
       active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
       clock_ms: NOW,

@@ -6,6 +6,7 @@ mod routes;
 mod file_limit;
 mod invitation;
 mod listen;
+mod monitoring;
 mod dashboard;
 mod origin;
 mod assets;
@@ -37,6 +38,7 @@ use super::address_limit::AddressLimiter;
 use super::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
 use crate::config::{Config, Web};
 use crate::identity::credentials::ServerCredentials;
+use crate::monitoring::Monitor;
 use crate::runtime::inbox::InboxSender;
 use assets::Assets;
 use dashboard::Dashboard;
@@ -45,6 +47,7 @@ use origin::Origins;
 use tls::TlsClient;
 
 pub(crate) use listen::bind;
+pub(crate) use monitoring::serve_monitoring;
 pub(crate) use tls::Certificates;
 pub(crate) use trust::trust_problem;
 
@@ -73,6 +76,7 @@ struct Inner {
     certificates: Certificates,
     dashboard: Option<Dashboard>,
     tokens: DashboardTokens,
+    monitor: Monitor,
     /// Whether other servers share this one's host name. It is assumed if the configuration has
     /// fewer web addresses than servers.
     shares_name: bool,
@@ -110,6 +114,7 @@ impl WebGateway {
         proof: &ServerCredentials,
         sessions: Sessions,
         doors: InboxSender,
+        monitor: Monitor,
     ) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
         let live = authority.and_then(|authority| {
@@ -125,6 +130,7 @@ impl WebGateway {
             certificates: Certificates::new(config.web.certificate.clone(), proof),
             dashboard: live,
             tokens: DashboardTokens::new(proof.live_secret),
+            monitor,
             shares_name: config.web.pages.len() < config.servers.len(),
             suspend: Notify::new(),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),

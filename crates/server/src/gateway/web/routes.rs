@@ -1,6 +1,7 @@
 //! The HTTP routes and their access rules.
 
 use std::convert::Infallible;
+use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -16,6 +17,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::Instant;
 
 use super::assets::{HttpResponse, empty, json, plain_text, set_header};
+use super::monitoring::{self, Audience};
 use super::{Caller, Exposure, WebGateway, invitation, origin, upgrade};
 use crate::config::{GuestPolicy, Web};
 
@@ -53,6 +55,21 @@ impl<'a> Cluster<'a> {
 /// on their own machine and show a permission prompt.
 fn is_loopback_origin(page: &str) -> bool {
     page.split_once("://").is_some_and(|(_, authority)| origin::is_loopback_authority(authority))
+}
+
+/// Whether a request comes from this machine, and does not say that it was forwarded.
+fn is_local(headers: &HeaderMap, host: &str, caller: Caller) -> bool {
+    caller.from.is_loopback()
+        && origin::is_loopback_authority(host)
+        && !origin::is_forwarded(headers)
+}
+
+/// Whether the configuration suggests a reverse proxy at this address: it is trusted as one, or the
+/// web app has a public address although it listens only on loopback.
+fn may_be_proxy(web: &Web, from: IpAddr) -> bool {
+    let is_public = web.address.as_deref().is_some_and(|page| !is_loopback_origin(page));
+    web.trusted_proxies.contains(&from)
+        || (is_public && web.listen.iter().all(|address| address.ip().is_loopback()))
 }
 
 /// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
@@ -111,6 +128,12 @@ impl WebGateway {
             return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
         }
         let (uri, path) = (request.uri(), request.uri().path());
+        let audience = self.audience(headers, host, caller);
+        match path {
+            "/health" => return Ok(monitoring::health(&self.0.monitor, audience).await),
+            "/metrics" => return Ok(monitoring::metrics(&self.0.monitor, audience).await),
+            _ => {}
+        }
         if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
             let found = self.0.assets.file(path, headers);
             return found.ok_or_else(|| plain_text(StatusCode::NOT_FOUND, "not found"));
@@ -143,6 +166,15 @@ impl WebGateway {
             set_header(&mut answer, VARY, "origin");
         }
         Ok(answer)
+    }
+
+    /// A proxy can make any request look local, so none counts as local where there may be one.
+    fn audience(&self, headers: &HeaderMap, host: &str, caller: Caller) -> Audience {
+        if is_local(headers, host, caller) && !may_be_proxy(&self.0.web, caller.from) {
+            Audience::Operator
+        } else {
+            Audience::Public
+        }
     }
 
     /// Responds with this server's name if it accepts clients.
@@ -185,9 +217,7 @@ impl WebGateway {
         host: &str,
         caller: Caller,
     ) -> Result<HttpResponse, HttpResponse> {
-        let is_here = caller.from.is_loopback()
-            && origin::is_loopback_authority(host)
-            && !origin::is_forwarded(headers);
+        let is_here = is_local(headers, host, caller);
         let pass = uri.query().and_then(|query| query.strip_prefix("key="));
         let has_pass = || pass.is_some_and(|pass| self.0.tokens.verify(pass, SystemTime::now()));
         if !is_here && !has_pass() {
@@ -223,6 +253,17 @@ mod tests {
         let told = |host| Cluster::of("s1", &web, host).pages;
         assert_eq!(told("chat.example.org"), [out]);
         assert_eq!(told("LOCALHOST:7400"), [out, here]);
+    }
+
+    #[test]
+    fn a_public_address_with_a_loopback_listener_implies_a_proxy() {
+        let is_implied = |listen: &str, address: Option<&str>| {
+            let (listen, address) = (vec![listen.parse().unwrap()], address.map(str::to_owned));
+            may_be_proxy(&Web { listen, address, ..Web::default() }, [127, 0, 0, 1].into())
+        };
+        assert!(is_implied("127.0.0.1:7400", Some("https://chat.example.org")));
+        assert!(!is_implied("0.0.0.0:443", Some("https://chat.example.org")));
+        assert!(!is_implied("127.0.0.1:7400", None));
     }
 
     #[test]

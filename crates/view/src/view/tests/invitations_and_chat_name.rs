@@ -1,9 +1,11 @@
 //! Listing and revoking invitations, and the chat's name.
 
 use chatty_core::chat::features::admin::chat_name::{ChatInfo, SetChatName};
+use chatty_core::chat::features::admin::health::HealthReport;
 use chatty_core::chat::features::invite::{
     InvitationInfo, InvitationList, ListInvitations, RevokeInvitations,
 };
+use chatty_core::types::problem::Problem;
 
 use super::*;
 use crate::model::{AccountAction, RequestStatus};
@@ -71,4 +73,15 @@ fn the_chat_s_name_is_set_and_shown() {
     face.item(Item::Fact(info.to_fact()));
     assert_eq!(face.view.snapshot(&Viewport::default()).chat.name, info.name);
     assert_eq!(output(&mut face, "/chatname"), "This chat is called The Ship.");
+}
+
+#[test]
+fn server_problems_are_shown_until_the_user_stops_being_the_owner() {
+    let mut face = started();
+    let mut report = HealthReport::default();
+    report.problems.push(Problem::new("disk_full", "s1", "It is full.", "Free some space."));
+    face.item(Item::Fact(report.to_fact()));
+    assert_eq!(face.view.snapshot(&Viewport::default()).problems[0].action, "Free some space.");
+    face.item(Item::Fact(ChatInfo::default().to_fact()));
+    assert_eq!(face.view.snapshot(&Viewport::default()).problems, []);
 }

@@ -22,7 +22,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Managing the cluster (for its owner)",
         &["own", "chat-name", "people", "appoint", "suspend", "reset-password", "free"],
     ),
-    ("Servers", &["status", "verify", "bench"]),
+    ("Servers", &["status", "health", "verify", "bench"]),
 ];
 
 fn commands() -> clap::Command {

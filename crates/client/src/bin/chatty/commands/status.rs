@@ -19,12 +19,14 @@ const UP: &str = "up";
 pub const DIRECT_MESSAGES: &str = "direct messages";
 
 /// The timeout for a server to accept the connection and answer.
-const TIMEOUT: Duration = Duration::from_millis(2500);
+pub const TIMEOUT: Duration = Duration::from_millis(2500);
 
 /// A certificate that expires in fewer days is highlighted.
 const CERTIFICATE_DAYS: i64 = 30;
 /// A certificate that expires in fewer days is urgent. The server's log uses the same thresholds.
 const CERTIFICATE_URGENT_DAYS: i64 = 7;
+/// A certificate with this many days left ends in the year 9999, which stands for no expiry.
+const NEVER_EXPIRES_DAYS: i64 = 1_000_000;
 
 /// A description of each server, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
@@ -38,10 +40,15 @@ pub async fn texts(cluster: &Cluster) -> Vec<String> {
     texts
 }
 
-fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerReport>> {
+/// Each known server's name and address. Where only the address is known, it is also the name.
+pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, String)> {
     let named = cluster.servers.iter().map(|s| (s.name.to_string(), s.addr.clone()));
     let seeds = cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone()));
-    let all = named.chain(seeds);
+    named.chain(seeds)
+}
+
+fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerReport>> {
+    let all = named_addresses(cluster);
     all.map(|(name, addr)| tokio::spawn(query(cluster.clone(), name, addr))).collect()
 }
 
@@ -164,6 +171,7 @@ fn certificate(paint: Paint, days: i64) -> String {
         CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
             paint.text("33", &format!("certificate expires in {days} days: renew it"))
         }
+        NEVER_EXPIRES_DAYS.. => paint.dim("certificate does not expire"),
         _ => paint.dim(&format!("certificate valid for {days} days")),
     }
 }
@@ -248,5 +256,6 @@ mod tests {
         assert_eq!(words(7), "certificate expires in 7 days: renew it");
         assert_eq!(words(29), "certificate expires in 29 days: renew it");
         assert_eq!(words(30), "certificate valid for 30 days");
+        assert_eq!(words(2_900_000), "certificate does not expire");
     }
 }

@@ -4,6 +4,7 @@ pub mod appoint;
 pub mod census;
 pub mod chat_name;
 pub mod free_name;
+pub mod health;
 pub mod owner;
 pub mod server_list;
 pub mod suspend;

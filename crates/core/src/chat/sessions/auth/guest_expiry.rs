@@ -67,7 +67,7 @@ impl Chat {
         let idle = self.rooms.guests_idle_before(Hlc::at_ms(last_ms)).take(BATCH_MAX);
         let idle: Vec<AccountId> = idle.collect();
         for account in idle {
-            if self.is_cutoff_setter(node, RoomId::own(account)) {
+            if self.is_cutoff_setter(node, now, RoomId::own(account)) {
                 // Guests who joined before visits could be recorded have none.
                 let is_in_use =
                     self.presence.is_attached(account) || self.rooms.last_used(account).is_none();

@@ -6,6 +6,7 @@ use crate::chat::invitation_uses::InvitationUses;
 use crate::io::{Peer, Standing};
 use crate::store::register::RegisterKey;
 use crate::types::id::Slot;
+use crate::types::problem::Problem;
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, OwnerPass, link};
 use crate::types::time::Key;
@@ -54,6 +55,11 @@ impl RequestContext<'_> {
     pub(crate) fn record_invitation_use(&mut self, invitation: u128) {
         let account = self.account();
         self.chat.invitations.record(invitation, account);
+    }
+
+    /// The problems of this server and its linked peers.
+    pub(crate) fn problems(&self) -> Vec<Problem> {
+        self.chat.problems.all()
     }
 
     /// The servers that this one cannot reach.

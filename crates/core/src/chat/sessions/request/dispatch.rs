@@ -13,6 +13,7 @@ use crate::chat::Chat;
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
+use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::messages::recent::MidLookup;
@@ -265,7 +266,7 @@ fn is_login(request: &Request) -> bool {
 
 /// Features that are queued and run like any other, but before the session has an account.
 fn precedes_attach(request: &Request) -> bool {
-    let numbers = [ResetPassword::NUMBER, CheckName::NUMBER];
+    let numbers = [ResetPassword::NUMBER, CheckName::NUMBER, GetHealth::NUMBER];
     matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
 }
 

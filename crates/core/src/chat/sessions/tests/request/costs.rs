@@ -36,7 +36,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 43, 102])),
         (5, BTreeSet::from([109])),
-        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 105, 106, 108])),
+        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 105, 106, 108])),
         (20, BTreeSet::from(changes)),
         (40, BTreeSet::from([7, 10, 15])),
         (80, BTreeSet::from([13, 22, 41])),
@@ -47,7 +47,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
 #[test]
 fn long_responses_are_declared() {
     let long = by(&all_tries(), |ask| ask.has_long_response());
-    assert_eq!(long[&true], BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 105, 106, 108]));
+    assert_eq!(long[&true], BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 105, 106, 108]));
 }
 
 /// These two have no number, so the lists above leave them out.

@@ -3,6 +3,7 @@
 pub(crate) mod clock;
 pub(crate) mod cloned;
 pub(crate) mod compaction;
+pub(crate) mod health;
 pub(crate) mod remote_state;
 pub(crate) mod retention;
 pub(crate) mod sequence_numbers;

@@ -1,0 +1,73 @@
+//! `health`: lists the problems that a person must act on, from every server that answers.
+
+use chatty_client::{Cluster, query, sanitize};
+use chatty_core::types::problem::Problem;
+use serde::Serialize;
+
+use super::status::{TIMEOUT, named_addresses};
+use crate::Trouble;
+use crate::output::printer::{self, Paint, Printer};
+
+/// The output. `GET /health` has the same fields.
+#[derive(Serialize)]
+struct Health {
+    healthy: bool,
+    problems: Vec<Problem>,
+}
+
+pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
+    let ask = |(name, address): (String, String)| {
+        (name, tokio::spawn(problems_at(cluster.clone(), address)))
+    };
+    let queries: Vec<_> = named_addresses(cluster).map(ask).collect();
+    let (mut reports, mut silent) = (Vec::new(), Vec::new());
+    for (name, query) in queries {
+        match query.await? {
+            Ok(problems) => reports.push(problems),
+            Err(why) => silent.push(format!("{name} did not answer: {}", sanitize::one_line(&why))),
+        }
+    }
+    // An address may be outdated, or unreachable only from here. The servers know better.
+    silent.iter().for_each(|line| printer::note(line));
+    if reports.is_empty() {
+        let action = "Start the servers, or check this machine's network connection.";
+        reports.push(vec![Problem::new("no_answer", "", "No server answers.", action)]);
+    }
+    let problems = Problem::merge(reports.iter().flatten());
+    let health = Health { healthy: problems.is_empty(), problems };
+    out.print(&health, |paint| format_problems(paint, &health.problems))?;
+    match health.problems.len() as u64 {
+        0 => Ok(()),
+        count => {
+            Err(Trouble::Say(format!("found {}", printer::count(count, "problem", "problems"))))
+        }
+    }
+}
+
+async fn problems_at(cluster: Cluster, address: String) -> Result<Vec<Problem>, String> {
+    if let Ok(report) = query::health(&cluster, &address, TIMEOUT).await {
+        return Ok(report.problems);
+    }
+    // An older server reports only its status. A current one may have started meanwhile.
+    let status = query::status(&cluster, &address, TIMEOUT).await?;
+    if let Ok(report) = query::health(&cluster, &address, TIMEOUT).await {
+        return Ok(report.problems);
+    }
+    let name = status.server.as_str();
+    let summary =
+        format!("{name} runs a version of chatty-server that does not report its health.");
+    let action = format!("Upgrade chatty-server on {name}, and restart it.");
+    Ok(vec![Problem::new("upgrade_needed", name, &summary, &action)])
+}
+
+fn format_problems(paint: Paint, problems: &[Problem]) -> String {
+    if problems.is_empty() {
+        return paint.text("32", "healthy");
+    }
+    let format = |problem: &Problem| {
+        let [code, summary, action] =
+            [&problem.code, &problem.summary, &problem.action].map(|text| sanitize::one_line(text));
+        format!("{} {}\n  {action}", paint.text("31", &summary), paint.dim(&format!("[{code}]")))
+    };
+    problems.iter().map(format).collect::<Vec<_>>().join("\n")
+}

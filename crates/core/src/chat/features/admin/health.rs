@@ -1,0 +1,69 @@
+//! The cluster's health: the problems that a person must act on.
+
+use serde::{Deserialize, Serialize};
+
+use super::owner::owner;
+use crate::chat::Chat;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::types::id::{Mid, RequestId};
+use crate::types::problem::Problem;
+use crate::wire::session::{Asked, Item, Request};
+
+/// Asks for a [`HealthReport`]. Like a server's status, it needs no account, and is answered even
+/// while the server accepts no clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetHealth {}
+
+/// The problems of a server and its linked peers. The owner's sessions that follow their account
+/// also receive this without asking: at the start and after each change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HealthReport {
+    /// Empty if all is well.
+    pub problems: Vec<Problem>,
+}
+
+impl Feature for GetHealth {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Tell for HealthReport {}
+
+impl GetHealth {
+    /// The request as it is sent without an account.
+    pub fn before_attach(self, request: RequestId) -> Request {
+        let what = crate::types::to_bytes(&self);
+        Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
+    }
+}
+
+impl HealthReport {
+    pub(crate) fn of(chat: &Chat) -> Self {
+        Self { problems: chat.problems.all() }
+    }
+}
+
+impl FeatureHandler for GetHealth {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.answer(Item::Fact(HealthReport { problems: turn.problems() }.to_fact()));
+        turn.done();
+        Ok(())
+    }
+}
+
+/// Schedules a report for the owner's sessions if the problems have changed.
+pub(crate) fn notify_owner(chat: &mut Chat) {
+    if chat.problems.take_changed()
+        && let Some(owner) = owner(&chat.rooms)
+    {
+        chat.sessions.subscriptions.account_state_changed(owner);
+    }
+}

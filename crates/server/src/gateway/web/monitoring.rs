@@ -1,0 +1,128 @@
+//! `/health` and `/metrics`, on the web app's listeners and on the `[monitoring]` listener.
+
+use std::convert::Infallible;
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use hyper::body::Incoming;
+use hyper::header::CONTENT_TYPE;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, StatusCode};
+use hyper_util::rt::TokioIo;
+use prometheus_client::encoding::prometheus_text;
+use serde_json::json;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+
+use super::assets::{self, HttpResponse, empty, plain_text, set_header};
+use super::listen::bind;
+use crate::config::Monitoring;
+use crate::monitoring::Monitor;
+
+/// The most connections to the monitoring listener. Further ones are closed.
+const CONNECTIONS_MAX: usize = 64;
+/// The time for a connection's one request and its response.
+const CONNECTION_LIMIT: Duration = Duration::from_secs(10);
+/// The largest head of a request, in bytes.
+const HEAD_BYTES_MAX: usize = 16 << 10;
+/// The pause after a failure to listen or to accept.
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Who is asking.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Audience {
+    /// Someone on this machine, or on a network that `[monitoring]` allows.
+    Operator,
+    /// Anyone else. They learn only whether the cluster is healthy.
+    Public,
+}
+
+/// Responds to `GET /health`.
+pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpResponse {
+    let Some(problems) = monitor.problems().await else { return stopping() };
+    let is_healthy = problems.is_empty();
+    let body = match audience {
+        Audience::Operator => json!({ "healthy": is_healthy, "problems": problems }),
+        Audience::Public if is_healthy => json!({ "healthy": true }),
+        Audience::Public => {
+            json!({ "healthy": false, "action": "Run `chatty health` to see what to do." })
+        }
+    };
+    let mut response = assets::json(format!("{body}\n"));
+    if !is_healthy {
+        *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
+    }
+    response
+}
+
+/// Responds to `GET /metrics`.
+pub(super) async fn metrics(monitor: &Monitor, audience: Audience) -> HttpResponse {
+    if audience == Audience::Public {
+        let why = "metrics are not public; see the [monitoring] section of server.toml";
+        return plain_text(StatusCode::FORBIDDEN, why);
+    }
+    let Some(text) = monitor.metrics().await else { return stopping() };
+    let mut response = plain_text(StatusCode::OK, text);
+    set_header(&mut response, CONTENT_TYPE, prometheus_text::CONTENT_TYPE);
+    response
+}
+
+fn stopping() -> HttpResponse {
+    plain_text(StatusCode::SERVICE_UNAVAILABLE, "stopping")
+}
+
+/// Runs the `[monitoring]` listener, if there is one, until the task is aborted.
+pub(crate) async fn serve_monitoring(config: Monitoring, monitor: Monitor) {
+    let Some(address) = config.listen else { return };
+    let listener = listen(address).await;
+    let mut connections = JoinSet::new();
+    loop {
+        let Ok((stream, from)) = listener.accept().await else {
+            tokio::time::sleep(RETRY_AFTER).await;
+            continue;
+        };
+        while connections.try_join_next().is_some() {}
+        let audience = if config.allows(from.ip()) { Audience::Operator } else { Audience::Public };
+        // The public cannot use up all connections.
+        let limit =
+            if audience == Audience::Public { CONNECTIONS_MAX / 2 } else { CONNECTIONS_MAX };
+        if connections.len() < limit {
+            connections.spawn(serve(stream, monitor.clone(), audience));
+        }
+    }
+}
+
+/// Listens as soon as that is possible. Chat does not depend on it.
+async fn listen(address: SocketAddr) -> TcpListener {
+    let mut logged: Option<io::ErrorKind> = None;
+    loop {
+        match bind(address, &[]).and_then(TcpListener::from_std) {
+            Ok(listener) => return listener,
+            Err(error) if logged.replace(error.kind()) != Some(error.kind()) => {
+                tracing::error!("cannot listen on {address} for monitoring: {error}; retrying");
+            }
+            Err(_) => {}
+        }
+        tokio::time::sleep(RETRY_AFTER).await;
+    }
+}
+
+async fn serve(stream: TcpStream, monitor: Monitor, audience: Audience) {
+    let monitor = &monitor;
+    let service = service_fn(|request: Request<Incoming>| async move {
+        Ok::<_, Infallible>(match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,
+            (&Method::GET | &Method::HEAD, "/metrics") => metrics(monitor, audience).await,
+            (_, "/health" | "/metrics") => empty(StatusCode::METHOD_NOT_ALLOWED),
+            _ => plain_text(StatusCode::NOT_FOUND, "not found; try /health or /metrics"),
+        })
+    });
+    let connection = http1::Builder::new()
+        .keep_alive(false)
+        .max_buf_size(HEAD_BYTES_MAX)
+        .serve_connection(TokioIo::new(stream), service);
+    // A client that has left is not told why.
+    let _ = tokio::time::timeout(CONNECTION_LIMIT, connection).await;
+}

@@ -1,0 +1,54 @@
+//! The kinds of problem. Scripts and alert rules rely on their codes.
+
+macro_rules! codes {
+    ($($name:ident = $text:literal,)+) => {
+        /// A kind of problem. The most urgent come first.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub(super) enum Code {
+            $($name,)+
+        }
+
+        impl Code {
+            pub(super) const ALL: &[Self] = &[$(Self::$name,)+];
+
+            pub(super) const fn as_str(self) -> &'static str {
+                match self {
+                    $(Self::$name => $text,)+
+                }
+            }
+        }
+    };
+}
+
+codes! {
+    NoQuorum = "no_quorum",
+    RosterConflict = "roster_conflict",
+    LogForked = "log_forked",
+    DiskFull = "disk_full",
+    DiskFailing = "disk_failing",
+    DiskRolledBack = "disk_rolled_back",
+    DiskDamaged = "disk_damaged",
+    ClockWrong = "clock_wrong",
+    DateUnconfirmed = "date_unconfirmed",
+    ServerUnreachable = "server_unreachable",
+    DiskNearlyFull = "disk_nearly_full",
+    CertificateExpiring = "certificate_expiring",
+    WebCertificateExpiring = "web_certificate_expiring",
+    AcmeFailing = "acme_failing",
+    JoinStuck = "join_stuck",
+    ChangeStuck = "change_stuck",
+    UpgradeNeeded = "upgrade_needed",
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_code_is_documented() {
+        let manual = include_str!("../../../../docs/monitoring.md");
+        for code in Code::ALL.iter().map(|code| code.as_str()) {
+            assert!(manual.contains(&format!("\n| `{code}` |")), "{code}");
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Each condition is found, and only after its grace period.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::UNIX_EPOCH;
+
+use chatty_core::kit::{self, WALL_MS};
+use chatty_core::store::LoadedState;
+use chatty_core::types::roster::Roster;
+
+use super::*;
+use crate::monitoring::host::DiskSpace;
+use crate::monitoring::tracker::Tracker;
+
+const GIB: u64 = 1 << 30;
+
+/// The first of three linked servers.
+fn healthy() -> (Observation, Host) {
+    let mut server = kit::Server::new(kit::config(1, 3), &LoadedState::default(), 1);
+    for n in [2, 3] {
+        let link = chatty_core::id::LinkId(n.into());
+        server.input(chatty_core::io::Input::LinkUp(link, kit::peer(n)));
+    }
+    let mut server = server.replica.observe(server.now);
+    server.certificate_ends_ms = Some(WALL_MS + RENEWAL_MS);
+    let mut host = Host::default();
+    set_free(&mut host, 2 * GIB, 100 * GIB);
+    set_web_days_left(&mut host, 19);
+    (server, host)
+}
+
+fn set_free(host: &mut Host, free: u64, size: u64) {
+    host.disk = Some(DiskSpace { free, size, reserve: GIB });
+}
+
+/// Sets a web certificate that is valid for 90 days in all.
+fn set_web_days_left(host: &mut Host, days: u64) {
+    let ends = UNIX_EPOCH + Duration::from_millis(WALL_MS + days * DAY_MS);
+    host.web_certificate.validity = Some((ends - Duration::from_millis(90 * DAY_MS), ends));
+}
+
+fn open_change(server: &mut Observation) {
+    let roster = Roster { next_voters: Some(BTreeSet::new()), ..Roster::first(Vec::new(), None) };
+    server.roster = Some(Arc::new(roster));
+}
+
+type Fault = fn(&mut Observation, &mut Host);
+
+/// Each fault with its code, the affected server and the grace period in seconds.
+const FAULTS: &[(Fault, &str, &str, u64)] = &[
+    (|it, _| it.has_quorum = false, "no_quorum", "s1", 3),
+    (|it, _| it.roster_conflict = Some(String::new()), "roster_conflict", "s1", 0),
+    (|it, _| it.has_forks = true, "log_forked", "s1", 0),
+    (|it, _| (it.is_disk_full, it.is_disk_failing) = (true, true), "disk_full", "s1", 0),
+    (|it, _| it.is_disk_failing = true, "disk_failing", "s1", 0),
+    (|it, _| it.write_pending = Duration::from_secs(31), "disk_failing", "s1", 0),
+    (|it, _| it.disk_health = Standing::RolledBack, "disk_rolled_back", "s1", 0),
+    (|it, _| it.disk_health = Standing::Lossy, "disk_damaged", "s1", 120),
+    (|it, _| it.fence = Fence::Skewed, "clock_wrong", "s1", 3),
+    (|it, _| it.fence = Fence::Unverified, "clock_wrong", "s1", 3),
+    (|it, _| (it.is_clock_behind, it.is_date_unconfirmed) = (true, true), "clock_wrong", "s1", 3),
+    (|it, _| it.is_date_unconfirmed = true, "date_unconfirmed", "s1", 3),
+    (
+        |it, _| (it.is_date_unconfirmed, it.is_sole_voter) = (true, true),
+        "date_unconfirmed",
+        "s1",
+        0,
+    ),
+    (|it, _| it.peers[1].link = LinkState::Down, "server_unreachable", "s3", 5),
+    (|_, host| set_free(host, 2 * GIB - 1, 100 * GIB), "disk_nearly_full", "s1", 0),
+    (|it, _| it.time_ms += 1, "certificate_expiring", "s1", 0),
+    (|_, host| set_web_days_left(host, 17), "web_certificate_expiring", "s1", 0),
+    (|_, host| host.web_certificate.has_order_failed = true, "acme_failing", "s1", 1800),
+    (|it, _| it.peers[0].stage = Stage::Joining, "join_stuck", "s2", 1800),
+    (
+        |it, _| (it.peers[0].stage, it.peers[0].link) = (Stage::Joining, LinkState::Down),
+        "join_stuck",
+        "s2",
+        120,
+    ),
+    (|it, _| it.peers[0].stage = Stage::Leaving, "change_stuck", "s1", 120),
+    (|it, _| open_change(it), "change_stuck", "s1", 120),
+    (|it, _| it.is_outdated = true, "upgrade_needed", "s1", 0),
+    (|it, _| it.peers[0].minor = Some(SERVER_MINOR - 1), "upgrade_needed", "s2", 0),
+];
+
+#[test]
+fn each_fault_is_one_problem_after_its_grace_period() {
+    for (fault, code, name, grace) in FAULTS {
+        let (mut server, mut host) = healthy();
+        fault(&mut server, &mut host);
+        let mut tracker = Tracker::default();
+        let mut at = |seconds| tracker.update(Duration::from_secs(seconds), find(&server, &host));
+        if *grace > 0 {
+            assert_eq!([at(0), at(grace - 1)], [vec![], vec![]], "{code}");
+        }
+        let problems = at(*grace);
+        let [problem] = &problems[..] else { panic!("{code}: {problems:?}") };
+        assert_eq!((problem.code.as_str(), problem.server.as_str()), (*code, *name));
+        assert!(problem.summary.contains(name) && problem.action.ends_with('.'), "{problem:?}");
+    }
+    let tested: BTreeSet<&str> = FAULTS.iter().map(|(_, code, ..)| *code).collect();
+    assert_eq!(tested, Code::ALL.iter().map(|code| code.as_str()).collect());
+}
+
+#[test]
+fn a_healthy_server_has_no_conditions_even_on_a_small_disk() {
+    let (server, mut host) = healthy();
+    assert!(find(&server, &host).is_empty());
+    set_free(&mut host, GIB + GIB / 2, 5 * GIB);
+    assert!(find(&server, &host).is_empty());
+}
+
+#[test]
+fn the_grace_period_restarts_after_a_recovery() {
+    let (mut server, host) = healthy();
+    let mut tracker = Tracker::default();
+    let steps = [(0, false), (2, true), (3, false), (5, false), (6, false), (7, true)];
+    let counts = steps.map(|(seconds, has_quorum)| {
+        server.has_quorum = has_quorum;
+        tracker.update(Duration::from_secs(seconds), find(&server, &host)).len()
+    });
+    assert_eq!(counts, [0, 0, 0, 0, 1, 0]);
+}

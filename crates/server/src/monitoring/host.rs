@@ -1,0 +1,39 @@
+//! What the replica does not know about its server.
+
+use std::path::Path;
+use std::time::SystemTime;
+
+/// The state of a server's host.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Host {
+    /// `None` if the system does not say.
+    pub(super) disk: Option<DiskSpace>,
+    pub(super) web_certificate: WebCertificate,
+}
+
+/// The space on the data volume, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct DiskSpace {
+    pub(super) free: u64,
+    pub(super) size: u64,
+    /// With less free space than this, client writes are rejected.
+    pub(super) reserve: u64,
+}
+
+impl DiskSpace {
+    /// Measures the volume of this folder. It may block.
+    pub(super) fn of(folder: &Path, reserve: u64) -> Option<Self> {
+        let volume = rustix::fs::statvfs(folder).ok()?;
+        let bytes = |blocks: u64| blocks.saturating_mul(volume.f_frsize);
+        Some(Self { free: bytes(volume.f_bavail), size: bytes(volume.f_blocks), reserve })
+    }
+}
+
+/// The state of the certificate that browsers get.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct WebCertificate {
+    /// When it begins and expires, if there is one.
+    pub(crate) validity: Option<(SystemTime, SystemTime)>,
+    /// Whether this server's last ACME order failed.
+    pub(crate) has_order_failed: bool,
+}

@@ -1,0 +1,149 @@
+//! The Prometheus metrics. Their labels hold only server names and fixed words.
+
+use std::fmt;
+use std::sync::atomic::AtomicU64;
+
+use chatty_core::node::observation::Observation;
+use chatty_core::replica::Replica;
+use chatty_core::time::Now;
+use chatty_core::types::problem::Problem;
+use chatty_core::types::server::{LinkState, ServerState};
+use prometheus_client::encoding::prometheus_text;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::registry::Registry;
+
+use super::code::Code;
+use super::host::Host;
+use super::measurements::Measurements;
+use crate::system::wall_clock::unix_ms;
+
+const STATES: [(&str, ServerState); 5] = [
+    ("ready", ServerState::Ready),
+    ("catching_up", ServerState::CatchingUp),
+    ("clock_off", ServerState::Fenced),
+    ("read_only", ServerState::ReadOnly),
+    ("stopping", ServerState::Stopping),
+];
+
+/// What a scrape reads from the replica.
+pub(super) struct Scrape {
+    server: Observation,
+    is_healthy: bool,
+    sessions: usize,
+    messages: u64,
+}
+
+impl Scrape {
+    pub(super) fn of(replica: &mut Replica, now: Now) -> Self {
+        Self {
+            server: replica.observe(now),
+            is_healthy: replica.problems().is_empty(),
+            sessions: replica.attached_clients(),
+            messages: replica.stored_messages(),
+        }
+    }
+}
+
+/// Encodes all metrics. `problems` are those that this server found.
+pub(super) fn encode(
+    scrape: &Scrape,
+    host: &Host,
+    problems: &[Problem],
+    measured: &Measurements,
+) -> Result<String, fmt::Error> {
+    let label = ("server".into(), scrape.server.name.to_string().into());
+    let mut metrics = Metrics(Registry::with_prefix_and_labels("chatty", [label].into_iter()));
+    metrics.health(scrape, problems);
+    metrics.cluster(&scrape.server);
+    metrics.traffic(scrape, measured);
+    metrics.resources(&scrape.server, host);
+    let mut text = String::new();
+    prometheus_text::encode(&mut text, &metrics.0)?;
+    Ok(text)
+}
+
+/// The registry for one scrape, so that series end with what they describe.
+struct Metrics(Registry);
+
+impl Metrics {
+    fn gauge(&mut self, name: &str, help: &str, value: u64) {
+        self.0.register(name, help, ConstGauge::new(value));
+    }
+
+    /// Adds a gauge with one series for each value of a label.
+    fn gauges<'a>(
+        &mut self,
+        name: &str,
+        help: &str,
+        label: &'static str,
+        series: impl IntoIterator<Item = (&'a str, f64)>,
+    ) {
+        let family = Family::<[(&'static str, String); 1], Gauge<f64, AtomicU64>>::default();
+        for (text, value) in series {
+            family.get_or_create(&[(label, text.to_owned())]).set(value);
+        }
+        self.0.register(name, help, family);
+    }
+
+    fn health(&mut self, scrape: &Scrape, problems: &[Problem]) {
+        let server = &scrape.server;
+        self.gauges("build_info", "Always 1", "version", [(env!("CARGO_PKG_VERSION"), 1.0)]);
+        self.gauge("uptime_seconds", "Time since the server started", server.uptime.as_secs());
+        let states = STATES.map(|(name, state)| (name, f64::from(state == server.state)));
+        self.gauges("state", "1 for the server's current state", "state", states);
+        let help = "Whether neither this server nor a linked one reports a problem";
+        self.gauge("healthy", help, scrape.is_healthy.into());
+        let count = |code: &str| problems.iter().filter(|it| it.code == code).count() as f64;
+        let counts = Code::ALL.iter().map(|code| (code.as_str(), count(code.as_str())));
+        self.gauges("problems", "Problems that this server has found", "code", counts);
+    }
+
+    fn cluster(&mut self, server: &Observation) {
+        self.gauge("quorum", "Whether the server is linked to a quorum", server.has_quorum.into());
+        self.gauge("servers", "Members of the cluster", server.peers.len() as u64 + 1);
+        self.gauge("voters", "Members that count toward a quorum", server.voters as u64);
+        let roster = server.roster.as_deref();
+        let number = roster.map_or(0, |roster| roster.id.number);
+        self.gauge("roster_number", "The roster's number, or 0 with a fixed list", number);
+        let era = roster.map_or(0, |roster| roster.id.era.counter);
+        self.gauge("roster_era", "How often the cluster has been recovered", era.into());
+        let is_changing = roster.is_some_and(|roster| roster.next_voters.is_some());
+        self.gauge("roster_changing", "Whether the voters are being changed", is_changing.into());
+
+        let peers = || server.peers.iter().map(|peer| (peer.name.as_str(), peer));
+        let links = peers().map(|(name, peer)| (name, f64::from(peer.link == LinkState::Up)));
+        self.gauges("link_up", "Whether the peer is linked and responds", "peer", links);
+        let measured = peers().filter(|(_, peer)| !peer.round_trip.is_zero());
+        let times = measured.map(|(name, peer)| (name, peer.round_trip.as_secs_f64()));
+        self.gauges("link_round_trip_seconds", "Smoothed round-trip time", "peer", times);
+    }
+
+    fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
+        let Measurements { accepted, written, disk_write, replication } = measured.clone();
+        self.gauge("sessions", "Connected clients", scrape.sessions as u64);
+        self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
+        self.0.register("messages_accepted", "Messages that clients sent here", accepted);
+        self.0.register("messages_written", "Messages from any server written here", written);
+        self.gauge("lag_events", "Events that peers hold and this disk lacks", scrape.server.lag);
+        let help = "Events of this server that are not on a quorum's disks";
+        self.gauge("unreplicated_events", help, scrape.server.unreplicated);
+        let help = "Time until a write of this server is on a quorum's disks";
+        self.0.register("replication_seconds", help, replication);
+        self.0.register("disk_write_seconds", "Time to write and fsync a batch", disk_write);
+    }
+
+    fn resources(&mut self, server: &Observation, host: &Host) {
+        if let Some(disk) = host.disk {
+            self.gauge("disk_free_bytes", "Free space on the data volume", disk.free);
+            self.gauge("disk_size_bytes", "Size of the data volume", disk.size);
+            let help = "Free space below which messages are rejected";
+            self.gauge("disk_reserve_bytes", help, disk.reserve);
+        }
+        let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
+        let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
+        let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));
+        let help = "When a certificate expires, in Unix time";
+        self.gauges("certificate_expiry_timestamp_seconds", help, "certificate", ends);
+    }
+}

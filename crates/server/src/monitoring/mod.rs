@@ -1,0 +1,115 @@
+//! Health checks and Prometheus metrics. See `docs/monitoring.md`.
+//!
+//! Once a second, the monitor looks for this server's problems (`conditions`) and passes those that
+//! have outlasted their grace period (`tracker`) to the replica, which shares them with the cluster.
+
+mod code;
+mod conditions;
+mod host;
+mod measurements;
+mod metrics;
+mod tracker;
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use chatty_core::types::problem::Problem;
+
+use crate::config::Config;
+use crate::runtime::inbox::InboxSender;
+use code::Code;
+use host::{DiskSpace, Host};
+use measurements::Measurements;
+use metrics::Scrape;
+use tracker::Tracker;
+
+pub(crate) use host::WebCertificate;
+pub(crate) use measurements::Probe;
+
+/// How often the monitor looks for problems.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// One server's monitor. Clones share its state.
+#[derive(Clone)]
+pub(crate) struct Monitor {
+    inbox: InboxSender,
+    data: PathBuf,
+    disk_reserve: u64,
+    measurements: Measurements,
+    last_check: Arc<Mutex<Check>>,
+}
+
+/// The result of a check.
+#[derive(Clone, Default)]
+struct Check {
+    host: Host,
+    /// Those that this server found.
+    problems: Vec<Problem>,
+}
+
+impl Monitor {
+    pub(crate) fn new(config: &Config, inbox: InboxSender) -> Self {
+        Self {
+            inbox,
+            data: config.data.clone(),
+            disk_reserve: config.disk_reserve,
+            measurements: Measurements::default(),
+            last_check: Arc::default(),
+        }
+    }
+
+    /// Returns the event loop's side of the measurements.
+    pub(crate) fn probe(&self) -> Probe {
+        Probe::new(self.measurements.clone())
+    }
+
+    fn last_check(&self) -> MutexGuard<'_, Check> {
+        self.last_check.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Checks for problems until the server stops.
+    pub(crate) async fn run(self, web_certificate: impl Fn() -> WebCertificate) {
+        let mut tracker = Tracker::default();
+        loop {
+            let (data, reserve) = (self.data.clone(), self.disk_reserve);
+            let disk = tokio::task::spawn_blocking(move || DiskSpace::of(&data, reserve)).await;
+            let host = Host { disk: disk.ok().flatten(), web_certificate: web_certificate() };
+            let Some(server) = self.inbox.ask(|replica, now| replica.observe(now)).await else {
+                return;
+            };
+            let problems = tracker.update(server.uptime, conditions::find(&server, &host));
+            let check = Check { host, problems: problems.clone() };
+            let before = std::mem::replace(&mut *self.last_check(), check).problems;
+            if problems != before {
+                log_quorum_change(&before, &problems);
+                self.inbox.ask(move |replica, _| replica.report_problems(&problems)).await;
+            }
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    /// The cluster's problems as this server knows them, or `None` if it is stopping.
+    pub(crate) async fn problems(&self) -> Option<Vec<Problem>> {
+        self.inbox.ask(|replica, _| replica.problems()).await
+    }
+
+    /// The metrics in Prometheus's text format, or `None` if the server is stopping.
+    pub(crate) async fn metrics(&self) -> Option<String> {
+        let scrape = self.inbox.ask(Scrape::of).await?;
+        let Check { host, problems } = self.last_check().clone();
+        metrics::encode(&scrape, &host, &problems, &self.measurements).ok()
+    }
+}
+
+/// Other problems are logged where they arise.
+fn log_quorum_change(before: &[Problem], after: &[Problem]) {
+    let is_no_quorum = |problem: &&Problem| problem.code == Code::NoQuorum.as_str();
+    match (before.iter().find(is_no_quorum), after.iter().find(is_no_quorum)) {
+        (None, Some(problem)) => {
+            tracing::warn!("no quorum: {} {}", problem.summary, problem.action)
+        }
+        (Some(_), None) => tracing::info!("quorum restored: messages are replicated again"),
+        (None, None) | (Some(_), Some(_)) => {}
+    }
+}
