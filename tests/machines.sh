@@ -6,9 +6,9 @@
 #   tests/machines.sh probe          can this machine do it? (needs root)
 #   tests/machines.sh run FOLDER     runs FOLDER/home.sh on the home computer, in FOLDER/home
 #
-# For tests, home also has `cable out|in ADDRESS`, which drops all packets of a machine silently.
+# MACHINES=N gives up to 8 machines instead. For tests, home also has `cable out|in ADDRESS`, which drops all packets of a machine silently.
 set -euo pipefail
-addresses=(10.0.0.1 10.0.0.2 10.0.0.3)
+mapfile -t addresses < <(seq --format 10.0.0.%g "${MACHINES:-3}")
 home_address=10.0.0.9
 
 inside() {
@@ -57,7 +57,7 @@ plug home "$home_address"
 for address in "${addresses[@]}"; do
   plug "$address" "$address"
   machine=$work/$address
-  mkdir -p "$machine"/{usr,etc/systemd/system,proc,dev,tmp,root,run,stubs,var/lib,var/log}
+  mkdir -p "$machine"/{usr,etc/systemd/system,proc,dev,tmp,root,run/systemd/system,stubs,var/lib,var/log}
   ln -s usr/bin usr/sbin usr/lib "$machine"
   [[ ! -e /lib64 ]] || ln -s usr/lib64 "$machine"
   mount --bind /usr "$machine/usr"
@@ -118,22 +118,24 @@ STUB
 
 cat >"$stubs/systemctl" <<'STUB'
 #!/usr/bin/env bash
-# Implements the systemctl commands that the documentation uses, honouring a unit's ExecStart and User.
+# Implements the systemctl commands that the documentation uses, honouring a unit's ExecStart, User and
+# AmbientCapabilities.
 set -euo pipefail
 start() {
-  local unit=/etc/systemd/system/$1.service user='' command='' key value
+  local unit=/etc/systemd/system/$1.service user='' command='' key value capabilities=()
   while IFS='=' read -r key value; do
     case $key in
       ExecStart) command=$value ;;
       User) user=$value ;;
+      AmbientCapabilities) value=${value#CAP_} && capabilities=(--{inh,ambient}-caps "+${value,,}") ;;
       '' | '#'* | '['*) ;;
       Description | After | Wants | StartLimitIntervalSec | ExecReload | Restart | RestartSec | \
-        TimeoutStopSec | LimitNOFILE | WantedBy) ;;
+        RestartPreventExitStatus | TimeoutStopSec | LimitNOFILE | NoNewPrivileges | ProtectSystem | WantedBy) ;;
       *) echo "systemctl: this stand-in does not know $key=$value" >&2; exit 1 ;;
     esac
   done <"$unit"
   # shellcheck disable=SC2086  # a command line
-  setsid setpriv --reuid "$user" --regid "$user" --clear-groups $command \
+  setsid setpriv --reuid "$user" --regid "$user" --clear-groups "${capabilities[@]}" $command \
     </dev/null >>"/var/log/$1" 2>&1 &
   echo $! >"/run/$1.pid"
 }

@@ -69,7 +69,8 @@ pub struct TestUser {
 }
 
 impl TestUser {
-    pub(crate) fn new(folder: &Path, cluster: &str, nick: &str) -> Self {
+    /// A user of the cluster with this folder or URL, whose files are in `folder`.
+    pub fn new(folder: &Path, cluster: &str, nick: &str) -> Self {
         Self {
             programs: programs().into(),
             folder: folder.into(),

@@ -23,7 +23,7 @@ use quinn::{Connection, VarInt};
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::AbortHandle;
 
-pub use accept::Accepted;
+pub use accept::{Accepted, is_enrolment};
 pub use config::shrink_send_window;
 pub use error::{BindError, CloseCode, DialError, ReloadError, StillOpen};
 pub use handshake_limit::network;

@@ -1,7 +1,7 @@
 //! The cluster's certificate authority and the certificates it issues.
 //!
-//! A cluster has one authority (valid for 10 years, kept offline). It issues each server a
-//! certificate (90 days) with two names: a DNS name shared by all servers of the cluster, which TLS
+//! A cluster has one authority, which is kept on every server or offline. It issues each server a
+//! certificate with two names: a DNS name shared by all servers of the cluster, which TLS
 //! verifies, and a URI `chatty://<cluster>/<slot>/<generation>/<server>`, which identifies the
 //! server. The authority's own certificate has the URI `chatty://<cluster>`.
 //!
@@ -12,6 +12,7 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_core::types::roster::RosterKey;
 use chatty_core::types::strings::hex;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
@@ -24,8 +25,10 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 /// The default validity of a server's certificate.
 pub const SERVER_VALIDITY: Duration = Duration::from_hours(90 * 24);
-/// The validity of an authority.
-const AUTHORITY_VALIDITY: Duration = Duration::from_hours(3650 * 24);
+/// The validity of a certificate that does not expire.
+pub const NO_EXPIRY: Duration = Duration::MAX;
+/// The end of the year 9999 in Unix time, which stands for "no expiry" (RFC 5280, section 4.1.2.5).
+const LAST_DATE: Duration = Duration::from_secs(253_402_300_799);
 /// Certificates are backdated by this much to allow for clock skew.
 const BACKDATE: Duration = Duration::from_hours(1);
 
@@ -256,7 +259,7 @@ impl Authority {
     /// [`PkiError::Library`] if the system has no randomness.
     pub fn generate(cluster: ClusterId) -> Result<Self, PkiError> {
         let key = KeyPair::generate()?;
-        let mut params = params(&format!("chatty cluster {cluster}"), AUTHORITY_VALIDITY);
+        let mut params = params(&format!("chatty cluster {cluster}"), NO_EXPIRY);
         params.subject_alt_names = vec![uri(&format!("{SCHEME}{cluster}"))?];
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -296,6 +299,11 @@ impl Authority {
         self.key.serialize_pem()
     }
 
+    /// Returns the key that signs rosters and join links.
+    pub fn roster_key(&self) -> RosterKey {
+        RosterKey::derive(self.key.serialized_der())
+    }
+
     /// Returns the fingerprint that clients pin.
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(&self.cert)
@@ -331,8 +339,21 @@ impl Authority {
         let old = CertificateDer::from_pem_slice(old_pem.as_bytes())
             .map_err(|_| PkiError::NotACertificate)?;
         let (_, old) = X509Certificate::from_der(&old).map_err(|_| PkiError::NotACertificate)?;
-        let key = SubjectPublicKeyInfo::from_der(old.public_key().raw)?;
-        self.certify(identity, &key, validity)
+        self.certify_key(identity, old.public_key().raw, validity)
+    }
+
+    /// Issues a certificate for a public key, given as a SubjectPublicKeyInfo in DER.
+    ///
+    /// # Errors
+    /// [`PkiError::OtherCluster`] if the identity belongs to another cluster, or
+    /// [`PkiError::Library`] if the key is malformed.
+    pub fn certify_key(
+        &self,
+        identity: &Identity,
+        public_key: &[u8],
+        validity: Duration,
+    ) -> Result<String, PkiError> {
+        self.certify(identity, &SubjectPublicKeyInfo::from_der(public_key)?, validity)
     }
 
     fn certify(
@@ -365,7 +386,8 @@ fn params(name: &str, validity: Duration) -> CertificateParams {
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, name);
     params.not_before = (now - BACKDATE).into();
-    params.not_after = (now + validity).into();
+    let last = SystemTime::UNIX_EPOCH + LAST_DATE;
+    params.not_after = now.checked_add(validity).map_or(last, |end| end.min(last)).into();
     params
 }
 

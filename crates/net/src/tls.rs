@@ -1,7 +1,7 @@
 //! TLS 1.3 configuration for peer and client connections. Certificates are verified in
 //! `tls/verify.rs`.
 //!
-//! One server configuration offers both protocols and makes the client certificate optional: a
+//! One server configuration offers all protocols and makes the client certificate optional: a
 //! client has none, and TLS rejects one from a foreign authority. The endpoint checks after the
 //! handshake that a server presented one.
 //!
@@ -36,6 +36,8 @@ use verify::{PeerVerifier, PinnedVerifier, verify_leaf};
 pub(crate) const ALPN_SERVER: &[u8] = b"chatty-s/1";
 /// The protocol from a client to a server; only the server presents a certificate.
 pub(crate) const ALPN_CLIENT: &[u8] = b"chatty-c/1";
+/// The protocol from a machine that wants to become a server; only the server presents a certificate.
+pub(crate) const ALPN_ENROLMENT: &[u8] = b"chatty-j/1";
 
 /// The placeholder server name that a client sends, since it only knows a fingerprint. The
 /// certificate is verified against the name of the authority's own cluster.
@@ -202,7 +204,7 @@ fn accept_config(
         .map_err(CredentialsError::Tls)?
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
-    tls.alpn_protocols = vec![ALPN_SERVER.to_vec(), ALPN_CLIENT.to_vec()];
+    tls.alpn_protocols = [ALPN_SERVER, ALPN_CLIENT, ALPN_ENROLMENT].map(<[u8]>::to_vec).into();
     QuicServerConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
 }
 
@@ -261,12 +263,24 @@ impl Trust {
     /// # Errors
     /// [`CredentialsError::Tls`] if the TLS library was built without TLS 1.3.
     pub fn pinned(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
+        Self::for_protocol(fingerprint, ALPN_CLIENT)
+    }
+
+    /// Like [`Self::pinned`], for connections that enrol a server.
+    ///
+    /// # Errors
+    /// As for [`Self::pinned`].
+    pub fn for_enrolment(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
+        Self::for_protocol(fingerprint, ALPN_ENROLMENT)
+    }
+
+    fn for_protocol(fingerprint: Fingerprint, alpn: &[u8]) -> Result<Self, CredentialsError> {
         let mut tls = client_builder()
             .map_err(CredentialsError::Tls)?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(PinnedVerifier { fingerprint }))
             .with_no_client_auth();
-        tls.alpn_protocols = vec![ALPN_CLIENT.to_vec()];
+        tls.alpn_protocols = vec![alpn.to_vec()];
         let mut plain = tls.clone();
         // QUIC session tickets must not be used over TCP.
         plain.resumption = Resumption::disabled();

@@ -32,7 +32,7 @@ use crate::system::files::{self, FileError};
 pub use monitoring::Monitoring;
 pub use proxies::Proxies;
 use reader::{Section, Source, describe_value};
-pub(crate) use template::template;
+pub(crate) use template::{Sections, member_template, template};
 use web::ListedServer;
 pub(crate) use web::is_loopback;
 pub use web::{Acme, Certificate, GuestPolicy, Https, Web};
@@ -226,6 +226,12 @@ pub fn load(file: &Path) -> Result<Config, ConfigError> {
     })
 }
 
+/// The server's name in a configuration file, which need not be valid otherwise.
+pub(crate) fn name_in(file: &Path) -> Option<Slot> {
+    let table: toml::Table = files::read(file).ok()?.parse().ok()?;
+    Slot::new(table.get("name")?.as_str()?).ok()
+}
+
 /// Parses one of our TOML files, with an error that shows the offending line.
 pub(crate) fn from_toml<T: serde::de::DeserializeOwned>(
     file: &Path,
@@ -290,6 +296,18 @@ fn parse_with(
     let (servers, listed) = match roster(&data) {
         Ok(Some(members)) => roster_servers(&mut top, &name, listen, members)?,
         Err(error) if !top.has("servers") => return Err(error.into()),
+        Ok(None) if !top.has("servers") && key.starts_with(&data) => {
+            let what = format!(
+                "{} has no server list; if this server has lost its data, run `chatty-server join`",
+                data.display()
+            );
+            return Err(ConfigError::Value {
+                file: file.into(),
+                line: None,
+                key: "data".into(),
+                what,
+            });
+        }
         Ok(None) | Err(_) => servers_of(&mut top, &name)?,
     };
     let web = web::web(&mut top, listen, &listed)?;

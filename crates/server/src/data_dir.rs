@@ -146,6 +146,17 @@ impl DataDir {
         Ok(Self { dir: dir.to_owned(), _lock: lock })
     }
 
+    /// Like [`Self::open`], but data of another identity becomes this one's.
+    ///
+    /// # Errors
+    /// See [`DataDirError`].
+    pub(crate) fn reassign(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
+        check_free(dir)?;
+        let Identity { cluster, server, .. } = *identity;
+        IdentityFile { format: FORMAT, cluster, server }.write(dir)?;
+        Self::open(dir, identity)
+    }
+
     /// Where the database is.
     pub fn database(&self) -> PathBuf {
         database(&self.dir)
@@ -222,6 +233,17 @@ impl<S: Store> Store for RosterStore<S> {
     fn reader(&self) -> Self::Reader {
         self.database.reader()
     }
+}
+
+/// The cluster and disk that a folder's data belongs to, if it has any.
+///
+/// # Errors
+/// `identity.toml` is unreadable.
+pub(crate) fn owner(dir: &Path) -> Result<Option<(ClusterId, ServerId)>, DataDirError> {
+    if !files::exists(&dir.join("identity.toml"))? {
+        return Ok(None);
+    }
+    IdentityFile::read(dir).map(|held| Some((held.cluster, held.server)))
 }
 
 /// Where the database is in a data folder.

@@ -1,6 +1,7 @@
 //! The chatty server: the process around one [`chatty_core`] replica.
 //!
-//! [`init`] creates a cluster's files, and [`run`] runs a server. Inside a run, one task owns the
+//! `cluster` sets up servers that join through `enrolment`, and [`init`] a cluster with a fixed list.
+//! [`run`] runs a server. Inside a run, one task owns the
 //! replica (`driver`). The tasks in `links` and `gateway` handle the network and reach it through
 //! its inbox. [`store`] is its storage. The operator's commands arrive through [`control`] and are
 //! executed by `operator`. `up` runs a whole cluster on one machine.
@@ -8,6 +9,8 @@
 // Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
+mod cluster;
+mod enrolment;
 pub mod init;
 pub mod config;
 pub mod data_dir;

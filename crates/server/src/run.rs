@@ -12,7 +12,7 @@ use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::store::{Store, StoreError};
-use chatty_net::endpoint::BindError;
+use chatty_net::endpoint::{BindError, is_enrolment};
 use chatty_net::{Accepted, Endpoint, Identity};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -23,7 +23,9 @@ use crate::config::{self, Config};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
 use crate::driver::{Clock, Driver, DriverError};
+use crate::enrolment::Enrolments;
 use crate::gateway::{Sessions, quic, web};
+use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
 use crate::identity::owner_link::OwnerLinks;
@@ -109,6 +111,9 @@ pub fn from_file(file: &Path) -> Result<(), RunError> {
 /// # Errors
 /// See [`RunError`].
 pub fn run(config: Config) -> Result<(), RunError> {
+    if authority::was_removed(&config) {
+        return retire(&config);
+    }
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(THREADS).enable_all().build()?;
     let done = runtime.block_on(async {
@@ -119,6 +124,19 @@ pub fn run(config: Config) -> Result<(), RunError> {
     });
     shut_down(runtime);
     done
+}
+
+/// Ends the life of a server that was removed from its cluster.
+fn retire(config: &Config) -> Result<(), RunError> {
+    if let Err(why) = as_owner_of(&config.data, || authority::delete_keys(config)) {
+        tracing::error!("delete this server's keys by hand: {why}");
+    }
+    tracing::info!(
+        "stopped: this server has been removed from the cluster. Its messages are still in {}; \
+         `chatty-server join` adds it again",
+        config.data.display()
+    );
+    Ok(())
 }
 
 /// Shuts down the runtime without waiting for stuck threads. A DNS lookup can block for half a
@@ -271,9 +289,10 @@ impl RunningServer {
             web: page,
             ownership,
         };
+        let enrolments = Enrolments::new(renewer.config(), doors.clone());
         sources.spawn(renewer.clone().run());
         sources.spawn(operator::serve(socket, door));
-        sources.spawn(accept(endpoint.clone(), greeter, sessions));
+        sources.spawn(accept(endpoint.clone(), greeter, sessions, enrolments));
         sources.spawn(hints(endpoint.clone(), doors.clone()));
 
         logging::announce(format!("{name} listens on {listen}"));
@@ -300,10 +319,7 @@ impl RunningServer {
         let status = self.cluster.borrow().status;
         match ended {
             Ok(Ok(())) if status == MemberStatus::Excluded => Err(RunError::Excluded),
-            Ok(Ok(())) if status == MemberStatus::Removed => {
-                tracing::info!("stopped: this server has been removed from the cluster");
-                Ok(())
-            }
+            Ok(Ok(())) if status == MemberStatus::Removed => retire(&self.reloader.config()),
             Ok(Ok(())) => {
                 tracing::info!("stopped");
                 Ok(())
@@ -357,9 +373,12 @@ fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
 }
 
 /// Takes connections until the endpoint is closed.
-async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions) {
+async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions, enrolments: Enrolments) {
     while let Some(accepted) = endpoint.accept().await {
         match accepted {
+            Accepted::Client { connection } if is_enrolment(&connection) => {
+                drop(tokio::spawn(enrolments.clone().serve(connection)))
+            }
             Accepted::Client { connection } => {
                 drop(tokio::spawn(quic::serve(sessions.clone(), connection)))
             }

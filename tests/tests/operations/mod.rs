@@ -8,6 +8,7 @@ mod configuration;
 mod health;
 mod local_cluster;
 mod maintenance;
+mod membership;
 mod metrics;
 mod rebalancing;
 mod stalled_log;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::bugs::bug;
 use crate::types::id::{Generation, Origin, ServerId, Slot};
 use crate::types::server::ServerAddr;
 use crate::types::to_bytes;
@@ -235,6 +236,24 @@ pub struct JoinTicket {
 }
 
 impl JoinTicket {
+    /// Checks that the link still admits a server at this cluster time.
+    ///
+    /// # Errors
+    /// Why not, and what to do.
+    pub fn check(&self, roster: &Roster, now_ms: u64) -> Result<(), String> {
+        let uses = roster.link_uses.iter().filter(|used| used.id == self.id).count();
+        let why = if self.epoch != roster.link_epoch {
+            "was revoked"
+        } else if self.expires_ms <= now_ms {
+            "has expired"
+        } else if uses >= usize::from(self.places) && !bug!(JoinLinkReused) {
+            "has been used"
+        } else {
+            return Ok(());
+        };
+        Err(format!("this join link {why}; get a new one with `chatty-server invite`"))
+    }
+
     /// The secret part of the link.
     pub fn seal(&self, key: &RosterKey) -> Vec<u8> {
         to_bytes(&(self, key.mac("join", self).as_bytes()))

@@ -16,7 +16,7 @@ use super::error::{CloseCode, EXPIRED_ALERT, is_certificate};
 use super::handshake_limit::{HandshakeLimiter, HandshakePermit, Verdict};
 use super::{NotAMember, config, read};
 use crate::pki::Identity;
-use crate::tls::{ALPN_SERVER, ServerTls};
+use crate::tls::{ALPN_ENROLMENT, ALPN_SERVER, ServerTls};
 
 /// The handshake timeout: several round trips around the world, allowing for packet loss.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(5);
@@ -182,7 +182,7 @@ impl Refused {
 
 async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Refused> {
     let connection = incoming.accept()?.await?;
-    if !is_server_protocol(&connection) {
+    if !speaks(&connection, ALPN_SERVER) {
         return Ok(Accepted::Client { connection });
     }
     let identity = identity(&connection, cluster).inspect_err(|reason| {
@@ -196,12 +196,17 @@ async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Re
     Ok(Accepted::Peer { connection, identity })
 }
 
-fn is_server_protocol(connection: &Connection) -> bool {
+/// Whether an [`Accepted::Client`] speaks the enrolment protocol instead of the client protocol.
+pub fn is_enrolment(connection: &Connection) -> bool {
+    speaks(connection, ALPN_ENROLMENT)
+}
+
+fn speaks(connection: &Connection, alpn: &[u8]) -> bool {
     connection
         .handshake_data()
         .and_then(|data| data.downcast::<HandshakeData>().ok())
         .and_then(|data| data.protocol)
-        .is_some_and(|protocol| protocol == ALPN_SERVER)
+        .is_some_and(|protocol| protocol == alpn)
 }
 
 /// Returns the peer's identity. TLS has already verified the certificate, if there is one.

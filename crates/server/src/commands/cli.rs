@@ -4,13 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use chatty_core::id::Slot;
 use chatty_core::io::GuestPolicy;
-use chatty_core::session::ServerAddr;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
 use crate::backup::{Destination, Summary};
-use crate::control::{ControlError, OnTimeout};
+use crate::cluster::{self, Address, home::NO_SERVER, members, server_name};
+use crate::commands::locate::{AnyServer, OneServer};
+use crate::control::OnTimeout;
 use crate::identity::certificate::NEVER_EXPIRES_DAYS;
 use crate::init::{self, Cluster, ClusterSpec, InitError};
 use crate::run::{self, RunError};
@@ -20,10 +22,13 @@ use crate::{
     backup, commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
 };
 
+/// The exit code of a server that a recovery has excluded. Restarting it is pointless.
+const EXCLUDED: u8 = 4;
+
 /// Set up, run and manage chatty servers.
 ///
 /// Exit codes: 0 success; 1 failure, with the reason on standard error; 2 usage error; 3 terminated by the watchdog
-/// because the server hung.
+/// because the server hung; 4 the cluster was recovered without this server.
 #[derive(Debug, Parser)]
 #[command(name = "chatty-server", version)]
 struct Cli {
@@ -33,6 +38,48 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Create a cluster with this machine as its first server, start it, and print the owner's link and a join link.
+    ///
+    /// As root with systemd, it sets up the user, folder and service `chatty`. Otherwise it starts the server in the
+    /// background. Running it again starts the same server and prints new links.
+    New(cluster::new::New),
+    /// Make this machine a server of an existing cluster, with a link from `new` or `invite`.
+    ///
+    /// It sets the server up as `new` does, and waits until it has copied the cluster's data. If it is interrupted, run
+    /// it again. In the folder of a removed server, it keeps that server's messages.
+    Join(cluster::join::Join),
+    /// Print a join link for one more server. It is valid for an hour.
+    Invite {
+        /// Make all join links invalid instead.
+        #[arg(long)]
+        revoke: bool,
+        #[command(flatten)]
+        server: AnyServer,
+    },
+    /// Remove a server from the cluster, whether it is running or dead.
+    ///
+    /// Run it on any server. It needs a majority of the servers, and of those that remain. The removed server moves its
+    /// clients away, deletes its keys, keeps its data and exits.
+    Remove {
+        /// The server's name, such as s2.
+        #[arg(value_parser = server_name)]
+        name: Slot,
+        #[command(flatten)]
+        server: AnyServer,
+    },
+    /// Tell the cluster a server's new address.
+    ///
+    /// It needs no majority. If all addresses have changed, run it on one server for each of them.
+    SetAddress {
+        /// The server's name, such as s2.
+        #[arg(value_parser = server_name)]
+        name: Slot,
+        /// Its name or IP address, with an optional UDP port [default port: 7400].
+        #[arg(value_name = "HOST[:PORT]")]
+        address: Address,
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Run a cluster on this machine: create it on first use, start any stopped servers, and wait until all are
     /// linked.
     ///
@@ -94,18 +141,16 @@ enum Command {
     },
     /// Reload the certificates and log level of a running server. SIGHUP does the same.
     Reload {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
     },
     /// Stop a server gracefully: move its clients to other servers and wait until those have stored all its data.
     ///
     /// It waits for a majority of the voters (the first seven servers) and for every linked server. If it times out
     /// or you interrupt it, the server keeps running.
     Drain {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
         /// Maximum time to wait, in seconds.
         #[arg(long, default_value_t = 60, value_name = "SECONDS")]
         limit: u32,
@@ -115,9 +160,8 @@ enum Command {
     },
     /// Back up a running or stopped server to a file or to standard output.
     Backup {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
         /// The file to write, or - for standard output. An existing file is replaced only by a complete backup.
         /// Symbolic links are followed.
         #[arg(long)]
@@ -142,55 +186,43 @@ enum Command {
     /// again: a server that is left out passes the wrong time back to the others. Messages keep their timestamps, so
     /// new ones appear above those that are dated in the future.
     ResetClock {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
     },
     /// Confirm that this machine's date is right, after it has jumped ahead by more than 30 days.
     ///
     /// Until then, a cluster of one server deletes no expired messages, and a server that reaches no majority rejects
     /// messages. Check the output of `date` first: messages that have expired by that date are deleted for good.
     ConfirmDate {
-        /// The cluster's folder [default: as for `up`].
-        #[arg(long)]
-        dir: Option<PathBuf>,
-        /// The configuration file of a running server, if the cluster's folder is on another machine.
-        #[arg(long, conflicts_with = "dir")]
-        config: Option<PathBuf>,
+        #[command(flatten)]
+        server: AnyServer,
     },
     /// Check that a server would start with this configuration, and that browsers would trust its web app.
     ///
     /// This changes nothing, and works while the server is running.
     Check {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
     },
     /// Run a server until SIGTERM or SIGINT; a second signal exits immediately.
     ///
     /// If this machine does not have the `listen` address yet, the server waits for it. SIGHUP reloads the
     /// certificates and the log level.
     Run {
-        /// The server's configuration file.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
     },
     /// Print a link to the live dashboard of servers, links and clients. It is valid for an hour.
     Live {
-        /// The configuration file of a running server.
-        #[arg(long)]
-        config: PathBuf,
+        #[command(flatten)]
+        server: OneServer,
     },
     /// Print a link that makes whoever opens it first the owner of the cluster. It works once, for a day.
     ///
     /// A server must be running on this machine.
     Owner {
-        /// The cluster's folder [default: as for `up`].
-        #[arg(long)]
-        dir: Option<PathBuf>,
-        /// The configuration file of a running server, if the cluster's folder is on another machine.
-        #[arg(long, conflicts_with = "dir")]
-        config: Option<PathBuf>,
+        #[command(flatten)]
+        server: AnyServer,
     },
     /// Print a link with which a user sets a new password, such as an owner who forgot theirs.
     ///
@@ -198,18 +230,13 @@ enum Command {
     ResetPassword {
         /// The user's nick.
         nick: String,
-        /// The cluster's folder [default: as for `up`].
-        #[arg(long)]
-        dir: Option<PathBuf>,
-        /// The configuration file of a running server, if the cluster's folder is on another machine.
-        #[arg(long, conflicts_with = "dir")]
-        config: Option<PathBuf>,
+        #[command(flatten)]
+        server: AnyServer,
     },
     /// Print the cluster's URL, which clients on other machines use to connect.
     Url {
-        /// The cluster's folder.
-        #[arg(long)]
-        dir: PathBuf,
+        #[command(flatten)]
+        server: AnyServer,
     },
 }
 
@@ -265,40 +292,47 @@ fn named(text: &str) -> Result<(String, String), String> {
 
 /// Parses the arguments, runs the command and prints the result.
 pub fn main() -> ExitCode {
-    let done = match Cli::parse().command {
+    let Err(error) = execute(Cli::parse().command) else { return ExitCode::SUCCESS };
+    let line = logging::json_line("ERROR", &error.to_string());
+    print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
+    match error.downcast_ref() {
+        Some(RunError::Excluded) => ExitCode::from(EXCLUDED),
+        _ => ExitCode::FAILURE,
+    }
+}
+
+fn execute(command: Command) -> CommandResult {
+    match command {
+        Command::New(args) => cluster::new::run(&args),
+        Command::Join(args) => cluster::join::run(&args),
+        Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
+        Command::Remove { name, server } => members::remove(&server.running()?, &name),
+        Command::SetAddress { name, address, server } => {
+            members::set_address(&server.running()?, &name, &address)
+        }
         Command::Init(args) => init(args),
         Command::Reissue { dir, name } => reissue(&dir, &name),
         Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
-        Command::Reload { config } => reload(&config),
-        Command::Drain { config, limit, force } => {
+        Command::Reload { server } => reload(&server.config()?),
+        Command::Drain { server, limit, force } => {
             let otherwise = if force { OnTimeout::Stop } else { OnTimeout::Resume };
-            drain(&config, Duration::from_secs(limit.into()), otherwise)
+            drain(&server.config()?, Duration::from_secs(limit.into()), otherwise)
         }
-        Command::Backup { config, out } => backup(&config, &out),
+        Command::Backup { server, out } => backup(&server.config()?, &out),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
-        Command::ResetClock { config } => reset_clock(&config),
-        Command::ConfirmDate { dir, config } => confirm_date(dir.as_deref(), config),
-        Command::Check { config } => check(&config),
-        Command::Run { config } => run(&config),
-        Command::Live { config } => live(&config),
-        Command::Owner { dir, config } => owner(dir.as_deref(), config),
-        Command::ResetPassword { nick, dir, config } => {
-            reset_password(&nick, dir.as_deref(), config)
-        }
-        Command::Url { dir } => url(&dir),
+        Command::ResetClock { server } => reset_clock(&server.config()?),
+        Command::Check { server } => check(&server.config()?),
+        Command::Run { server } => run(&server.config()?),
+        Command::Live { server } => live(&server.config()?),
+        Command::Owner { server } => owner(&server),
+        Command::ResetPassword { nick, server } => reset_password(&nick, &server),
+        Command::Url { server } => url(&server),
+        Command::ConfirmDate { server } => confirm_date(&server),
         Command::Up { dir, servers, port, guests, names } if names.is_empty() => {
             up::up(dir.as_deref(), servers, port, guests).map_err(Into::into)
         }
         Command::Up { dir, names, .. } => up::up_only(&names, dir.as_deref()).map_err(Into::into),
         Command::Down { dir } => up::down(dir.as_deref()).map_err(Into::into),
-    };
-    match done {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            let line = logging::json_line("ERROR", &error.to_string());
-            print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
-            ExitCode::FAILURE
-        }
     }
 }
 
@@ -325,8 +359,12 @@ fn init(args: Init) -> CommandResult {
     Ok(said?)
 }
 
-fn url(dir: &Path) -> CommandResult {
-    Ok(print_out(init::open(dir)?.url())?)
+fn url(server: &AnyServer) -> CommandResult {
+    let url = match server.cluster_folder() {
+        Some(dir) => init::open(dir)?.url(),
+        None => members::url(&config::load(server.configs().first().ok_or(NO_SERVER)?)?)?,
+    };
+    Ok(print_out(url)?)
 }
 
 fn reissue(dir: &Path, name: &str) -> CommandResult {
@@ -363,61 +401,26 @@ fn reset_clock(config: &Path) -> CommandResult {
     ))?)
 }
 
-fn confirm_date(dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
-    Ok(print_out(query_any_server(dir, config, control::confirm_date)?)?)
+fn confirm_date(server: &AnyServer) -> CommandResult {
+    Ok(print_out(control::confirm_date(&server.first()?)?)?)
 }
 
 fn live(config: &Path) -> CommandResult {
     Ok(print_out(control::live_link(&config::load(config)?)?)?)
 }
 
-fn owner(dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
-    print_out(query_any_server(dir, config, |config| {
-        control::owner_link(config, |line| print_err(line))
-    })?)?;
+fn owner(server: &AnyServer) -> CommandResult {
+    print_out(control::owner_link(&server.first()?, |line| print_err(line))?)?;
     print_err("It works once, for a day: run `chatty own` and paste it.");
     Ok(())
 }
 
-fn reset_password(nick: &str, dir: Option<&Path>, config: Option<PathBuf>) -> CommandResult {
-    print_out(query_any_server(dir, config, |config| control::reset_link(config, nick))?)?;
+fn reset_password(nick: &str, server: &AnyServer) -> CommandResult {
+    print_out(control::reset_link(&server.first()?, nick)?)?;
     print_err(
         "It works once, for a day: open it in a browser, or run `chatty accept` and paste it.",
     );
     Ok(())
-}
-
-/// Asks the server of that configuration, or else any server of the cluster that runs on this machine.
-fn query_any_server(
-    dir: Option<&Path>,
-    config: Option<PathBuf>,
-    ask: impl Fn(&config::Config) -> Result<String, ControlError>,
-) -> Result<String, Box<dyn std::error::Error>> {
-    let configs: Vec<PathBuf> = match config {
-        Some(config) => vec![config],
-        None => {
-            let cluster = init::open(&up::folder(dir)?)?;
-            let config = |server: &ServerAddr| cluster.layout.server(&server.name).config();
-            cluster.servers.iter().map(config).collect()
-        }
-    };
-    let mut why = String::new();
-    for config in configs {
-        let config = match config::load(&config) {
-            Ok(config) => config,
-            // The folder of a server on another machine may have been removed here.
-            Err(error) => {
-                why = error.to_string();
-                continue;
-            }
-        };
-        match ask(&config) {
-            Ok(answer) => return Ok(answer),
-            Err(error @ ControlError::NotRunning { .. }) => why = error.to_string(),
-            Err(error) => return Err(error.into()),
-        }
-    }
-    Err(why.into())
 }
 
 fn run(config: &Path) -> CommandResult {

@@ -2,4 +2,5 @@
 
 pub mod check;
 pub mod cli;
+mod locate;
 pub(crate) mod reset_clock;

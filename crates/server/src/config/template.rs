@@ -1,14 +1,24 @@
-//! The configuration that `init` writes: the reference of all keys.
+//! The configuration that `init`, `new` and `join` write: the reference of all keys.
 
 use std::net::SocketAddr;
 
 use chatty_core::config::{Limits, Timing};
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
+use toml::Table;
 
 use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, WATCHDOG};
 
-/// The text of a new configuration, every key explained.
+/// The keys that a new configuration sets, by section.
+#[derive(Default)]
+pub(crate) struct Sections {
+    pub(crate) top: Table,
+    pub(crate) web: Table,
+    pub(crate) limits: Table,
+    pub(crate) retention: Table,
+}
+
+/// The configuration of a server with a fixed list.
 pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) -> String {
     let list: String = servers
         .iter()
@@ -16,6 +26,24 @@ pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) 
             format!("\n[[servers]]\nname = \"{}\"\naddr = \"{}\"\n", server.name, server.addr)
         })
         .collect();
+    let text = render(name, listen, "", &Sections::default());
+    format!(
+        "{text}
+# All servers of the cluster, including this one. The list and its order must be the same everywhere.
+# The first seven are voters: a message is replicated once a majority of them have it on disk.
+{}",
+        list.trim_start()
+    )
+}
+
+/// The configuration of a server that has its keys and the roster in its data folder.
+pub(crate) fn member_template(name: &Slot, listen: SocketAddr, sections: &Sections) -> String {
+    render(name, listen, "data/", sections)
+}
+
+/// A configuration without the server list, every key explained. `keys` is the folder of the keys.
+fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
+    let Sections { top, web, limits, retention } = sections;
     let Limits {
         sessions,
         session_rate,
@@ -48,7 +76,7 @@ pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) 
         r#"# Configuration of a chatty server. Check changes with: chatty-server check --config FILE
 # Relative paths are relative to this file's folder. Commented-out keys show their defaults.
 
-# This server's name in the [[servers]] list below.
+# This server's name in the cluster.
 name = "{name}"
 
 # UDP address for other servers and clients. "0.0.0.0:PORT" listens on all IPv4 addresses of this
@@ -59,14 +87,14 @@ listen = "{listen}"
 data = "data"
 
 # This server's certificate and private key, both issued by the cluster's certificate authority.
-certificate = "server.pem"
-key = "server.key"
+certificate = "{keys}server.pem"
+key = "{keys}server.key"
 
-# The certificate of the cluster's authority. Keep the authority's private key off the servers.
-authority = "authority.pem"
+# The certificate of the cluster's authority.
+authority = "{keys}authority.pem"
 
 # The secret key that signs session tokens. It must be the same on all servers.
-token_key = "token.key"
+token_key = "{keys}token.key"
 
 # How many links push each new message to this server. 1 uses the least traffic, 2 hides a stalled
 # link, and "all" uses every link.
@@ -75,9 +103,9 @@ token_key = "token.key"
 # Whether people without an account can join with a native client. With "no" they need an invitation
 # (`chatty invite`). The web app has its own setting in [web].
 # guests = "yes"
-
+{top}
 [web]
-# TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
+{web}# TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
 # host name and a certificate that they trust (docs/web-hosting.md), for example:
 #   listen = ["0.0.0.0:443"]
 #   address = "https://chat.example.org"
@@ -92,7 +120,7 @@ token_key = "token.key"
 # guests = "{page_guests}"
 
 [limits]
-# Maximum number of connected clients.
+{limits}# Maximum number of connected clients.
 # sessions = {sessions}
 # Maximum number of clients from one IP address (for IPv6, one /64 network).
 # address_sessions = {ADDRESS_SESSIONS}
@@ -136,7 +164,7 @@ token_key = "token.key"
 # settled_seconds = {settled}
 
 [retention]
-# Retention for rooms without their own policy (`chatty keep`). 0 means no limit.
+{retention}# Retention for rooms without their own policy (`chatty keep`). 0 means no limit.
 # Use the same values on all servers.
 # days = 0
 # messages = 0
@@ -155,10 +183,6 @@ token_key = "token.key"
 # level = "info"
 # "human", or "json" for one object per line.
 # format = "human"
-
-# All servers of the cluster, including this one. The list and its order must be the same everywhere.
-# The first seven are voters: a message is replicated once a majority of them have it on disk.
-{list}"#,
-        list = list.trim_start()
+"#
     )
 }

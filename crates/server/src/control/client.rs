@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::{Command, OnTimeout, Reply, socket};
+use super::{Command, OnTimeout, Reply, RosterCommand, socket};
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
 
@@ -152,6 +152,18 @@ pub fn owner_link(config: &Config, tell: impl FnMut(&str)) -> Result<String, Con
 /// See [`ControlError`].
 pub fn reset_link(config: &Config, nick: &str) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
+}
+
+/// Has a running server execute a command about the cluster's servers. `tell` receives its progress.
+///
+/// # Errors
+/// See [`ControlError`].
+pub(crate) fn roster(
+    config: &Config,
+    command: RosterCommand,
+    tell: impl FnMut(&str),
+) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Roster { command })?.finish(tell)
 }
 
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not

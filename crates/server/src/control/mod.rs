@@ -9,13 +9,18 @@
 mod client;
 mod socket;
 
+use chatty_core::id::Slot;
 use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-pub(crate) use client::listen_address;
+pub(crate) use client::{listen_address, roster};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, reload, reset_link,
 };
 pub(crate) use socket::Socket;
+
+/// What precedes the browser's version of an owner link in a progress message.
+pub(crate) const BROWSER_LINK_NOTE: &str = "Open this link in a browser: ";
 
 /// An operator's command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +51,27 @@ pub(crate) enum Command {
         /// The account's name.
         nick: String,
     },
+    /// Change or query the cluster's servers.
+    Roster {
+        /// What to do.
+        command: RosterCommand,
+    },
+}
+
+/// A command that needs a roster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum RosterCommand {
+    /// Make a join link for this many servers.
+    Invite { places: u8 },
+    /// Make all join links invalid.
+    RevokeLinks,
+    /// Remove a server.
+    Remove { name: Slot },
+    /// Correct a server's host:port.
+    SetAddress { name: Slot, address: String },
+    /// Wait until this server is a full member that accepts clients.
+    AwaitReady,
 }
 
 /// What a server does when a drain times out.
@@ -71,6 +97,15 @@ pub(crate) enum Reply {
     Error(String),
     /// The bytes follow.
     Bytes,
+}
+
+impl Reply {
+    /// Writes it as a line of JSON.
+    pub(crate) async fn send(&self, to: &mut (impl AsyncWrite + Unpin)) -> std::io::Result<()> {
+        let mut line = serde_json::to_vec(self)?;
+        line.push(b'\n');
+        to.write_all(&line).await
+    }
 }
 
 #[cfg(test)]

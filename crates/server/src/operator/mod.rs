@@ -3,6 +3,7 @@
 
 mod confirm_date;
 mod drain;
+mod roster;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use crate::backup;
-use crate::control::{Command, Reply, Socket};
+use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::owner_link::{self, OwnerLinks};
@@ -114,6 +115,10 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
         Command::Live => {
             link.reply(&door.web.live_link().map_or_else(Reply::Error, Reply::Done)).await
         }
+        Command::Roster { command } => {
+            let done = roster::execute(command, door, &mut link.stream).await;
+            link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
+        }
         Command::Owner => send_owner_link(link, door).await,
         Command::Reset { nick } => send_reset_link(link, door, nick).await,
     }
@@ -152,7 +157,7 @@ async fn send_owner_link(
             let address = address.await.flatten();
             if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))
             {
-                let how = format!("Open this link in a browser: {}", web.reveal());
+                let how = format!("{BROWSER_LINK_NOTE}{}", web.reveal());
                 link.reply(&Reply::Progress(how)).await?;
             }
             Reply::Done(made.reveal().to_owned())
@@ -195,9 +200,7 @@ impl ControlConnection {
     }
 
     async fn reply(&mut self, reply: &Reply) -> std::io::Result<()> {
-        let mut line = serde_json::to_vec(reply)?;
-        line.push(b'\n');
-        self.stream.write_all(&line).await
+        reply.send(&mut self.stream).await
     }
 
     /// Waits until the operator disconnects.

@@ -341,7 +341,8 @@ impl Membership {
         !broadcast.is_rolled_back(disk) && self.peers.iter().any(is_up)
     }
 
-    fn is_linked(&self, disk: ServerId) -> bool {
+    /// Whether this disk is this server's own, or that of a linked server.
+    pub fn is_linked(&self, disk: ServerId) -> bool {
         disk == self.me.server || self.peers.values().any(|at| at.peer.server == disk)
     }
 }

@@ -343,17 +343,7 @@ fn with_candidate(view: &ClusterView, now: Now, candidate: &Candidate) -> Result
     let (Candidate { name, disk, addr, ticket }, roster) = (candidate, &*view.roster);
     let mut next = roster.clone();
     next.link_uses.retain(|used| used.expires_ms.saturating_add(LINK_MEMORY_MS) > now.wall_ms);
-    let uses = next.link_uses.iter().filter(|used| used.id == ticket.id).count();
-    let invalid = if ticket.epoch != roster.link_epoch {
-        Some("was revoked")
-    } else if ticket.expires_ms <= now.wall_ms {
-        Some("has expired")
-    } else {
-        (uses >= usize::from(ticket.places) && !bug!(JoinLinkReused)).then_some("has been used")
-    };
-    if let Some(why) = invalid {
-        return Err(format!("this join link {why}; get a new one with `chatty-server invite`"));
-    }
+    ticket.check(roster, now.wall_ms)?;
     if roster.members.len() >= MEMBERS_MAX {
         return Err(format!("a cluster has at most {MEMBERS_MAX} servers; remove one first"));
     }

@@ -1,0 +1,102 @@
+//! `chatty-server invite`, `remove` and `set-address`, which a running server executes.
+
+use std::time::{Duration, Instant};
+
+use chatty_core::id::Slot;
+use chatty_net::Fingerprint;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+
+use super::{Address, Outcome};
+use crate::config::{self, Config};
+use crate::control::{self, ControlError, RosterCommand};
+use crate::data_dir;
+use crate::identity::{authority, owner_link};
+use crate::store::roster_file;
+use crate::system::console::{print_err, print_out};
+use crate::system::files;
+
+/// How long a removed server on this machine has to exit.
+const EXIT_LIMIT: Duration = Duration::from_secs(15);
+
+/// The fingerprint of a server's authority.
+pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {
+    let pem = files::read(&config.authority)?;
+    let authority = CertificateDer::from_pem_slice(pem.as_bytes())
+        .map_err(|_| format!("{}: this is not a certificate", config.authority.display()))?;
+    Ok(Fingerprint::of(&authority))
+}
+
+/// The cluster's URL according to a server's files.
+pub(crate) fn url(config: &Config) -> Outcome<String> {
+    let authority = fingerprint(config)?;
+    Ok(match roster_file::read(&config.data)? {
+        Some(stored) => owner_link::cluster_url(&stored.view, authority),
+        None => owner_link::url(&config.servers, authority),
+    })
+}
+
+fn execute(config: &Config, command: RosterCommand) -> Result<String, ControlError> {
+    control::roster(config, command, |line| print_err(line))
+}
+
+/// Prints a join link for one server, or revokes all links.
+pub(crate) fn invite(config: &Config, revoke: bool) -> Outcome {
+    if revoke {
+        return Ok(print_out(execute(config, RosterCommand::RevokeLinks)?)?);
+    }
+    print_out(execute(config, RosterCommand::Invite { places: 1 })?)?;
+    print_err(
+        "Within an hour, run `chatty-server join` on one new machine and paste this secret link.",
+    );
+    Ok(())
+}
+
+/// Removes a server with the help of one of the `running` ones on this machine.
+pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
+    let leaver = running.iter().find(|config| config.name == *name);
+    let helper = running.iter().find(|config| config.name != *name).or(leaver);
+    let helper = helper.ok_or("no server is running here")?;
+    let done = match execute(helper, RosterCommand::Remove { name: name.clone() }) {
+        // A server that removes itself may exit before it replies.
+        Err(_) if helper.name == *name && has_left(helper) => format!("{name} has been removed."),
+        done => done?,
+    };
+    if let Some(leaver) = leaver {
+        let began = Instant::now();
+        while data_dir::check_free(&leaver.data).is_err() && began.elapsed() < EXIT_LIMIT {
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        print_err(match authority::was_removed(leaver) {
+            true => format!(
+                "{name} has stopped and deleted its keys. Its messages are still in {}.",
+                leaver.data.display()
+            ),
+            false => format!("{name} stops once a majority of the others have confirmed this."),
+        });
+    }
+    Ok(print_out(done)?)
+}
+
+fn has_left(config: &Config) -> bool {
+    matches!(roster_file::read(&config.data), Ok(Some(it)) if it.view.roster.named(&config.name).is_none())
+}
+
+/// Corrects a server's address on all `running` servers of this machine.
+pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) -> Outcome {
+    let mut done = String::new();
+    for config in running {
+        let command =
+            RosterCommand::SetAddress { name: name.clone(), address: address.to_string() };
+        done = execute(config, command)?;
+        let listen = config::load(&config.file)?.listen;
+        if config.name == *name && listen.port() != address.port {
+            print_err(format!(
+                "{name} listens on {listen}. Unless a router forwards the port, change `listen` in {} \
+                 and restart it.",
+                config.file.display()
+            ));
+        }
+    }
+    Ok(print_out(done)?)
+}

@@ -1,0 +1,122 @@
+//! The commands that create a cluster with a roster and change its servers.
+//!
+//! - `new.rs`, `join.rs`: setting up a server on this machine
+//! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
+//! - `home.rs`: the folder of this machine's server
+//! - `install.rs`: the files in that folder
+//! - `service.rs`: starting the server
+
+pub(crate) mod home;
+mod install;
+pub(crate) mod join;
+pub(crate) mod members;
+pub(crate) mod new;
+mod service;
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::str::FromStr;
+
+use chatty_core::id::Slot;
+use chatty_net::is_address;
+
+/// The UDP port of a server, unless its address names another.
+const DEFAULT_PORT: u16 = 7400;
+
+/// The outcome of a command. The error is a message for the operator.
+pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error>>;
+
+/// A server's address as the operator gives it, with an optional port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Address {
+    /// An IPv6 address is in brackets.
+    host: String,
+    port: u16,
+}
+
+impl FromStr for Address {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let text = text.trim().to_ascii_lowercase();
+        let bare = text.parse::<Ipv6Addr>().map_or_else(|_| text.clone(), |ip| format!("[{ip}]"));
+        let full = [format!("{bare}:{DEFAULT_PORT}"), text].into_iter().find(|it| is_address(it));
+        let address = full.and_then(|full| {
+            let (host, port) = full.rsplit_once(':')?;
+            Some(Self { host: host.to_owned(), port: port.parse().ok()? })
+        });
+        address.filter(|address| !address.ip().is_some_and(|ip| ip.is_unspecified())).ok_or(
+            "use the name or IP address at which other machines reach the server, with an optional \
+             port, as in s1.example.org or 10.0.0.1:7400",
+        )
+    }
+}
+
+impl std::fmt::Display for Address {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}:{}", self.host, self.port)
+    }
+}
+
+impl Address {
+    fn ip(&self) -> Option<IpAddr> {
+        match self.host.as_str() {
+            "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
+            host => host.trim_matches(['[', ']']).parse().ok(),
+        }
+    }
+
+    /// Where a server with this address listens: on loopback only there, and otherwise everywhere,
+    /// since the address may be a router's, or change.
+    fn listen(&self) -> SocketAddr {
+        SocketAddr::new(self.ip().filter(IpAddr::is_loopback).unwrap_or_else(any_ip), self.port)
+    }
+
+    /// Checks that a server could listen here.
+    fn check_free(&self) -> Outcome {
+        UdpSocket::bind(self.listen()).map(drop).map_err(|why| {
+            let Self { host, port } = self;
+            format!("cannot use UDP port {port} ({why}); give another one, as in {host}:7410")
+                .into()
+        })
+    }
+}
+
+fn any_ip() -> IpAddr {
+    match UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)) {
+        Ok(_) => Ipv6Addr::UNSPECIFIED.into(),
+        Err(_) => Ipv4Addr::UNSPECIFIED.into(),
+    }
+}
+
+/// Parses a server's name on the command line.
+pub(crate) fn server_name(text: &str) -> Result<Slot, &'static str> {
+    Slot::new(text).map_err(|_| "a server's name has 1 to 32 of a-z, 0-9 and '-', as in s2")
+}
+
+/// Parses a cluster's public name on the command line.
+pub(crate) fn public_name(text: &str) -> Result<String, &'static str> {
+    let name = text.trim().trim_end_matches('.').to_ascii_lowercase();
+    let is_label = |label: &str| {
+        !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
+    };
+    let is_name = name.len() <= 253 && name.split('.').all(is_label);
+    is_name.then_some(name).ok_or("use a DNS name alone, as in chat.example.org")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_gets_the_default_port() {
+        let parsed = |text: &str| text.parse::<Address>().map(|address| address.to_string()).ok();
+        assert_eq!(parsed("S1.example.org").unwrap(), "s1.example.org:7400");
+        assert_eq!(parsed("10.0.0.1:7").unwrap(), "10.0.0.1:7");
+        for six in ["2001:db8::1", "[2001:db8::1]", "[2001:db8::1]:7400"] {
+            assert_eq!(parsed(six).unwrap(), "[2001:db8::1]:7400");
+        }
+        for wrong in ["", "0.0.0.0", "https://s1.example.org", "s1:0", "s1:x", "a b", "a\"b"] {
+            assert_eq!(parsed(wrong), None, "{wrong}");
+        }
+    }
+}

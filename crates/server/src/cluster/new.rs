@@ -1,0 +1,202 @@
+//! `chatty-server new`: creates a cluster of one server on this machine, and starts it.
+
+use std::net::{SocketAddr, TcpListener};
+use std::path::PathBuf;
+
+use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::types::roster::{ClusterView, Member, Roster, Stage};
+use chatty_net::pki::NO_EXPIRY;
+use chatty_net::{Authority, Identity};
+use clap::Args;
+
+use super::home::Home;
+use super::install::{HTTPS_PORT, install};
+use super::{Address, Outcome, members, public_name, server_name, service};
+use crate::config::{self, Config};
+use crate::control::{self, RosterCommand};
+use crate::data_dir;
+use crate::enrolment::Grant;
+use crate::enrolment::settings::Settings;
+use crate::identity::credentials::token_key_text;
+use crate::store::roster_file;
+use crate::system::console::{print_err, print_out};
+use crate::system::{files, random};
+
+/// The port for HTTPS if this user may not use [`HTTPS_PORT`], or another program has it.
+const OTHER_HTTPS_PORT: u16 = 8443;
+/// How many servers the first join link admits, which makes three.
+const FIRST_LINK_PLACES: u8 = 2;
+
+/// The arguments of `new`.
+#[derive(Debug, Args)]
+pub(crate) struct New {
+    /// The name or IP address at which clients and other servers reach this machine, with an optional UDP port
+    /// [default port: 7400].
+    #[arg(value_name = "HOST[:PORT]")]
+    pub(crate) address: Address,
+    /// One DNS name with the addresses of all servers. It is the web app's address, and starts the cluster's URL.
+    #[arg(long, value_name = "NAME", value_parser = public_name)]
+    pub(crate) public: Option<String>,
+    /// Get and renew the web app's certificate from Let's Encrypt, and agree to its terms. TCP port 443 must be
+    /// reachable from the internet. Without this, the cluster issues its own, which each browser has to trust once.
+    #[arg(long)]
+    pub(crate) acme: bool,
+    /// The directory of another ACME authority.
+    #[arg(long, value_name = "URL", requires = "acme")]
+    pub(crate) acme_directory: Option<String>,
+    /// A root certificate to trust for that directory.
+    #[arg(long, value_name = "FILE", requires = "acme_directory")]
+    pub(crate) acme_authority: Option<PathBuf>,
+    /// A contact address for the ACME authority.
+    #[arg(long, value_name = "ADDRESS", requires = "acme")]
+    pub(crate) acme_email: Option<String>,
+    /// The web app's TCP port on all servers [default: 443, or 8443 if that is not available].
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) web_port: Option<u16>,
+    /// Whether people can join without an invitation [default: with the cluster's URL, but not in the web app].
+    #[arg(long, value_name = "yes|no", value_parser = ["yes", "no"], hide_possible_values = true)]
+    pub(crate) guests: Option<String>,
+    /// This server's name.
+    #[arg(long, default_value = "s1", value_parser = server_name)]
+    pub(crate) name: Slot,
+    /// Set the server up in this folder and run it in the background, without a service [default: /var/lib/chatty for
+    /// root with systemd, otherwise ~/.local/share/chatty-server].
+    #[arg(long)]
+    pub(crate) dir: Option<PathBuf>,
+}
+
+/// Creates the cluster unless it exists, starts its server, and prints the links.
+pub(crate) fn run(new: &New) -> Outcome {
+    let home = Home::choose(new.dir.as_deref())?;
+    if files::exists(&home.config_file())? {
+        check_same(new, &config::load(&home.config_file())?)?;
+    } else if data_dir::database(&home.data()).exists() {
+        let data = home.data();
+        return Err(
+            format!("{} holds a server's data; choose another --dir", data.display()).into()
+        );
+    } else {
+        new.address.check_free()?;
+        let settings = settings(new)?;
+        service::prepare(&home)?;
+        let cluster = ClusterId::new(random::uuid_v4()?);
+        found(&home, cluster, (&new.name, &new.address), new.public.clone(), settings)?;
+    }
+    let config = service::start(&home)?;
+    print_links(&home, &config)
+}
+
+/// Checks that the server in the folder is the one that these arguments would create.
+fn check_same(new: &New, config: &Config) -> Outcome {
+    let stored = roster_file::read(&config.data)?;
+    let is_same = stored.is_some_and(|stored| stored.view.roster.public_name == new.public)
+        && config.address() == new.address.to_string()
+        && crate::identity::authority::key_file(&config.data).exists();
+    if is_same {
+        print_err("This machine already has that server, so its settings are unchanged.");
+        return Ok(());
+    }
+    Err(format!(
+        "{} already belongs to the server {} at {}. Choose another --dir, or delete that folder and \
+         all its messages",
+        config.file.with_file_name("").display(),
+        config.name,
+        config.address()
+    )
+    .into())
+}
+
+fn settings(new: &New) -> Outcome<Settings> {
+    let mut settings = Settings::default();
+    if let Some(guests) = &new.guests {
+        settings.top.insert("guests".into(), guests.clone().into());
+        settings.web.insert("guests".into(), guests.clone().into());
+    }
+    let ip = new.address.listen().ip();
+    // On loopback, browsers need no HTTPS.
+    if ip.is_loopback() && !new.acme && new.public.is_none() && new.web_port.is_none() {
+        return Ok(settings);
+    }
+    if new.acme && new.public.is_none() && new.address.ip().is_some() {
+        return Err("--acme needs a DNS name; add --public chat.example.org".into());
+    }
+    let bind = |port| TcpListener::bind(SocketAddr::new(ip, port)).map(|_| port);
+    let port = new.web_port.unwrap_or(HTTPS_PORT);
+    settings.web_port = Some(match bind(port) {
+        Err(_) if !new.acme && new.web_port.is_none() && bind(OTHER_HTTPS_PORT).is_ok() => {
+            OTHER_HTTPS_PORT
+        }
+        bound => bound.map_err(|why| {
+            format!(
+                "the web app cannot use TCP port {port} ({why}); run this as root, stop the program \
+                 that uses the port, or choose another with --web-port"
+            )
+        })?,
+    });
+    let https = if new.acme { "acme" } else { "private" }.to_owned();
+    let keys = [
+        ("https", Some(https)),
+        ("acme_directory", new.acme_directory.clone()),
+        ("acme_email", new.acme_email.clone()),
+    ];
+    settings.web.extend(keys.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into()))));
+    settings.acme_authority = new.acme_authority.as_deref().map(files::read).transpose()?;
+    Ok(settings)
+}
+
+/// Makes new keys, and makes the folder the only server of a cluster with them.
+pub(super) fn found(
+    home: &Home,
+    cluster: ClusterId,
+    (name, address): (&Slot, &Address),
+    public_name: Option<String>,
+    settings: Settings,
+) -> Outcome {
+    let (authority, disk) = (Authority::generate(cluster)?, ServerId::new(random::uuid_v4()?));
+    let identity = Identity { cluster, slot: name.clone(), generation: 0, server: disk };
+    let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
+    let first_address = address.to_string();
+    let me = Member { name: name.clone(), generation: 0, disk, stage: Stage::Full, first_address };
+    let grant = Grant {
+        certificate: credentials.cert_pem,
+        authority_certificate: authority.cert_pem().to_owned(),
+        authority_key: authority.key_pem(),
+        token_key: token_key_text(cluster, &random::hex_key()?),
+        view: ClusterView::of(Roster::first(vec![me], public_name)),
+        settings,
+    };
+    install(home, &grant, &credentials.key_pem)
+}
+
+/// Prints what the operator needs next: the owner's link, unless there is an owner, and a join link.
+pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
+    let mut text =
+        format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
+    let web = &config.web;
+    let https = Settings::of(config).ok().and_then(|mut it| it.web.remove("https"));
+    if let Some(address) = web.address.as_ref().filter(|_| https == Some("private".into())) {
+        let plain = address.replacen("https://", "", 1);
+        let port = web.listen.first().map(SocketAddr::port).filter(|port| *port == HTTPS_PORT);
+        let port = port.map(|port| format!(":{port}")).unwrap_or_default();
+        text += &format!(
+            "\nEach phone and browser must trust this cluster once. Open this page and follow it:\n  \
+             http://{plain}{port}/certificate\n"
+        );
+    }
+    let mut notes = Vec::new();
+    let owner_link = control::owner_link(config, |note| notes.push(note.to_owned()))?;
+    let for_browsers = notes.iter().find_map(|it| it.strip_prefix(control::BROWSER_LINK_NOTE));
+    if notes.len() == usize::from(for_browsers.is_some()) {
+        text += "\nWhoever opens this link first owns the chat. It works once, for a day:\n";
+        text += &for_browsers.map(|link| format!("  {link}\n")).unwrap_or_default();
+        text += &format!("In a terminal, run `chatty own` and paste:\n  {owner_link}\n");
+    }
+    let invite = RosterCommand::Invite { places: FIRST_LINK_PLACES };
+    text += &format!(
+        "\nOn two more machines, run `chatty-server join` within an hour and paste this secret link:\n  \
+         {}\nFor another link, run `chatty-server invite{}` here.",
+        control::roster(config, invite, |_| {})?,
+        home.option()
+    );
+    Ok(print_out(text)?)
+}

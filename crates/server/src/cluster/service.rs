@@ -1,0 +1,133 @@
+//! Starts a server: as a systemd service, or in the background.
+
+use std::fs::{self, File};
+use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::unistd::User;
+
+use super::Outcome;
+use super::home::{Home, SERVICE_HOME};
+use crate::config::{self, Config};
+use crate::control;
+use crate::system::console::print_err;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, FileError, Readable};
+
+/// The name of the user and of the unit.
+const NAME: &str = "chatty";
+const UNIT: &str = include_str!("chatty.service");
+const UNIT_FILE: &str = "/etc/systemd/system/chatty.service";
+/// The program that [`UNIT`] names.
+const PACKAGED_PROGRAM: &str = "/usr/bin/chatty-server";
+/// Where the program is copied if it is in a place that the service's user may not reach.
+const COPIED_PROGRAM: &str = "/usr/local/bin/chatty-server";
+/// How long a server has to open its database.
+const START_LIMIT: Duration = Duration::from_secs(120);
+/// How many lines of its log are shown if it does not start.
+const LOG_LINES: usize = 5;
+
+/// Creates the server's folder and, for a service, the user that owns it.
+pub(super) fn prepare(home: &Home) -> Outcome {
+    files::create_folder(&home.dir, Readable::ByOwner)?;
+    if home.is_service {
+        if User::from_name(NAME)?.is_none() {
+            let options =
+                ["--system", "--user-group", "--shell", "/usr/sbin/nologin", "--home-dir"];
+            run("useradd", &[&options[..], &[SERVICE_HOME, NAME]].concat())?;
+        }
+        let user = User::from_name(NAME)?.ok_or("the user chatty could not be created")?;
+        chown(&home.dir, Some(user.uid.as_raw()), Some(user.gid.as_raw()))
+            .map_err(FileError::new(&home.dir, "changing the owner"))?;
+    }
+    Ok(as_owner_of(&home.dir, || files::create_folder(&home.data(), Readable::ByOwner))?)
+}
+
+/// The configuration of the server in this folder, if it is running.
+pub(super) fn running(home: &Home) -> Option<Config> {
+    config::load(&home.config_file()).ok().filter(|it| control::listen_address(it).is_ok())
+}
+
+/// Starts the server unless it is running, and waits until it answers.
+pub(super) fn start(home: &Home) -> Outcome<Config> {
+    if let Some(config) = running(home) {
+        return Ok(config);
+    }
+    let (config, log) = (config::load(&home.config_file())?, home.dir.join("log"));
+    let mut child = match home.is_service {
+        true => start_service().map(|()| None)?,
+        false => Some(spawn(home, &log)?),
+    };
+    let name = &config.name;
+    let where_to_look = match home.is_service {
+        true => format!("journalctl -u {NAME}"),
+        false => log.display().to_string(),
+    };
+    let began = Instant::now();
+    while control::listen_address(&config).is_err() {
+        if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
+            let text = String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()).into_owned();
+            let mut last: Vec<&str> = text.lines().rev().take(LOG_LINES).collect();
+            last.reverse();
+            return Err(format!("{name} did not start:\n  {}", last.join("\n  ")).into());
+        }
+        if began.elapsed() > START_LIMIT {
+            return Err(format!("{name} did not start; see {where_to_look}").into());
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    print_err(match home.is_service {
+        true => format!("Started {name} as the service {NAME}. Its log: {where_to_look}"),
+        false => format!(
+            "Started {name} in the background; it will not start by itself after a reboot. Its \
+             log: {where_to_look}"
+        ),
+    });
+    Ok(config)
+}
+
+fn start_service() -> Outcome {
+    let unit = Path::new(UNIT_FILE);
+    if !unit.exists() {
+        let program = installed_program()?;
+        let text = UNIT.replace(PACKAGED_PROGRAM, &program.to_string_lossy());
+        files::write(unit, &text, Readable::ByAll)?;
+    }
+    run("systemctl", &["daemon-reload"])?;
+    run("systemctl", &["enable", "--now", NAME])
+}
+
+/// This program, at a place where the service can run it.
+fn installed_program() -> Outcome<PathBuf> {
+    let (own, copy) = (std::env::current_exe()?, PathBuf::from(COPIED_PROGRAM));
+    if own == Path::new(PACKAGED_PROGRAM) || own == copy {
+        return Ok(own);
+    }
+    run("install", &["-D", "-m", "755", &own.to_string_lossy(), COPIED_PROGRAM])?;
+    print_err(format!("Copied this program to {COPIED_PROGRAM}."));
+    Ok(copy)
+}
+
+fn spawn(home: &Home, log: &Path) -> Outcome<Child> {
+    let open = || File::options().create(true).append(true).open(log);
+    let out = as_owner_of(&home.dir, open).map_err(FileError::new(log, "opening"))?;
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(["run", "--config"]).arg(home.config_file()).current_dir(&home.dir);
+    // In its own process group, Ctrl-C and closing the terminal do not reach it.
+    command.stdin(Stdio::null()).stderr(out.try_clone()?).stdout(out).process_group(0);
+    Ok(command.spawn()?)
+}
+
+fn run(program: &str, arguments: &[&str]) -> Outcome {
+    let done = Command::new(program).args(arguments).stdin(Stdio::null()).output();
+    let why = match done {
+        Ok(done) if done.status.success() => return Ok(()),
+        Ok(done) => String::from_utf8_lossy(&done.stderr).trim().to_owned(),
+        Err(error) => error.to_string(),
+    };
+    let command = arguments.join(" ");
+    Err(format!("`{program} {command}` failed: {why}; with --dir, no service is set up").into())
+}

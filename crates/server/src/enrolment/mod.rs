@@ -1,0 +1,79 @@
+//! The enrolment protocol, by which a machine that is not a member yet talks to a server.
+//!
+//! It runs on the server's QUIC port under its own ALPN. The caller verifies the server as a client
+//! does, and sends one [`Request`] as a line of JSON. The replies are those of the control socket.
+
+pub(crate) mod changes;
+mod client;
+pub(crate) mod join_link;
+mod server;
+pub(crate) mod settings;
+
+use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
+use serde::{Deserialize, Serialize};
+
+pub(crate) use client::{CallError, call};
+pub(crate) use server::Enrolments;
+use settings::Settings;
+
+/// What a caller asks for.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(tag = "do", rename_all = "snake_case")]
+pub(crate) enum Request {
+    /// Admit a new server. The final reply is a [`JoinOutcome`] in JSON.
+    Join(JoinRequest),
+    /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
+    DialBack { proof: Secret },
+}
+
+/// A machine's request to become a server.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct JoinRequest {
+    /// The secret part of the join link.
+    pub(crate) ticket: Secret,
+    /// The secret from which the new disk's ID is derived. See [`disk_of`].
+    pub(crate) proof: Secret,
+    /// Its public key: a SubjectPublicKeyInfo in DER.
+    pub(crate) public_key: Vec<u8>,
+    /// Its name, unless the cluster may choose.
+    pub(crate) name: Option<Slot>,
+    /// Whether to remove an unreachable member with that name first.
+    pub(crate) replace: bool,
+    /// Its host, or `None` for the address that the request comes from.
+    pub(crate) host: Option<String>,
+    pub(crate) port: u16,
+    /// The name of the server that was configured in its folder before.
+    pub(crate) previous_name: Option<Slot>,
+    /// The cluster and disk of the data in its folder.
+    pub(crate) previous_data: Option<(ClusterId, ServerId)>,
+}
+
+/// The answer to a [`JoinRequest`].
+#[derive(Serialize, Deserialize)]
+pub(crate) enum JoinOutcome {
+    /// The data in its folder belongs to a member, so it only has to start.
+    StillMember,
+    /// It is in the roster.
+    Admitted(Grant),
+}
+
+/// Everything that a member needs besides its own private key.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Grant {
+    pub(crate) certificate: String,
+    pub(crate) authority_certificate: String,
+    pub(crate) authority_key: String,
+    /// The text of `token.key`.
+    pub(crate) token_key: String,
+    pub(crate) view: ClusterView,
+    pub(crate) settings: Settings,
+}
+
+/// The ID of a joining server's disk. A repeated request for a member's disk needs no unused link,
+/// and disk IDs are public, so the caller has to know the secret behind it.
+pub(crate) fn disk_of(proof: &Secret) -> ServerId {
+    let hash = blake3::derive_key("chatty 4 disk of a joining server", proof.reveal().as_bytes());
+    ServerId::from_bytes(hash.first_chunk().copied().unwrap_or_default())
+}

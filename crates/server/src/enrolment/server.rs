@@ -1,0 +1,193 @@
+//! The serving side of the enrolment protocol.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::id::ServerId;
+use chatty_core::node::membership::{Candidate, RosterChange};
+use chatty_core::types::roster::{ClusterView, JoinTicket, Member};
+use chatty_net::pki::NO_EXPIRY;
+use chatty_net::{Authority, Connection, Endpoint, Identity, SendStream, Trust, is_address};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+use super::changes::{STOPPING, apply, await_link, stored_roster};
+use super::settings::Settings;
+use super::{Grant, JoinOutcome, JoinRequest, Request, disk_of};
+use crate::config::Config;
+use crate::control::Reply;
+use crate::identity::authority;
+use crate::runtime::inbox::InboxSender;
+use crate::system::files;
+use crate::transport::close::{self, DONE, FULL};
+
+/// The most requests at the same time.
+const CALLERS_MAX: usize = 64;
+/// The longest request, in bytes.
+const REQUEST_BYTES: usize = 64 * 1024;
+/// How long a caller has to send its request, and to read the last reply.
+const CALLER_LIMIT: Duration = Duration::from_secs(5);
+/// How long a new member has to answer when it is dialled back.
+const DIAL_LIMIT: Duration = Duration::from_secs(3);
+/// How long the link to a dead server may stay up.
+const DEATH_WAIT: Duration = Duration::from_secs(6);
+/// The longest host:port, in bytes.
+const ADDRESS_BYTES_MAX: usize = 260;
+
+/// Serves enrolment connections. Clones share their state.
+#[derive(Clone)]
+pub(crate) struct Enrolments {
+    config: Arc<Config>,
+    inbox: InboxSender,
+    callers: Arc<Semaphore>,
+}
+
+impl Enrolments {
+    pub(crate) fn new(config: Arc<Config>, inbox: InboxSender) -> Self {
+        Self { config, inbox, callers: Arc::new(Semaphore::new(CALLERS_MAX)) }
+    }
+
+    /// Answers a connection's request.
+    pub(crate) async fn serve(self, connection: Connection) {
+        let Ok(_permit) = self.callers.try_acquire() else {
+            return close::close(&connection, FULL, "too many requests; try again");
+        };
+        let read = async {
+            let (send, mut receive) = connection.accept_bi().await.ok()?;
+            Some((send, receive.read_to_end(REQUEST_BYTES).await.ok()?))
+        };
+        if let Ok(Some((mut caller, request))) = timeout(CALLER_LIMIT, read).await {
+            let outcome = match serde_json::from_slice(&request) {
+                Ok(Request::Join(join)) => {
+                    self.join(join, connection.remote_address(), &mut caller).await
+                }
+                Ok(Request::DialBack { proof }) => self.dial_back(disk_of(&proof)).await,
+                Err(_) => Err("unknown request; use the same version of chatty-server".into()),
+            };
+            let reply = outcome.map_or_else(Reply::Error, Reply::Done);
+            // The caller closes the connection once it has the reply.
+            let finish = async { (reply.send(&mut caller).await, connection.closed().await) };
+            let _ = timeout(CALLER_LIMIT, finish).await;
+        }
+        close::close(&connection, DONE, "");
+    }
+
+    async fn join(
+        &self,
+        request: JoinRequest,
+        from: SocketAddr,
+        caller: &mut SendStream,
+    ) -> Result<String, String> {
+        let stored = stored_roster(&self.inbox).await?;
+        let ticket = request.ticket.bytes().and_then(|it| JoinTicket::open(&stored.key, &it));
+        let ticket = ticket.ok_or("this join link is incomplete or damaged; copy it again")?;
+        let authority = self.authority()?;
+        let (disk, roster) = (disk_of(&request.proof), &stored.view.roster);
+        match request.previous_data {
+            Some((cluster, _)) if cluster != authority.cluster() => {
+                return Err("that folder holds the data of another cluster; choose an empty one \
+                            with --dir"
+                    .into());
+            }
+            Some((_, old)) if old != disk && roster.member(old).is_some() && !request.replace => {
+                return encode(&JoinOutcome::StillMember);
+            }
+            _ => {}
+        }
+        let addr = match &request.host {
+            Some(host) => format!("{host}:{}", request.port),
+            None => SocketAddr::new(from.ip().to_canonical(), request.port).to_string(),
+        };
+        if !is_address(&addr) || addr.len() > ADDRESS_BYTES_MAX {
+            return Err(format!("{addr:?} is not HOST:PORT"));
+        }
+        let mut name = request.name.clone();
+        if let Some(old) = replaced(&stored.view, &request, &addr).filter(|old| old.disk != disk) {
+            name = name.or(Some(old.name.clone()));
+            self.make_room(old, ticket, caller).await?;
+        }
+        let candidate = Candidate { name, disk, addr, ticket };
+        apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
+        let view = stored_roster(&self.inbox).await?.view.clone();
+        let grant = self.grant(&authority, view, disk, &request.public_key);
+        encode(&JoinOutcome::Admitted(grant.map_err(|why| why.to_string())?))
+    }
+
+    /// Removes the member whose place a candidate takes, if the join link is still valid.
+    async fn make_room(
+        &self,
+        old: &Member,
+        ticket: JoinTicket,
+        caller: &mut SendStream,
+    ) -> Result<(), String> {
+        let (name, disk) = (old.name.clone(), old.disk);
+        let is_valid = self.inbox.ask(move |replica, now| {
+            let roster = replica.membership().roster();
+            roster.map_or(Ok(()), |roster| ticket.check(roster, replica.time_ms(now)))
+        });
+        is_valid.await.ok_or(STOPPING)??;
+        // A server that has just died stays linked for a moment.
+        if !await_link(&self.inbox, disk, false, DEATH_WAIT).await {
+            return Err(format!(
+                "{name} is running; stop it, or run `chatty-server remove {name}`"
+            ));
+        }
+        let what = Reply::Progress(format!("removing the old {}", old.name));
+        what.send(caller).await.map_err(|why| why.to_string())?;
+        apply(&self.inbox, RosterChange::Remove(disk), caller).await
+    }
+
+    fn authority(&self) -> Result<Authority, String> {
+        let authority = authority::load(&self.config).map_err(|why| why.to_string())?;
+        authority.ok_or_else(|| format!("{} does not have the authority's key", self.config.name))
+    }
+
+    fn grant(
+        &self,
+        authority: &Authority,
+        view: ClusterView,
+        disk: ServerId,
+        public_key: &[u8],
+    ) -> Result<Grant, Box<dyn std::error::Error + Send + Sync>> {
+        let member = view.roster.member(disk).ok_or("it was removed again; repeat the command")?;
+        let (slot, generation) = (member.name.clone(), member.generation);
+        tracing::info!(name = %slot, address = view.address(member), "admitted a server");
+        let identity = Identity { cluster: authority.cluster(), slot, generation, server: disk };
+        Ok(Grant {
+            certificate: authority.certify_key(&identity, public_key, NO_EXPIRY)?,
+            authority_certificate: authority.cert_pem().to_owned(),
+            authority_key: authority.key_pem(),
+            token_key: files::read(&self.config.token_key)?,
+            settings: Settings::of(&self.config)?,
+            view,
+        })
+    }
+
+    /// Dials a member as a client would. It uses a new socket, which the member's own packets have
+    /// not opened a firewall for.
+    async fn dial_back(&self, disk: ServerId) -> Result<String, String> {
+        let view = &stored_roster(&self.inbox).await?.view;
+        let member = view.roster.member(disk).ok_or("that server is not a member")?;
+        let trust =
+            Trust::pinned(self.authority()?.fingerprint()).map_err(|why| why.to_string())?;
+        let endpoint = Endpoint::client().map_err(|why| why.to_string())?;
+        let dialled = endpoint.dial_name(view.address(member), &trust, DIAL_LIMIT).await;
+        endpoint.close("done");
+        dialled.map(|_| String::new()).map_err(|why| why.to_string())
+    }
+}
+
+/// The member that a request replaces: the one that it names, or the one that used to run in the
+/// same folder at the same address.
+fn replaced<'a>(view: &'a ClusterView, request: &JoinRequest, addr: &str) -> Option<&'a Member> {
+    if request.replace {
+        return view.roster.named(request.name.as_ref()?);
+    }
+    let previous = view.roster.named(request.previous_name.as_ref()?)?;
+    (view.address(previous) == addr).then_some(previous)
+}
+
+fn encode(outcome: &JoinOutcome) -> Result<String, String> {
+    serde_json::to_string(outcome).map_err(|why| why.to_string())
+}
