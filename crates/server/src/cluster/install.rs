@@ -15,6 +15,7 @@ use crate::data_dir::DataDir;
 use crate::enrolment::Grant;
 use crate::identity::credentials::identity_of;
 use crate::store;
+use crate::system::console::print_err;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
 
@@ -60,6 +61,7 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str) -> Outcome {
         if fs::read_to_string(&file).is_ok_and(|old| old != text) {
             let old = file.with_extension("toml.old");
             fs::copy(&file, &old).map_err(FileError::new(&old, "writing"))?;
+            print_err(format!("The previous configuration is now in {}.", old.display()));
         }
         Ok(files::write(&file, &text, Readable::ByAll)?)
     })

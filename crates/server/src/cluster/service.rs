@@ -30,10 +30,15 @@ const START_LIMIT: Duration = Duration::from_secs(120);
 /// How many lines of its log are shown if it does not start.
 const LOG_LINES: usize = 5;
 
-/// Creates the server's folder and, for a service, the user that owns it.
+/// Creates the server's folder and, for a service, the user that owns it. The server must not be
+/// running.
 pub(super) fn prepare(home: &Home) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
     if home.is_service {
+        if Path::new(UNIT_FILE).exists() {
+            // A server that cannot start is restarted every second, and would see half of its files.
+            run("systemctl", &["stop", NAME])?;
+        }
         if User::from_name(NAME)?.is_none() {
             let options =
                 ["--system", "--user-group", "--shell", "/usr/sbin/nologin", "--home-dir"];

@@ -13,10 +13,10 @@ use chatty_core::id::Slot;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-pub(crate) use client::{listen_address, roster};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, reload, reset_link,
 };
+pub(crate) use client::{listen_address, roster};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.

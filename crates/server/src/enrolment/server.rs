@@ -95,15 +95,23 @@ impl Enrolments {
             }
             _ => {}
         }
-        let addr = match &request.host {
-            Some(host) => format!("{host}:{}", request.port),
-            None => SocketAddr::new(from.ip().to_canonical(), request.port).to_string(),
+        let seen = SocketAddr::new(from.ip().to_canonical(), request.port);
+        let old =
+            request.name.as_ref().filter(|_| request.replace).or(request.previous_name.as_ref());
+        let old = old.and_then(|name| roster.named(name));
+        let old_addr = old.map(|old| stored.view.address(old));
+        let addr = match (&request.host, old_addr) {
+            (Some(host), _) => format!("{host}:{}", request.port),
+            (None, Some(old_addr)) if leads_to(old_addr, seen).await => old_addr.to_owned(),
+            (None, _) => seen.to_string(),
         };
         if !is_address(&addr) || addr.len() > ADDRESS_BYTES_MAX {
             return Err(format!("{addr:?} is not HOST:PORT"));
         }
         let mut name = request.name.clone();
-        if let Some(old) = replaced(&stored.view, &request, &addr).filter(|old| old.disk != disk) {
+        // Unless it is named, only a member that ran in the same folder at the same address is replaced.
+        let is_replaced = request.replace || old_addr == Some(&addr);
+        if let Some(old) = old.filter(|old| is_replaced && old.disk != disk) {
             name = name.or(Some(old.name.clone()));
             self.make_room(old, ticket, caller).await?;
         }
@@ -178,14 +186,9 @@ impl Enrolments {
     }
 }
 
-/// The member that a request replaces: the one that it names, or the one that used to run in the
-/// same folder at the same address.
-fn replaced<'a>(view: &'a ClusterView, request: &JoinRequest, addr: &str) -> Option<&'a Member> {
-    if request.replace {
-        return view.roster.named(request.name.as_ref()?);
-    }
-    let previous = view.roster.named(request.previous_name.as_ref()?)?;
-    (view.address(previous) == addr).then_some(previous)
+/// Whether host:port resolves to this address.
+async fn leads_to(addr: &str, to: SocketAddr) -> bool {
+    tokio::net::lookup_host(addr).await.is_ok_and(|mut found| found.any(|it| it == to))
 }
 
 fn encode(outcome: &JoinOutcome) -> Result<String, String> {
