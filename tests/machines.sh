@@ -6,7 +6,8 @@
 #   tests/machines.sh probe          can this machine do it? (needs root)
 #   tests/machines.sh run FOLDER     runs FOLDER/home.sh on the home computer, in FOLDER/home
 #
-# MACHINES=N gives up to 8 machines instead. For tests, home also has `cable out|in ADDRESS`, which drops all packets of a machine silently.
+# MACHINES=N gives up to 8 machines instead.
+# For tests, home also has `cable out|in ADDRESS`, which drops all packets of a machine silently.
 set -euo pipefail
 mapfile -t addresses < <(seq --format 10.0.0.%g "${MACHINES:-3}")
 home_address=10.0.0.9

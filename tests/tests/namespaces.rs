@@ -11,15 +11,20 @@ use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 #[path = "namespaces/page.rs"]
 mod page;
 
-/// Three simulated servers and an admin workstation. The workstation's commands are collected into
+/// Simulated machines and an admin workstation. The workstation's commands are collected into
 /// a script first.
 struct Machines {
     folder: PathBuf,
     script: String,
+    count: usize,
 }
 
 impl Machines {
     fn new() -> Self {
+        Self::with(3)
+    }
+
+    fn with(count: usize) -> Self {
         let folder = std::env::temp_dir().join(format!("chatty-machines-{}", std::process::id()));
         fs::create_dir_all(folder.join("home/target")).expect("a folder");
         fs::create_dir_all(folder.join("stubs")).expect("a folder");
@@ -32,7 +37,7 @@ impl Machines {
         let cargo = format!("#!/usr/bin/env bash\n[[ $* == 'build {arguments}' ]]\n");
         let stub = folder.join("stubs/cargo");
         fs::write(&stub, cargo).expect("a new file");
-        Self { folder, script: String::new() }
+        Self { folder, script: String::new(), count }
     }
 
     fn types(&mut self, lines: &str) {
@@ -47,12 +52,8 @@ impl Machines {
 
     /// Adds the commands under the selected headings of `docs/offline-authority.md`.
     fn types_headings(&mut self, are_wanted: impl Fn(&str) -> bool) {
-        self.types_page("docs/offline-authority.md", are_wanted);
-    }
-
-    /// Adds the commands under the selected headings of a page.
-    fn types_page(&mut self, page: &str, are_wanted: impl Fn(&str) -> bool) {
-        let text = fs::read_to_string(repository().join(page)).expect("it is there");
+        let text = fs::read_to_string(repository().join("docs/offline-authority.md"))
+            .expect("it is there");
         for section in text.split("\n## ") {
             let heading = section.lines().next().unwrap_or_default();
             if !are_wanted(heading) {
@@ -60,7 +61,7 @@ impl Machines {
             }
             self.types(&format!("echo '=== {heading}'"));
             // An operator would check the status before continuing.
-            let looks = ["4.", "Stopping", "Certificates", "When", "Restoring", "Clocks"]
+            let looks = ["4.", "Certificates", "When", "Restoring"]
                 .iter()
                 .any(|begin| heading.starts_with(begin));
             for block in code_blocks(section) {
@@ -149,6 +150,7 @@ all_linked() {
         let done = Command::new(repository().join("tests/machines.sh"))
             .arg("run")
             .arg(&self.folder)
+            .env("MACHINES", self.count.to_string())
             .stdin(Stdio::null())
             .output()
             .expect("bash runs");
@@ -178,9 +180,12 @@ fn under<'a>(out: &'a str, heading: &str) -> &'a str {
 fn documented_three_machine_setup_works() {
     let mut machines = Machines::new();
     machines.types_setup();
-    machines.types_page("docs/operate.md", |heading| {
-        ["Stopping", "What to back up", "Clocks"].iter().any(|begin| heading.starts_with(begin))
-    });
+    machines.types(
+        r#"
+target/release/chatty --cluster cluster --nick ann send lobby "before the backup"
+ssh root@$s1 chatty-server backup --out - >backup
+"#,
+    );
     machines.types_headings(|heading| !heading.starts_with(char::is_numeric));
     machines.types(
         r#"
