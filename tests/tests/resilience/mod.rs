@@ -11,4 +11,5 @@ mod overload;
 mod powercut;
 mod reconnect_storm;
 mod rounds;
+mod switched_off;
 mod watchdog;

@@ -76,7 +76,9 @@ impl Search<'_> {
     /// How to give this server a new identity and an empty disk, as the end of a sentence.
     fn how_to_replace(&self) -> String {
         let me = self.me;
-        if self.server.roster.is_some() {
+        if self.server.peers.is_empty() {
+            "restore a backup onto a new one.".to_owned()
+        } else if self.server.roster.is_some() {
             format!("run `chatty-server remove {me}`, and `chatty-server join` in an empty folder.")
         } else {
             format!("run `chatty-server reissue` for {me}, and start it with an empty data folder.")

@@ -1,10 +1,14 @@
 //! The owner sees the servers' problems in the web app.
 
-use chatty_tests::{Browser, TestCluster};
+use chatty_tests::{Browser, LONG, Page, TestCluster, eventually};
 
 use super::{PASSWORD, owner_link, registers};
 
-const BANNER: &str = "The servers need attention.";
+/// The text of the banner, if it is shown.
+fn banner(page: &Page<'_>) -> Option<String> {
+    let text = page.evaluate("document.querySelector('.health')?.textContent");
+    text.as_str().map(str::to_owned)
+}
 
 #[test]
 fn only_the_owner_sees_a_problem_and_only_while_it_lasts() {
@@ -18,9 +22,9 @@ fn only_the_owner_sees_a_problem_and_only_while_it_lasts() {
     bob.join_as_guest("bob");
 
     cluster.ok(&["kill", "s3"]);
-    ann.wait_for_text(BANNER);
-    ann.wait_for_text("s3 is unreachable");
-    assert!(!bob.screen().contains(BANNER), "{}", bob.screen());
+    let text = eventually("there is a banner", LONG, || banner(&ann).ok_or_else(|| ann.screen()));
+    assert!(text.contains("s3 is unreachable") && text.contains("Start s3"), "{text}");
+    assert_eq!(banner(&bob), None);
     cluster.start_all();
-    ann.wait_until("the banner is gone", |screen| !screen.contains(BANNER));
+    eventually("the banner is gone", LONG, || banner(&ann).map_or(Ok(()), Err));
 }
