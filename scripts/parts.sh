@@ -91,10 +91,14 @@ need_prometheus() {
   mkdir -p "$tools"
   (
     cd "$tools" || exit
-    apt-get download -q prometheus promtool || { apt-get update -q && apt-get download -q prometheus promtool; } || exit
-    for package in *.deb; do dpkg-deb -x "$package" . && rm "$package" || exit; done
+    # Before Debian 13, the first package has both programs.
+    for name in prometheus promtool; do
+      [[ -x usr/bin/$name ]] && continue
+      apt-get download -q "$name" || { apt-get update -q && apt-get download -q "$name"; } || exit
+      dpkg-deb -x "$name"_*.deb . && rm "$name"_*.deb || exit
+    done
   ) </dev/null >/dev/null 2>&1 && return
-  say "${0##*/}: 'prometheus' or 'promtool' is missing (tests of monitoring); on Debian: apt-get install prometheus promtool"
+  say "${0##*/}: 'prometheus' or 'promtool' is missing (tests of monitoring); on Debian: apt-get install prometheus"
   return 1
 }
 

@@ -1,5 +1,5 @@
 //! `/metrics`, and the alert rules and dashboard in `docs/monitoring`. The tests need Prometheus
-//! (on Debian: `apt-get install prometheus promtool`).
+//! (on Debian: `apt-get install prometheus`).
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
