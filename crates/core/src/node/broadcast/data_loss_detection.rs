@@ -93,6 +93,15 @@ impl Broadcast {
         self.out.push_back(Output::Log(Severity::Info, what));
     }
 
+    /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at
+    /// once. It becomes healthy again with only what this server has on disk now, so an event that
+    /// is still being written here must not be counted as being there too.
+    pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
+        for log in self.disks.remove(&peer.server).unwrap_or_default().into_keys() {
+            self.set_disk(peer.server, log, 0);
+        }
+    }
+
     /// Handles a `Hello` that reports a rollback, which another server detected.
     pub(super) fn on_peer_reports_rollback(&mut self, peer: &Peer) {
         if self.rolled_back.insert(peer.server) {

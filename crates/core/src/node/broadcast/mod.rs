@@ -239,8 +239,10 @@ impl Broadcast {
         let log = Log::of(peer.origin);
         let known = if self.logs.contains_key(&log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(log);
-        if peer.standing == Standing::RolledBack {
-            self.on_peer_reports_rollback(&peer);
+        match peer.standing {
+            Standing::Sound => {}
+            Standing::Lossy => self.on_peer_reports_damage(&peer),
+            Standing::RolledBack => self.on_peer_reports_rollback(&peer),
         }
         self.links.insert(
             link,

@@ -86,6 +86,12 @@ fn disk_reporting_loss_is_recounted() {
 }
 
 #[test]
+fn disk_reporting_loss_stops_counting_before_its_vector_arrives() {
+    assert_eq!(counted(&again(Standing::Sound)), 2);
+    assert_eq!(counted(&again(Standing::Lossy)), 0);
+}
+
+#[test]
 fn disk_reporting_rollback_does_not_count() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_down(world.now, link(2));
