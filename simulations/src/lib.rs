@@ -18,6 +18,7 @@ pub mod html_report;
 mod user;
 mod recorder;
 mod report;
+pub mod roster_model;
 pub mod scale;
 pub mod scenarios;
 pub mod schedule;

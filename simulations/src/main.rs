@@ -62,6 +62,7 @@ enum Command {
     },
     Page(chatty_simulations::command::PageCommand),
     Replay(chatty_simulations::command::ReplayCommand),
+    RosterModel(chatty_simulations::roster_model::Command),
     Run(chatty_simulations::command::RunCommand),
     /// Measure the broadcast's cost and the servers' memory use with 3 to 1,000 servers.
     Scale(chatty_simulations::scale::command::Command),
@@ -95,6 +96,7 @@ fn main() -> ExitCode {
         }
         Command::Page(command) => command.run(),
         Command::Replay(command) => command.run(),
+        Command::RosterModel(command) => command.run(),
         Command::Run(command) => command.run(),
     }
 }

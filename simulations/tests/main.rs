@@ -9,6 +9,7 @@ mod data_loss;
 mod maelstrom;
 mod planted_fault;
 mod ring;
+mod roster_model;
 mod scale;
 mod scenarios;
 mod seeds;

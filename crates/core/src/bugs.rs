@@ -188,7 +188,7 @@ mod chosen {
         NextMajorityOnly = "next-majority-only",
         /// A server acknowledges events before it passes on the roster that it has stored.
         RosterAfterHaves = "roster-after-haves",
-        /// A change is closed without the marks of a majority of the old voters.
+        /// A change is closed without the marks of a majority.
         MinorityOfMarks = "minority-of-marks",
         /// A change is closed before the marked events are on the next voters.
         ClosedBeforeCopying = "closed-before-copying",

@@ -2,8 +2,8 @@
 //! without the reductions. `--compare` explores both ways and checks that the disk contents in all
 //! states, and all terminal states, are the same.
 //!
-//! **States that differ only in irrelevant data are merged.** [`Broadcast::forget_redundant`] lists
-//! what is forgotten of a server, with the reasons. In addition:
+//! **States that differ only in irrelevant data are merged.** [`Broadcast::forget_redundant`] and
+//! [`Broadcast::forget_shared_holdings`] say what is forgotten of a server, and why. In addition:
 //!
 //! - A disk's records about other disks are only read at startup, so they are forgotten if no
 //!   restart is to come.
@@ -319,7 +319,9 @@ impl Cluster {
             let restarts = self.restarts(n);
             // A crashed server has yet to start from its disk.
             let Some(run) = &mut self.servers[n].run else { continue };
-            Arc::make_mut(run).broadcast.forget_redundant(restarts);
+            let broadcast = &mut Arc::make_mut(run).broadcast;
+            broadcast.forget_shared_holdings();
+            broadcast.forget_redundant(restarts);
             self.forget_disks(n);
             self.servers[n].mark_changed();
         }

@@ -320,6 +320,7 @@ impl Cluster {
         run.broadcast.assert_repair_pending();
         run.broadcast.forget_time();
         if scope.reduced {
+            run.broadcast.forget_shared_holdings();
             run.broadcast.forget_redundant(self.restarts(n));
             self.forget_disks(n);
         }

@@ -108,9 +108,17 @@ impl Broadcast {
         }
     }
 
+    /// Forgets a peer's holdings that are also held here. They are never requested or pushed again,
+    /// so only the roster protocol's marks depend on them.
+    pub fn forget_shared_holdings(&mut self) {
+        for link in self.links.values_mut() {
+            let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
+            link.has.retain(|log, upto| *upto > held(log));
+        }
+    }
+
     /// Removes state that no later step of the cluster depends on:
     ///
-    /// - A peer's holdings that are also held here. They are never requested or pushed again.
     /// - Which links push a log, if all servers may do so, since no feed is then surplus. A link
     ///   that is gone stays listed, so that it would be detected.
     /// - The order in which peer disks were counted since the last batch. Each row is written once.
@@ -121,10 +129,6 @@ impl Broadcast {
     ///
     /// Call this after [`Self::forget_time`].
     pub fn forget_redundant(&mut self, restarts: Restarts) {
-        for link in self.links.values_mut() {
-            let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
-            link.has.retain(|log, upto| *upto > held(log));
-        }
         if self.has_feeds_for_all() {
             for state in self.logs.values_mut() {
                 state.feeding.forget_feeds(&self.links);

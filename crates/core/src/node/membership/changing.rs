@@ -76,6 +76,13 @@ impl Changing {
         *self = Self { reverted, joiners: std::mem::take(&mut self.joiners), ..Self::new(now) };
     }
 
+    /// Restarts all timers at `now`. Progress no longer postpones going back.
+    #[cfg(feature = "models")]
+    pub(super) fn forget_time(&mut self, now: Time) {
+        (self.since, self.voted_at, self.progress) = (now, now, (0, now));
+        self.joiners.clear();
+    }
+
     pub(super) const fn lead(&mut self) {
         self.leads = true;
     }
@@ -185,8 +192,9 @@ impl Membership {
         next_voters: &BTreeSet<Slot>,
     ) -> Awaited {
         let counts = |disk| self.marks.has_healthy(broadcast, disk);
-        let has_majorities = (roster.has_majority(&roster.voters, counts) || bug!(MinorityOfMarks))
-            && roster.has_majority(next_voters, counts);
+        let has_majorities = roster.has_majority(&roster.voters, counts)
+            && roster.has_majority(next_voters, counts)
+            || bug!(MinorityOfMarks);
         let is_early = now.since(self.changing.since) < MARK_WAIT && !bug!(MinorityOfMarks);
         let is_awaited = |disk| match has_majorities {
             true => is_early && self.is_linked(disk) && !self.marks.has(disk),

@@ -6,6 +6,7 @@
 //! - `paxos.rs`, `voting.rs`: deciding the next roster
 //! - `marks.rs`: what must be copied before the voters change
 //! - `changing.rs`: promoting newcomers, and closing or reverting an open change
+//! - `model_checking.rs`: the protocol without a clock (needs the `models` feature)
 //!
 //! A roster takes effect as soon as it is known, and is passed on once it is on disk. A server with
 //! a fixed list has no roster, and nothing happens here until it is adopted.
@@ -13,6 +14,8 @@
 mod admission;
 mod changing;
 mod marks;
+#[cfg(feature = "models")]
+mod model_checking;
 mod paxos;
 mod requests;
 mod voting;

@@ -43,6 +43,15 @@ impl Voting {
     pub(super) fn link_down(&mut self, link: LinkId) {
         self.responses.remove(&Some(link));
     }
+
+    /// Restarts the running ballot, or the pause after a failed one, at `now`.
+    #[cfg(feature = "models")]
+    pub(super) fn forget_time(&mut self, now: Time) {
+        let is_paused = self.proposal.is_none() && now < self.paused_until;
+        self.paused_until = if is_paused { now + BALLOT_LIMIT } else { now };
+        self.proposal.iter_mut().for_each(|(_, until)| *until = now + BALLOT_LIMIT);
+        self.attempts = 0;
+    }
 }
 
 impl Membership {

@@ -151,6 +151,7 @@ fn take(world: &mut World, frames: &[(u8, Frame)]) {
 fn forgotten(world: &World, restarts: Restarts) -> Broadcast {
     let mut broadcast = world.broadcast.clone();
     broadcast.forget_time();
+    broadcast.forget_shared_holdings();
     broadcast.forget_redundant(restarts);
     broadcast
 }
