@@ -194,7 +194,8 @@ impl Chat {
         reader: Audience,
         entry: SignIn,
     ) -> Result<(Self, Events), ConnectError> {
-        let Prepared { trust, account, mut config, outbox } = prepare(cluster, &options).await?;
+        let Prepared { trust, account, mut config, outbox, learned } =
+            prepare(cluster, &options).await?;
         if matches!(entry, SignIn::Login { .. } | SignIn::Reset { .. }) {
             // The previously stored account is not used, even if the password is rejected.
             (config.token, config.nick) = (Vec::new(), None);
@@ -204,6 +205,7 @@ impl Chat {
         let keeps = outbox.is_some();
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
             .with_listeners(account.listeners_path())
+            .with_learned_servers(learned)
             .with_identity(account.file());
         if reader == Audience::Program {
             driver = driver.unattended();

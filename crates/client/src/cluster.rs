@@ -1,5 +1,6 @@
 //! Locating a cluster: its initial servers and its certificate authority.
 
+mod learned;
 mod remembered;
 
 use std::path::{Path, PathBuf};
@@ -11,6 +12,7 @@ use chatty_net::{Fingerprint, is_address};
 use serde::Deserialize;
 
 use crate::private_files;
+pub(crate) use learned::LearnedServers;
 
 /// What a client needs to know about a cluster. None of it is secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -153,6 +155,12 @@ impl Cluster {
     /// Saves this cluster as the default for a user who names none and has none of their own.
     pub fn remember(&self) {
         remembered::write(&self.url());
+    }
+
+    /// The servers that earlier sessions of this user learned from the cluster, and that are not in
+    /// [`Self::servers`] or [`Self::seeds`]. Sessions use them by themselves.
+    pub fn learned_servers(&self) -> Vec<ServerAddr> {
+        LearnedServers::load(self).additional().cloned().collect()
     }
 
     /// The cluster's URL.

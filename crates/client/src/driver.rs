@@ -34,6 +34,7 @@ use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
 
+use crate::cluster::LearnedServers;
 use crate::identity::IdentityFile;
 use crate::outbox::OutboxFile;
 use connection::{LinkTransport, ServerConnection, Tcp};
@@ -73,12 +74,15 @@ pub struct Driver<M = Client> {
     closed_endpoint: Option<Endpoint>,
     started: Instant,
     /// Dials in progress. They are not polled while there is a connection.
-    dials: Vec<(Conn, Dial)>,
+    dials: Vec<(Conn, String, Dial)>,
     link: Option<Box<ServerConnection>>,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
     quic_upgrade: QuicUpgrade,
     listeners: Listeners,
+    learned: LearnedServers,
+    /// The address of the last connection, as it was dialled.
+    reached: String,
     scratch: Vec<u8>,
     outbox_writer: Option<OutboxWriter>,
     renewal: Option<Renewal>,
@@ -182,6 +186,8 @@ impl<M: Machine> Driver<M> {
             head_start: HEAD_START,
             quic_upgrade: QuicUpgrade::new(),
             listeners: Listeners::default(),
+            learned: LearnedServers::default(),
+            reached: String::new(),
             scratch: Vec::new(),
             outbox_writer: None,
             renewal: None,
@@ -200,6 +206,12 @@ impl<M: Machine> Driver<M> {
     #[must_use]
     pub fn with_listeners(self, file: Option<PathBuf>) -> Self {
         Self { listeners: file.map(Listeners::load).unwrap_or_default(), ..self }
+    }
+
+    /// Saves the server lists that the cluster announces.
+    #[must_use]
+    pub(crate) fn with_learned_servers(self, learned: LearnedServers) -> Self {
+        Self { learned, ..self }
     }
 
     /// If the token is rejected, continues with a newer one that another process has saved in this file.
@@ -315,13 +327,13 @@ impl<M: Machine> Driver<M> {
             }
             Output::Dial(conn, addr) => {
                 let dial: Dial = match (&self.door, self.quic_upgrade.take(&addr)) {
-                    (Some(door), _) => Box::pin(dial::dial_custom(conn, door(addr))),
+                    (Some(door), _) => Box::pin(dial::dial_custom(conn, door(addr.clone()))),
                     (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
                     (None, None) => {
-                        Box::pin(dial::dial(self.dial_target(addr), conn, self.head_start))
+                        Box::pin(dial::dial(self.dial_target(addr.clone()), conn, self.head_start))
                     }
                 };
-                self.dials.push((conn, dial));
+                self.dials.push((conn, addr, dial));
             }
             Output::Request(conn, request) => self.push(conn, &request),
             Output::Keep(batch, notes) => {
@@ -330,7 +342,7 @@ impl<M: Machine> Driver<M> {
                 }
             }
             Output::Hangup(conn) => {
-                self.dials.retain(|(dialing, _)| *dialing != conn);
+                self.dials.retain(|(dialing, ..)| *dialing != conn);
                 if let Some(link) = self.link.take_if(|link| link.conn == conn) {
                     self.closed_endpoint = link.close("left");
                 }
@@ -372,7 +384,7 @@ impl<M: Machine> Driver<M> {
         let dials = &mut self.dials;
         let dialing = std::future::poll_fn(|context| {
             let done =
-                dials.iter_mut().find_map(|(conn, dial)| match dial.as_mut().poll(context) {
+                dials.iter_mut().find_map(|(conn, _, dial)| match dial.as_mut().poll(context) {
                     Poll::Ready(dialed) => Some(Wakeup::Dialed(*conn, dialed)),
                     Poll::Pending => None,
                 });
@@ -415,9 +427,10 @@ impl<M: Machine> Driver<M> {
     fn handle_wakeup(&mut self, happened: Wakeup) {
         match happened {
             Wakeup::Dialed(conn, dialed) => {
-                self.dials.retain(|(dialing, _)| *dialing != conn);
+                let done = self.dials.extract_if(.., |(dialing, ..)| *dialing == conn).next();
                 let input = match dialed {
                     Ok(link) => {
+                        self.reached = done.map(|(_, addr, _)| addr).unwrap_or_default();
                         self.on_connected(link);
                         Input::Connected(conn)
                     }
@@ -500,7 +513,12 @@ impl<M: Machine> Driver<M> {
                     self.machine.handle(now, Input::Heard(conn));
                 }
                 Ok(item) if self.renewal.as_mut().is_some_and(|it| it.holds(conn, &item)) => return,
-                Ok(item) => self.machine.handle(now, Input::Item(conn, item)),
+                Ok(item) => {
+                    if let Item::Welcome(welcome) = &item {
+                        self.learned.update(&welcome.servers, &self.reached);
+                    }
+                    self.machine.handle(now, Input::Item(conn, item));
+                }
                 // An item from a newer version is still a sign of life.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),
                 Err(error @ DecodeError::Malformed(_)) => {

@@ -35,12 +35,16 @@ pub(crate) fn beside(file: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
+/// Creates a file's parent folders if needed.
+pub(crate) fn create_parent(path: &Path) -> io::Result<()> {
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+    folder.map_or(Ok(()), |folder| DirBuilder::new().recursive(true).mode(0o700).create(folder))
+}
+
 /// Opens and locks a file, creating it and its parent folders if needed. Returns `None` if another
 /// process holds the lock.
 pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
-    if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
-    }
+    create_parent(path)?;
     let file = private_options().read(true).truncate(false).open(path)?;
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),

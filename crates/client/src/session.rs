@@ -125,7 +125,8 @@ impl ViewSession {
     /// # Errors
     /// Any [`ConnectError`] except [`ConnectError::NoServer`].
     pub async fn start(cluster: &Cluster, options: Options) -> Result<Self, ConnectError> {
-        let Prepared { trust, account, config, outbox } = prepare(cluster, &options).await?;
+        let Prepared { trust, account, config, outbox, learned } =
+            prepare(cluster, &options).await?;
         let file = account.drafts_path();
         // An unreadable file is treated as missing. Losing drafts is not fatal.
         let kept = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
@@ -139,6 +140,7 @@ impl ViewSession {
         }
         let mut driver = Driver::of(view, Sockets::Own, trust)
             .with_listeners(account.listeners_path())
+            .with_learned_servers(learned)
             .with_identity(account.file());
         if let Some(outbox) = outbox {
             driver = driver.with_outbox(outbox);

@@ -8,7 +8,7 @@ use chatty_net::Trust;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use super::stored_account::Account;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, LearnedServers};
 use crate::identity::{IdentityAt, IdentityError};
 use crate::outbox::{OutboxAt, OutboxError, OutboxFile};
 
@@ -88,6 +88,7 @@ pub(crate) struct Prepared {
     pub(crate) account: Account,
     pub(crate) config: Config,
     pub(crate) outbox: Option<OutboxFile>,
+    pub(crate) learned: LearnedServers,
 }
 
 /// Finds the account and its outbox, and builds the client's configuration.
@@ -100,8 +101,16 @@ pub(crate) async fn prepare(
     if let Some(nick) = &options.nick {
         check_nick(nick).map_err(ConnectError::Nick)?;
     }
+    // A session without a stored account leaves no files.
+    let learned = match options.identity {
+        IdentityAt::Nowhere => LearnedServers::default(),
+        _ => LearnedServers::load(cluster),
+    };
+    let mut cluster = cluster.clone();
+    cluster.servers.extend(learned.additional().cloned());
+    let cluster = &cluster;
     let roam = match &options.start {
-        Start::Anywhere => Roam::Anywhere,
+        Start::Anywhere => learned.first().map_or(Roam::Anywhere, Roam::First),
         Start::At(server) => Roam::First(cluster.address_of(server)?),
         Start::Only(server) => Roam::Only(cluster.address_of(server)?),
     };
@@ -128,7 +137,7 @@ pub(crate) async fn prepare(
         journal,
         ..Config::default()
     };
-    Ok(Prepared { trust, account, config, outbox })
+    Ok(Prepared { trust, account, config, outbox, learned })
 }
 
 fn open_outbox(

@@ -19,7 +19,8 @@ pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     let ask = |(name, address): (String, String)| {
         (name, tokio::spawn(problems_at(cluster.clone(), address)))
     };
-    let queries: Vec<_> = named_addresses(cluster).map(ask).collect();
+    let learned = cluster.learned_servers().into_iter().map(|it| (it.name.to_string(), it.addr));
+    let queries: Vec<_> = named_addresses(cluster).chain(learned).map(ask).collect();
     let (mut reports, mut silent) = (Vec::new(), Vec::new());
     for (name, query) in queries {
         match query.await? {

@@ -73,6 +73,19 @@ pub async fn run(
         all.push(object);
     }
     if all.iter().all(|server| server.state == DOWN) {
+        // The given servers may all have been replaced.
+        let servers = cluster.learned_servers();
+        let replacements = query_all(&Cluster { servers, seeds: Vec::new(), ..cluster.clone() });
+        if !replacements.is_empty() {
+            all.clear();
+        }
+        for one in replacements {
+            let object = one.await?;
+            out.print(&object, |paint| format_server(paint, &object))?;
+            all.push(object);
+        }
+    }
+    if all.iter().all(|server| server.state == DOWN) {
         return Err(Trouble::Say("no server of the cluster answers".into()));
     }
     let missing = problems(&all);
