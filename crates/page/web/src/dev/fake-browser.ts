@@ -56,6 +56,9 @@ export class Page implements BrowserEnv {
   readonly locks: LockManager;
   listener: PageListener | undefined;
   close: () => void = () => undefined;
+  /** The origins that the cached app may connect to. */
+  allowed: string[] = [];
+  reloads = 0;
   readonly #servers: FakeServers;
   readonly #databases: IDBDatabase[] = [];
   #is_open = true;
@@ -122,6 +125,15 @@ export class Page implements BrowserEnv {
 
   restart(): void {
     throw new Error("the machine has a fault");
+  }
+
+  allow_origins(origins: string[]): Promise<boolean> {
+    this.allowed = origins;
+    return Promise.resolve(true);
+  }
+
+  reload(): void {
+    this.reloads += 1;
   }
 
   next_frame(then: () => void): void {

@@ -1,6 +1,7 @@
 /** The browser APIs that a session uses, behind an interface that tests can replace. */
 
 import init from "../../machine/chatty_page.js";
+import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
 import type { StorageEnv } from "./storage.js";
 import type { ConversationId } from "../types.js";
@@ -28,6 +29,10 @@ export interface BrowserEnv extends Network, StorageEnv {
   watch(watch: PageListener): void;
   /** Reloads the app after a crash. Stored data is kept. */
   restart(): void;
+  /** Lets the cached app connect to these origins. Returns whether the app can be reloaded without its server. */
+  allow_origins(origins: string[]): Promise<boolean>;
+  /** Reloads the app. Stored data is kept. */
+  reload(): void;
   /** Calls back before the next frame, or after a short delay if no frames are rendered. */
   next_frame(then: () => void): void;
 }
@@ -107,6 +112,11 @@ export async function browser(): Promise<BrowserEnv> {
       const before = Number(sessionStorage.getItem("chatty anew"));
       if (Date.now() - before < RESTART_INTERVAL_MS) return;
       sessionStorage.setItem("chatty anew", String(Date.now()));
+      location.reload();
+    },
+    // There is no cache where storage is blocked.
+    allow_origins: (origins) => allow_in_cache(origins).catch(() => false),
+    reload() {
       location.reload();
     },
     next_frame,

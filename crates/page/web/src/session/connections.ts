@@ -8,7 +8,7 @@
 
 /** Receives connection events. `conn` is the connection's ID. */
 export interface ConnectionListener {
-  connected(conn: number): void;
+  connected(conn: number, page: string): void;
   disconnected(conn: number, reason: string): void;
   message(conn: number, bytes: Uint8Array): void;
 }
@@ -121,7 +121,7 @@ export class Connections {
     let was_open = false;
     socket.onopen = () => {
       was_open = true;
-      if (is_current()) this.#listener.connected(conn);
+      if (is_current()) this.#listener.connected(conn, page);
     };
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {
       if (is_current() && data instanceof ArrayBuffer) this.#listener.message(conn, new Uint8Array(data));

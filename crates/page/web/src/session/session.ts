@@ -52,6 +52,10 @@ export class Session {
   #machine!: Machine;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
+  /** The servers' addresses, while they include one that this tab didn't start with. */
+  #new_pages: string[] | undefined;
+  /** Whether the next connection is not the first, so that the cluster may have changed. */
+  #was_connected = false;
   #sign_in: SignIn = {};
   #timer: ReturnType<typeof setTimeout> | undefined;
   #is_drawing = false;
@@ -63,7 +67,9 @@ export class Session {
     this.#env = tab;
     this.#connections = new Connections(
       {
-        connected: (conn) => {
+        connected: (conn, page) => {
+          if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
+          this.#was_connected = true;
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });
@@ -72,6 +78,7 @@ export class Session {
           this.#drive((machine, now) => {
             machine.disconnected(now, conn, reason);
           });
+          void this.#reload_for_new_pages();
         },
         message: (conn, bytes) => {
           this.#drive((machine, now) => {
@@ -155,11 +162,12 @@ export class Session {
 
   async #start(): Promise<void> {
     this.#store = await this.#open_storage();
-    const callbacks = this.#fetch_pages();
+    const fetched = this.#fetch_pages(this.#env.origin);
     const known = this.#store?.pages ?? [];
-    const others = known.length > 0 ? known : await callbacks;
+    const others = known.length > 0 ? known : await fetched;
     this.#token = (await this.#store?.token()) ?? new Uint8Array();
     this.#start_with([this.#env.origin, ...others.filter((page) => page !== this.#env.origin)]);
+    void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       seen: () => {
         this.#is_hidden = false;
@@ -232,18 +240,43 @@ export class Session {
     return Promise.race([SessionStore.open(this.#env, callbacks), late]).catch(() => undefined);
   }
 
-  /** Fetches all servers' web addresses from this origin. Returns an empty list on failure. */
-  async #fetch_pages(): Promise<string[]> {
+  /** Fetches all servers' web addresses from one of them, and stores them. Returns an empty list on failure. */
+  async #fetch_pages(from: string): Promise<string[]> {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
-      const answer = await this.#env.fetch(`${this.#env.origin}/cluster.json`, { signal });
+      const answer = await this.#env.fetch(`${from}/cluster.json`, { signal });
       const { pages, guests } = (await answer.json()) as { pages: string[]; guests?: string };
-      this.#allows_guests = guests !== "no";
+      if (from === this.#env.origin) this.#allows_guests = guests !== "no";
       this.#store?.save_pages(pages);
       return pages;
     } catch {
       return [];
     }
+  }
+
+  /** Servers ask their clients to reconnect when one joins, so the list is fetched after each connection. */
+  async #learn_pages(from: string): Promise<void> {
+    await this.#note_new_pages(await this.#fetch_pages(from));
+  }
+
+  async #note_new_pages(pages: string[]): Promise<void> {
+    if (pages.length === 0) return;
+    this.#new_pages = pages.every((page) => this.#pages.includes(page)) ? undefined : pages;
+    // The tab may be closed before it needs them.
+    if (this.#new_pages !== undefined) await this.#env.allow_origins(pages);
+  }
+
+  /**
+   * A document's content security policy can't change, so reaching a new server takes a reload. That waits until a
+   * connection fails. The account, drafts and unsent messages are stored, and survive it.
+   */
+  async #reload_for_new_pages(): Promise<void> {
+    const pages = this.#new_pages;
+    if (pages === undefined || this.#store === undefined) return;
+    if (!(await this.#env.allow_origins(pages)) || this.#new_pages === undefined) return;
+    this.#new_pages = undefined;
+    this.#save();
+    this.#env.reload();
   }
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */

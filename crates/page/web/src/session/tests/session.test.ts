@@ -57,6 +57,22 @@ test("a session fails over to the next server and sends each message once", asyn
   expect(servers.opened).toHaveLength(2);
 });
 
+test("a tab learns a new server when it reconnects, and reloads to use it once a connection fails", async () => {
+  const joined = "http://127.0.0.1:4";
+  const before = browser.open(S1);
+  const session = await open(before);
+  const founders = servers.pages.splice(0, 3, joined);
+  servers.kill(S1);
+  await until(() => expect(before.allowed).toEqual([joined]));
+  expect(before.reloads).toBe(0);
+  for (const page of founders) servers.kill(page);
+  send_message(session, "still here");
+  await until(() => expect(before.reloads).toBe(1));
+  await open(browser.open(S1, before));
+  await until(() => expect(sent()).toEqual(["still here"]));
+  expect(servers.opened.at(-1)).toBe(joined);
+});
+
 test("a session on a slow connection still learns the other servers and fails over", async () => {
   // Responses take three seconds, so any shorter timeout expires.
   vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
