@@ -128,7 +128,7 @@ start() {
     case $key in
       ExecStart) command=$value ;;
       User) user=$value ;;
-      AmbientCapabilities) value=${value#CAP_} && capabilities=(--{inh,ambient}-caps "+${value,,}") ;;
+      AmbientCapabilities) value=${value#CAP_} && capabilities=(--{inh,ambient}-caps="+${value,,}") ;;
       '' | '#'* | '['*) ;;
       Description | After | Wants | StartLimitIntervalSec | ExecReload | Restart | RestartSec | \
         RestartPreventExitStatus | TimeoutStopSec | LimitNOFILE | NoNewPrivileges | ProtectSystem | WantedBy) ;;

@@ -8,6 +8,8 @@ use std::process::{Command, Stdio};
 
 use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
+#[path = "namespaces/https.rs"]
+mod https;
 #[path = "namespaces/page.rs"]
 mod page;
 

@@ -34,8 +34,8 @@ pub use proxies::Proxies;
 use reader::{Section, Source, describe_value};
 pub(crate) use template::{Sections, member_template, template};
 use web::ListedServer;
-pub(crate) use web::is_loopback;
 pub use web::{Acme, Certificate, GuestPolicy, Https, Web};
+pub(crate) use web::{is_loopback, loopback_origin, page as parse_origin};
 
 /// The most servers that a mesh may have.
 pub const SERVERS_MAX: usize = MEMBERS_MAX;

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use chatty_core::config::{Config as CoreConfig, InitialPush, Mesh, ServerIdentity, Timing};
 use chatty_core::id::Origin;
-use chatty_core::io::Input;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
@@ -226,9 +225,6 @@ impl RunningServer {
         let state = watch::Sender::new(ClusterState::of(&replica));
         let cluster = state.subscribe();
         let (doors, inbox) = inbox();
-        let over_tcp = config.web.tcp_addresses(config.listen, config.address());
-        doors.send(InboxEvent::Input(Input::TcpAddresses(over_tcp)));
-        doors.send(InboxEvent::Input(Input::WebAddresses(config.web_addresses().collect())));
         let gates = Gates::default();
         let links = Links::new(identity.server, gates.clone());
         let bells = replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
@@ -246,10 +242,16 @@ impl RunningServer {
         let places = config.limits.sessions;
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
         let ownership = OwnerLinks::of(&config, &proof);
-        doors.send(InboxEvent::Input(Input::ClusterUrls(ownership.url.iter().cloned().collect())));
         let monitor = Monitor::new(&config, doors.clone());
-        let page =
-            web::WebGateway::new(&config, &proof, sessions.clone(), doors.clone(), monitor.clone());
+        let page = web::WebGateway::new(
+            &config,
+            &proof,
+            sessions.clone(),
+            doors.clone(),
+            monitor.clone(),
+            (cluster.clone(), links.announcements()),
+            &mut sources,
+        );
         let reader = store.reader();
         let pulse = Heartbeat::default();
         let watchdog = Watchdog::start(pulse.clone(), config.watchdog, watchdog::end_process)?;
@@ -368,7 +370,7 @@ fn core_config(
 fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
     WebCertificate {
         validity: certificates.validity().map(|it| (it.not_before(), it.not_after())),
-        has_order_failed: false,
+        has_order_failed: certificates.https_error().is_some(),
     }
 }
 

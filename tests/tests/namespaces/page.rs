@@ -37,11 +37,11 @@ done
 trust=$(key_of fullchain.pem) addresses='"10.0.0.1","10.0.0.2","10.0.0.3"'
 "#;
 
-/// Ann connects, finding the servers through DNS alone.
-const COMES: &str = r#"
+/// Starts the browser, and defines the functions that drive it.
+pub(super) const BROWSER: &str = r#"
 echo 'nameserver 127.0.0.1' >resolv.conf
 mount --bind resolv.conf /etc/resolv.conf
-export CHATTY_TRUST=$trust
+export CHATTY_TRUST=${trust-}
 coproc browser { exec node "$driver"; }
 
 # Has the browser do something, and waits for the answer.
@@ -61,7 +61,10 @@ shows() { answers '["look",0]' "$1"; }
 is_at() { answers '["runs",0,"document.querySelector(\".list header small\")?.textContent"]' "s$1"; }
 says() { does "[\"types\",0,\"$1\"]" && does '["presses",0,"Enter"]'; }
 since() { echo $(((${EPOCHREALTIME/./} - $1) / 1000)); }
+"#;
 
+/// Ann connects, finding the servers through DNS alone.
+const COMES: &str = r#"
 does "[\"names\",$addresses]"
 does '["open","ann","https://chat.example.org/"]'
 does '["fills",0,"Choose a nickname","ann"]'
@@ -127,7 +130,7 @@ impl Machines {
         self.types_headings(|heading| heading.starts_with('4'));
         let driver = repository().join("tests/browser/driver.js");
         self.types(&format!("echo '=== the page'\ndriver='{}'", driver.display()));
-        [&[COMES][..], life, &[SAID]].concat().iter().for_each(|steps| self.types(steps));
+        [&[BROWSER, COMES][..], life, &[SAID]].concat().iter().for_each(|steps| self.types(steps));
         let out = self.run();
         println!("{}", under(&out, "the page"));
         let said = under(&out, "said").lines().skip(1);

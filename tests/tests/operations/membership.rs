@@ -4,7 +4,9 @@ use std::fs;
 use std::io::Write as _;
 use std::process::{Child, Command, Output, Stdio};
 
-use chatty_tests::{LONG, TestCluster, TestUser, eventually, processes_of, programs, texts};
+use chatty_tests::{
+    LONG, TestCluster, TestUser, eventually, http_get, processes_of, programs, texts,
+};
 use nix::sys::signal::Signal;
 
 /// A cluster made by `new`. Server `n` has the folder `sN` and the `n`th port, whatever its name.
@@ -225,4 +227,42 @@ fn set_address_restores_the_links_after_all_servers_have_moved() {
     });
     let receipt = cluster.user(2, "ann").ok(&["send", "lobby", "moved"]);
     assert_eq!(receipt[0]["level"], "replicated");
+}
+
+#[test]
+fn a_client_uses_the_saved_servers_once_all_in_its_url_are_gone() {
+    let cluster = Cluster::of(1, &[]);
+    let (ann, bob) = (cluster.user(1, "ann"), cluster.user(1, "bob"));
+    ok(cluster.join(2, &cluster.links, &[]));
+    ann.ok(&["send", "lobby", "before"]);
+    ok(cluster.run(2, &["remove", "s1"]));
+    cluster.wait_for_exit(1);
+
+    ann.ok(&["send", "lobby", "after"]);
+    assert_eq!(texts(&bob.ok(&["history", "lobby"])), ["before", "after"], "it is not per account");
+    assert_eq!(ann.ok(&["status"]).last().unwrap()["server"], "s2");
+    assert_eq!(ann.ok(&["health"])[0]["healthy"], true);
+}
+
+#[test]
+fn links_and_the_web_gateway_follow_the_roster() {
+    let cluster = Cluster::of(3, &[]);
+    let port = cluster.test.base_port() + 1;
+    let get = |path: &str, n: u16| {
+        http_get(port, path, &[&format!("Origin: http://{}", cluster.address(n))]).unwrap()
+    };
+    ok(cluster.join(4, &cluster.invite(1), &[]));
+    ok(cluster.run(2, &["remove", "s1"]));
+
+    let [second, third, fourth] = [2, 3, 4].map(|n| cluster.address(n));
+    let pages = format!(r#""pages":["http://{second}","http://{third}","http://{fourth}"]"#);
+    eventually("s2 lists the current servers", LONG, || {
+        let [(_, listed), (_, live)] = ["/cluster.json", "/live.json"].map(|path| get(path, 2));
+        let is_live = live.contains(&fourth) && !live.contains(&cluster.address(1));
+        (listed.contains(&pages) && is_live).then_some(()).ok_or(listed + &live)
+    });
+    assert_eq!([1, 4, 5].map(|n| get("/ready", n).0), [200, 200, 403]);
+    let link = ok(cluster.run(3, &["owner"]));
+    assert!(link.contains(&format!("chatty://{second},{third},{fourth}/#")), "{link}");
+    assert!(link.contains(&format!("http://{second}/#own/")), "{link}");
 }

@@ -2,6 +2,7 @@
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_core::types::roster::{ClusterView, Member, Roster, Stage};
@@ -12,11 +13,12 @@ use clap::Args;
 use super::home::Home;
 use super::install::{HTTPS_PORT, install};
 use super::{Address, Outcome, members, public_name, server_name, service};
-use crate::config::{self, Config};
+use crate::config::{self, Config, Https};
 use crate::control::{self, RosterCommand};
 use crate::data_dir;
 use crate::enrolment::Grant;
 use crate::enrolment::settings::Settings;
+use crate::gateway::web;
 use crate::identity::credentials::token_key_text;
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
@@ -26,6 +28,8 @@ use crate::system::{files, random};
 const OTHER_HTTPS_PORT: u16 = 8443;
 /// How many servers the first join link admits, which makes three.
 const FIRST_LINK_PLACES: u8 = 2;
+/// How long to wait for the server to create its root certificate.
+const ROOT_WAIT: Duration = Duration::from_secs(5);
 
 /// The arguments of `new`.
 #[derive(Debug, Args)]
@@ -168,13 +172,24 @@ pub(super) fn found(
     install(home, &grant, &credentials.key_pem)
 }
 
+/// The fingerprint of the private root, which a server that has just started is still writing.
+fn root_fingerprint(config: &Config) -> Option<String> {
+    let began = Instant::now();
+    loop {
+        let fingerprint = web::root_fingerprint(config);
+        if fingerprint.is_some() || began.elapsed() > ROOT_WAIT {
+            return fingerprint;
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
 /// Prints what the operator needs next: the owner's link, unless there is an owner, and a join link.
 pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
     let mut text =
         format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
     let web = &config.web;
-    let https = Settings::of(config).ok().and_then(|mut it| it.web.remove("https"));
-    if let Some(address) = web.address.as_ref().filter(|_| https == Some("private".into())) {
+    if let Some(address) = web.address.as_ref().filter(|_| web.https == Some(Https::Private)) {
         let plain = address.replacen("https://", "", 1);
         let port = web.listen.first().map(SocketAddr::port).filter(|port| *port == HTTPS_PORT);
         let port = port.map(|port| format!(":{port}")).unwrap_or_default();
@@ -182,6 +197,9 @@ pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
             "\nEach phone and browser must trust this cluster once. Open this page and follow it:\n  \
              http://{plain}{port}/certificate\n"
         );
+        if let Some(fingerprint) = root_fingerprint(config) {
+            text += &format!("Give users this fingerprint to compare:\n  {fingerprint}\n");
+        }
     }
     let mut notes = Vec::new();
     let owner_link = control::owner_link(config, |note| notes.push(note.to_owned()))?;

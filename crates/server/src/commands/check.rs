@@ -92,7 +92,14 @@ pub fn web_problems(config: &Config) -> Vec<String> {
         Some(format!("cannot listen on {address} (TCP): {error}"))
     };
     let lost = config.web.listen.iter().filter_map(taken);
-    lost.chain(web::trust_problem(&config.web)).chain(guest_notice(config)).collect()
+    let notices = root_notice(config).into_iter().chain(guest_notice(config));
+    lost.chain(web::trust_problem(&config.web)).chain(notices).collect()
+}
+
+/// Returns the fingerprint that users compare when they install the private root.
+fn root_notice(config: &Config) -> Option<String> {
+    let fingerprint = web::root_fingerprint(config)?;
+    Some(format!("devices need the root certificate with the SHA-256 fingerprint {fingerprint}"))
 }
 
 /// Returns a notice if the web app refuses guests, which is the default when it is publicly

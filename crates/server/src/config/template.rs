@@ -106,9 +106,13 @@ token_key = "{keys}token.key"
 {top}
 [web]
 {web}# TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
-# host name and a certificate that they trust (docs/web-hosting.md), for example:
+# certificate that they trust (docs/web-hosting.md), for example:
 #   listen = ["0.0.0.0:443"]
 #   address = "https://chat.example.org"
+#   https = "acme"
+# "acme" gets and renews it from Let's Encrypt, or from acme_directory = "URL", whose root certificate
+# can be given as acme_authority = "FILE". acme_email is the contact address. With "private", users
+# install the cluster's own root certificate. To use your own files instead of https:
 #   certificate = "/etc/letsencrypt/live/chat.example.org/fullchain.pem"
 #   key = "/etc/letsencrypt/live/chat.example.org/privkey.pem"
 # Set the other servers' web addresses in their [[servers]] entries: page = "https://s2.example.org"

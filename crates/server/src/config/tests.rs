@@ -170,7 +170,7 @@ fn web_app_is_enabled_by_default_only_on_loopback() {
     let here = web(&text());
     assert_eq!(here.listen, [SocketAddr::from(([127, 0, 0, 1], 7400))]);
     let pages = ["http://127.0.0.1:7400", "http://127.0.0.1:7401", "http://127.0.0.1:7402"];
-    assert_eq!(here.pages, pages);
+    assert_eq!(here.addresses, pages.map(|page| Some(page.to_owned())));
 
     let out = text().replace("127.0.0.1:740", "10.0.0.1:740");
     assert_eq!(web(&out), Web { addresses: vec![None; 3], ..Web::default() });
@@ -180,7 +180,7 @@ fn web_app_is_enabled_by_default_only_on_loopback() {
     let named = web(&named);
     assert_eq!(named.listen, [SocketAddr::from(([0, 0, 0, 0], 443))]);
     assert_eq!(named.address.as_deref(), Some("https://one"));
-    assert_eq!(named.pages, ["https://one", "https://two"]);
+    assert_eq!(named.addresses, [Some("https://one".into()), Some("https://two".into()), None]);
 }
 
 #[test]

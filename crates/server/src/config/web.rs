@@ -41,8 +41,6 @@ pub struct Web {
     pub trusted_proxies: Proxies,
     /// Whether people without an account may join in the web app.
     pub guests: GuestPolicy,
-    /// The known web app origins of all servers, without duplicates and with this server's first.
-    pub pages: Vec<String>,
     /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
     pub addresses: Vec<Option<String>>,
 }
@@ -152,18 +150,11 @@ pub(super) fn web(
         guests(&mut given, if is_out { GuestPolicy::Refused } else { GuestPolicy::Allowed })?;
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
-    let served = own_page.clone().filter(|_| !listen.is_empty());
+    let served = own_page.filter(|_| !listen.is_empty());
     let address_of =
         |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
     let addresses = listed.iter().map(address_of).collect();
-    let mut pages: Vec<String> = Vec::new();
-    let others = listed.iter().filter(|server| !server.is_me);
-    for page in own_page.into_iter().chain(others.filter_map(web_address_of)) {
-        if !pages.contains(&page) {
-            pages.push(page);
-        }
-    }
-    Ok(Web { listen, address, https, certificate, trusted_proxies, guests, pages, addresses })
+    Ok(Web { listen, address, https, certificate, trusted_proxies, guests, addresses })
 }
 
 /// Reads `https` and the keys that belong to it.
@@ -248,16 +239,19 @@ pub(super) fn guests(
 
 /// Returns the web app origin of a listed server. On loopback it defaults to the server's address.
 fn web_address_of(server: &ListedServer) -> Option<String> {
-    let is_here = |addr: &str| addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback());
-    let here = || is_here(&server.addr).then(|| format!("http://{}", server.addr));
-    server.page.clone().or_else(here)
+    server.page.clone().or_else(|| loopback_origin(&server.addr))
+}
+
+/// The default web app origin of a server at this address, if that is on loopback.
+pub(crate) fn loopback_origin(addr: &str) -> Option<String> {
+    addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback()).then(|| format!("http://{addr}"))
 }
 
 /// Normalizes an origin as browsers do: lowercase, and without the default port.
 ///
 /// # Errors
 /// What is wrong and how to fix it.
-pub(super) fn page(text: &str) -> Result<String, String> {
+pub(crate) fn page(text: &str) -> Result<String, String> {
     let wrong = |what: &str| {
         Err(format!(
             "{text:?} {what}; use the address that people open, as in \

@@ -10,6 +10,7 @@
 //! same name; an older one is refused before it changes anything. Another run with the same server
 //! ID waits until the old run is known to be dead ([`duplicate_run`]).
 
+mod announcements;
 mod config_check;
 mod duplicate_run;
 mod dial;
@@ -27,6 +28,7 @@ use chatty_core::wire::frame::Class;
 use chatty_net::endpoint::canonical;
 use chatty_net::{Connection, Identity};
 
+pub(crate) use announcements::{Announced, Announcements, Topic};
 pub(crate) use dial::dial_all;
 pub(crate) use duplicate_run::{DuplicateChecks, duplicate_message};
 pub(crate) use handshake::{Gates, GreetError, Greeter};
@@ -71,6 +73,7 @@ pub(crate) struct Links {
     last: u64,
     live: BTreeMap<LinkId, Link>,
     gates: Gates,
+    announcements: Announcements,
 }
 
 struct Link {
@@ -91,7 +94,12 @@ pub(crate) enum Admission {
 impl Links {
     /// Creates an empty set of links.
     pub(crate) fn new(me: ServerId, gates: Gates) -> Self {
-        Self { me, last: 0, live: BTreeMap::new(), gates }
+        Self { me, last: 0, live: BTreeMap::new(), gates, announcements: Announcements::default() }
+    }
+
+    /// Returns the documents that travel over these links.
+    pub(crate) fn announcements(&self) -> Announcements {
+        self.announcements.clone()
     }
 
     /// Returns the link to a different run with the same server ID.
@@ -136,7 +144,9 @@ impl Links {
         let id = LinkId(self.last);
         let PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs, .. } =
             ready;
-        let queues = streams::start(id, &connection, ours, theirs, doors);
+        let queues: [Arc<SendQueue>; 4] = Default::default();
+        self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
+        streams::start(id, &connection, (ours, &queues), theirs, doors, &self.announcements);
         let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now() };
         self.publish(&peer.slot, Linked::Yes(made));
         self.live.insert(id, Link { peer: peer.clone(), info: made, connection, queues });
@@ -168,6 +178,7 @@ impl Links {
 
     /// Closes a link and forgets it. Does nothing if it is not there.
     pub(crate) fn close(&mut self, link: LinkId, code: u32, why: &str) {
+        self.announcements.link_down(link);
         if let Some(link) = self.live.remove(&link) {
             close::close(&link.connection, code, why);
             self.publish(&link.peer.slot, Linked::No);

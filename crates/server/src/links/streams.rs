@@ -11,6 +11,7 @@ use chatty_net::link::LinkStreams;
 use chatty_net::{Connection, FrameReader, RecvStream};
 use tokio::task::JoinSet;
 
+use super::Announcements;
 use crate::runtime::inbox::{InboxEvent, InboxSender, Streams};
 use crate::transport::close::{self, CloseReason, PROTOCOL};
 use crate::transport::send_queue::SendQueue;
@@ -20,11 +21,11 @@ use crate::transport::send_queue::SendQueue;
 pub(super) fn start(
     id: LinkId,
     connection: &Connection,
-    ours: LinkStreams,
+    (ours, queues): (LinkStreams, &[Arc<SendQueue>; 4]),
     theirs: Streams,
     doors: &InboxSender,
-) -> [Arc<SendQueue>; 4] {
-    let queues: [Arc<SendQueue>; 4] = Default::default();
+    announcements: &Announcements,
+) {
     for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
         let (queue, doors, connection) = (queue.clone(), doors.clone(), connection.clone());
         tokio::spawn(async move {
@@ -37,7 +38,7 @@ pub(super) fn start(
     }
     let mut readers = JoinSet::new();
     for (_, reader) in theirs {
-        readers.spawn(read(id, reader, connection.clone(), doors.clone()));
+        readers.spawn(read(id, reader, connection.clone(), doors.clone(), announcements.clone()));
     }
     let (connection, doors) = (connection.clone(), doors.clone());
     tokio::spawn(async move {
@@ -46,7 +47,6 @@ pub(super) fn start(
         // If the task is gone, nobody needs to know.
         let _ = doors.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&why)), 0).await;
     });
-    queues
 }
 
 /// Reads one stream to its end.
@@ -55,6 +55,7 @@ async fn read(
     mut from: FrameReader<RecvStream>,
     connection: Connection,
     doors: InboxSender,
+    announcements: Announcements,
 ) {
     loop {
         let raw = match from.next().await {
@@ -73,6 +74,7 @@ async fn read(
                     return;
                 }
             }
+            Err(DecodeError::Unknown(_)) if announcements.receive(id, &raw) => {}
             Err(DecodeError::Unknown(kind)) => tracing::debug!(kind, "skipped an unknown frame"),
             Err(error) => return close::close(&connection, PROTOCOL, &error.to_string()),
         }

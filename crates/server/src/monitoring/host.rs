@@ -34,6 +34,6 @@ impl DiskSpace {
 pub(crate) struct WebCertificate {
     /// When it begins and expires, if there is one.
     pub(crate) validity: Option<(SystemTime, SystemTime)>,
-    /// Whether this server's last ACME order failed.
+    /// Whether the last ACME order for it failed, here or on a linked server.
     pub(crate) has_order_failed: bool,
 }

@@ -151,7 +151,8 @@ async fn send_owner_link(
     let Some(now_ms) = door.inbox.ask(|replica, now| replica.time_ms(now)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
-    let reply = match door.ownership.link_at(now_ms) {
+    let links = OwnerLinks { url: door.web.cluster_url(), ..door.ownership.clone() };
+    let reply = match links.link_at(now_ms) {
         Ok(made) => {
             let address = door.inbox.ask(|replica, _| replica.web_address().map(str::to_owned));
             let address = address.await.flatten();

@@ -30,10 +30,9 @@ const OVERRIDE_VARIABLE: &str = "CHATTY_PAGE";
 /// The suffixes and encodings of precompressed files, best first.
 static ENCODINGS: [(&str, &str); 2] = [(".br", "br"), (".gz", "gzip")];
 
-/// The web app's files and its Content Security Policy.
+/// The web app's files.
 #[derive(Debug)]
 pub(super) struct Assets {
-    policy: HeaderValue,
     files: BTreeMap<String, Contents>,
 }
 
@@ -45,8 +44,8 @@ struct Contents {
 }
 
 impl Assets {
-    /// Loads the files. The policy allows connections to these origins.
-    pub(super) fn new(pages: &[String]) -> Self {
+    /// Loads the files.
+    pub(super) fn new() -> Self {
         let own = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
         let files = match env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty()) {
             None => FILES.iter().map(own).collect(),
@@ -62,7 +61,7 @@ impl Assets {
             let tag = format!("\"{}\"", blake3::hash(&bytes).to_hex());
             (name, Contents { bytes, tag })
         };
-        Self { policy: policy(pages), files: files.into_iter().map(contents).collect() }
+        Self { files: files.into_iter().map(contents).collect() }
     }
 
     /// Serves a file. `/` and `/live` are the two HTML documents.
@@ -99,13 +98,13 @@ impl Assets {
         set_header(&mut answer, VARY, "accept-encoding");
         Some(answer)
     }
+}
 
-    /// Adds the headers that every response carries.
-    pub(super) fn add_security_headers(&self, answer: &mut HttpResponse) {
-        answer.headers_mut().insert(CONTENT_SECURITY_POLICY, self.policy.clone());
-        set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
-        set_header(answer, REFERRER_POLICY, "no-referrer");
-    }
+/// Adds the headers that every response carries.
+pub(super) fn add_security_headers(answer: &mut HttpResponse, policy: HeaderValue) {
+    answer.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
+    set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
+    set_header(answer, REFERRER_POLICY, "no-referrer");
 }
 
 /// Reads the web app's files from a folder.
@@ -132,7 +131,12 @@ pub(super) fn json(text: impl Into<Bytes>) -> HttpResponse {
     response(StatusCode::OK, "application/json", text)
 }
 
-fn response(status: StatusCode, kind: &'static str, body: impl Into<Bytes>) -> HttpResponse {
+/// A response that is not cached.
+pub(super) fn response(
+    status: StatusCode,
+    kind: &'static str,
+    body: impl Into<Bytes>,
+) -> HttpResponse {
     let mut answer = Response::new(Full::new(body.into()));
     *answer.status_mut() = status;
     set_header(&mut answer, CONTENT_TYPE, kind);
@@ -154,7 +158,7 @@ pub(super) fn set_header(answer: &mut HttpResponse, name: HeaderName, value: &'s
 
 /// The Content Security Policy: load code only from this server, and connect only to the cluster's
 /// servers.
-fn policy(pages: &[String]) -> HeaderValue {
+pub(super) fn policy(pages: &[String]) -> HeaderValue {
     let mut connect = String::from("'self'");
     for page in pages {
         // `http` and `ws`, `https` and `wss`.
@@ -211,12 +215,12 @@ mod tests {
             let (bytes, tag) = (Bytes::from_static(bytes), format!("\"{name}\""));
             (name.to_owned(), Contents { bytes, tag })
         };
-        Assets { policy: policy(&[]), files: files.iter().map(contents).collect() }
+        Assets { files: files.iter().map(contents).collect() }
     }
 
     #[test]
     fn only_embedded_files_are_served() {
-        let pages = Assets::new(&[]);
+        let pages = Assets::new();
         let page = pages.file("/", &asked(&[])).unwrap();
         assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
         for path in ["", "/../Cargo.toml", "//etc/passwd", "/index.html/", "/nothing"] {

@@ -13,6 +13,7 @@ use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use crate::runtime::cluster_state::ClusterWatch;
 use crate::system::wall_clock::unix_ms;
 
 /// A server has this long to answer.
@@ -23,7 +24,7 @@ const CACHE_FOR: Duration = Duration::from_millis(900);
 /// Queries the servers. Clones share the cache.
 #[derive(Clone)]
 pub(super) struct Dashboard {
-    servers: Arc<[ServerAddr]>,
+    cluster: ClusterWatch,
     trust: Trust,
     state: Arc<Mutex<State>>,
 }
@@ -36,19 +37,19 @@ struct State {
 }
 
 impl Dashboard {
-    /// Queries these servers, whose certificates the given authority signed.
+    /// Queries the cluster's current servers, whose certificates the given authority signed.
     ///
     /// # Errors
     /// See [`Trust::pinned`].
     pub(super) fn new(
-        servers: &[ServerAddr],
+        cluster: ClusterWatch,
         authority: Fingerprint,
     ) -> Result<Self, CredentialsError> {
         let trust = Trust::pinned(authority)?;
-        Ok(Self { servers: servers.into(), trust, state: Arc::default() })
+        Ok(Self { cluster, trust, state: Arc::default() })
     }
 
-    /// Lists all servers as JSON, in configuration order.
+    /// Lists all servers as JSON, in the cluster's order.
     ///
     /// # Errors
     /// If a socket cannot be opened.
@@ -68,7 +69,8 @@ impl Dashboard {
             }
         };
         let mut asked = JoinSet::new();
-        for (at, server) in self.servers.iter().cloned().enumerate() {
+        let members = self.cluster.borrow().members.all.clone();
+        for (at, server) in members.into_iter().enumerate() {
             let (endpoint, trust) = (endpoint.clone(), self.trust.clone());
             asked.spawn(async move { (at, query(&endpoint, &trust, server).await) });
         }

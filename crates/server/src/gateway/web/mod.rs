@@ -18,6 +18,15 @@ mod tls;
 mod trust;
 mod upgrade;
 mod flow_control;
+mod site;
+mod known_origins;
+mod state_file;
+mod automatic_https;
+mod credential;
+mod election;
+mod acme;
+mod private_root;
+mod root_page;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -38,14 +47,18 @@ use super::address_limit::AddressLimiter;
 use super::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
 use crate::config::{Config, Web};
 use crate::identity::credentials::ServerCredentials;
+use crate::links::Announcements;
 use crate::monitoring::Monitor;
+use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::InboxSender;
 use assets::Assets;
+use automatic_https::AutomaticHttps;
 use dashboard::Dashboard;
 use dashboard_token::DashboardTokens;
-use origin::Origins;
+use site::{Site, SiteUpdater, SiteWatch};
 use tls::TlsClient;
 
+pub(crate) use automatic_https::root_fingerprint;
 pub(crate) use listen::bind;
 pub(crate) use monitoring::serve_monitoring;
 pub(crate) use tls::Certificates;
@@ -71,15 +84,12 @@ struct Inner {
     web: Web,
     sessions: Sessions,
     inbox: InboxSender,
-    origins: Origins,
+    site: SiteWatch,
     assets: Assets,
     certificates: Certificates,
     dashboard: Option<Dashboard>,
     tokens: DashboardTokens,
     monitor: Monitor,
-    /// Whether other servers share this one's host name. It is assumed if the configuration has
-    /// fewer web addresses than servers.
-    shares_name: bool,
     /// Signals the listeners to close, so that browsers try the other servers with the same name.
     suspend: Notify,
     http_connections: Arc<Semaphore>,
@@ -108,34 +118,56 @@ enum Exposure {
 }
 
 impl WebGateway {
-    /// Creates the gateway for this configuration.
+    /// Creates the gateway, and starts the tasks that keep its addresses and certificate current.
     pub(crate) fn new(
         config: &Config,
         proof: &ServerCredentials,
         sessions: Sessions,
         doors: InboxSender,
         monitor: Monitor,
+        (cluster, announcements): (ClusterWatch, Announcements),
+        tasks: &mut JoinSet<()>,
     ) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
-        let live = authority.and_then(|authority| {
-            Dashboard::new(&config.servers, Fingerprint::of(&authority)).ok()
+        let authority = authority.map(|authority| Fingerprint::of(&authority));
+        let live = authority.and_then(|authority| Dashboard::new(cluster.clone(), authority).ok());
+        let disk = proof.identity.server;
+        let updater =
+            SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), doors.clone());
+        let site = updater.watch();
+        tasks.spawn(updater.run(announcements.clone()));
+        let certificates = Certificates::new(config.web.certificate.clone(), proof);
+        let https = authority.and_then(|authority| {
+            let (site, certificates) = (site.clone(), certificates.clone());
+            AutomaticHttps::new(config, authority, cluster, site, announcements, certificates)
         });
+        if let Some(https) = https {
+            tasks.spawn(https.run());
+        }
         Self(Arc::new(Inner {
             name: config.name.clone(),
             web: config.web.clone(),
             sessions,
             inbox: doors,
-            origins: Origins::new(config),
-            assets: Assets::new(&config.web.pages),
-            certificates: Certificates::new(config.web.certificate.clone(), proof),
+            site,
+            assets: Assets::new(),
+            certificates,
             dashboard: live,
             tokens: DashboardTokens::new(proof.live_secret),
             monitor,
-            shares_name: config.web.pages.len() < config.servers.len(),
             suspend: Notify::new(),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
             http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
         }))
+    }
+
+    fn site(&self) -> Arc<Site> {
+        self.0.site.borrow().clone()
+    }
+
+    /// Returns the cluster's current URL.
+    pub(crate) fn cluster_url(&self) -> Option<String> {
+        self.site().cluster_url.clone()
     }
 
     /// Returns its TLS certificates.
@@ -160,7 +192,7 @@ impl WebGateway {
     /// # Errors
     /// This server does not serve the web app.
     pub(crate) fn live_link(&self) -> Result<String, String> {
-        let page = self.0.web.pages.first().filter(|_| !self.0.web.listen.is_empty());
+        let page = self.site().origin.clone();
         let page =
             page.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
         Ok(format!("{page}/live#{}", self.0.tokens.issue(SystemTime::now())))
@@ -193,6 +225,10 @@ impl WebGateway {
             Ok(Ok(TlsClient::Native(stream))) => {
                 drop((visit, here));
                 self.serve_native(stream, from).await;
+            }
+            Ok(Ok(TlsClient::Validator(mut stream))) => {
+                tracing::info!(%from, "answered an ACME challenge");
+                hang_up(&mut stream).await;
             }
             Ok(Err(why)) => tracing::debug!(%from, "TLS handshake failed: {why}"),
             Err(_) => tracing::debug!(%from, "TLS handshake timed out"),

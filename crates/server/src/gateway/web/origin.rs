@@ -9,12 +9,12 @@ use chatty_core::id::Slot;
 use hyper::HeaderMap;
 use hyper::header::{AsHeaderName, HOST, ORIGIN};
 
-use crate::config::{Config, Proxies, is_loopback};
+use crate::config::{Proxies, is_loopback};
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
 /// This server's host names and the web origins of its cluster.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct Origins {
     name: Slot,
     hosts: BTreeSet<String>,
@@ -22,15 +22,13 @@ pub(super) struct Origins {
 }
 
 impl Origins {
-    pub(super) fn new(config: &Config) -> Self {
-        let page = config.web.address.as_deref().and_then(|page| page.split_once("://"));
-        let page = page.map(|(_, authority)| authority);
-        let hosts = std::iter::once(config.address()).chain(page);
-        Self {
-            name: config.name.clone(),
-            hosts: hosts.map(|host| host_of(host).to_ascii_lowercase()).collect(),
-            origins: config.web.pages.iter().map(|page| normalize(page)).collect(),
-        }
+    pub(super) fn new<'a>(
+        name: Slot,
+        hosts: impl Iterator<Item = &'a str>,
+        origins: impl Iterator<Item = &'a str>,
+    ) -> Self {
+        let hosts = hosts.map(str::to_ascii_lowercase).collect();
+        Self { name, hosts, origins: origins.map(normalize).collect() }
     }
 
     /// Returns the requested host if it names this server. `local` is the connection's local
@@ -150,22 +148,14 @@ fn normalize(page: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use hyper::header::{HeaderName, HeaderValue};
 
     use super::*;
-    use crate::config;
+    use crate::gateway::web::site::tests::fixed_site;
 
     /// The origins of `s1` at this address, with this `[web]` section.
     fn origins(addr: &str, web: &str) -> Origins {
-        let text = format!(
-            "name = \"s1\"\nlisten = \"{addr}\"\ndata = \"\"\ncertificate = \"\"\nkey = \"\"\n\
-             authority = \"\"\ntoken_key = \"\"\n[web]\n{web}\n\
-             [[servers]]\nname = \"s1\"\naddr = \"{addr}\"\n\
-             [[servers]]\nname = \"s2\"\naddr = \"127.0.0.1:7401\"\n"
-        );
-        Origins::new(&config::parse(Path::new("server.toml"), &text).unwrap())
+        fixed_site(addr, web).allowed
     }
 
     fn headers(given: &[(&'static str, &str)]) -> HeaderMap {

@@ -16,9 +16,9 @@ use serde::Serialize;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::Instant;
 
-use super::assets::{HttpResponse, empty, json, plain_text, set_header};
+use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text, set_header};
 use super::monitoring::{self, Audience};
-use super::{Caller, Exposure, WebGateway, invitation, origin, upgrade};
+use super::{Caller, Exposure, WebGateway, invitation, origin, root_page, upgrade};
 use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
@@ -39,10 +39,10 @@ struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     /// Builds the description for a web app that was opened at `host`.
-    fn of(name: &'a str, web: &'a Web, host: &str) -> Self {
-        let guests = (web.guests == GuestPolicy::Refused).then_some("no");
+    fn of(name: &'a str, pages: &'a [String], guests: GuestPolicy, host: &str) -> Self {
+        let guests = (guests == GuestPolicy::Refused).then_some("no");
         let is_here = origin::is_loopback_authority(host);
-        let pages = web.pages.iter().map(String::as_str);
+        let pages = pages.iter().map(String::as_str);
         Self {
             name,
             pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
@@ -73,8 +73,8 @@ fn may_be_proxy(web: &Web, from: IpAddr) -> bool {
 }
 
 /// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
-fn redirect_to_https(web: &Web, uri: &Uri) -> HttpResponse {
-    let address = web.address.as_deref().filter(|page| page.starts_with("https://"));
+fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
+    let address = origin.filter(|page| page.starts_with("https://"));
     let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
     let Some(Ok(there)) = there else {
         let why = "this server only serves the web app over TLS; open it with https://";
@@ -108,7 +108,7 @@ impl WebGateway {
     async fn respond(&self, mut request: Request<Incoming>, caller: Caller) -> HttpResponse {
         let answer = self.route(&mut request, caller).await;
         let mut answer = answer.unwrap_or_else(|refused| refused);
-        self.0.assets.add_security_headers(&mut answer);
+        add_security_headers(&mut answer, self.site().policy.clone());
         answer
     }
 
@@ -118,11 +118,18 @@ impl WebGateway {
         request: &mut Request<Incoming>,
         caller: Caller,
     ) -> Result<HttpResponse, HttpResponse> {
+        let site = self.site();
+        if matches!(*request.method(), Method::GET | Method::HEAD)
+            && let (Some(root), Some(origin)) = (self.0.certificates.private_root(), &site.origin)
+            && let Some(answer) = root_page::serve(request.uri().path(), &root, origin)
+        {
+            return Ok(answer);
+        }
         if caller.exposure == Exposure::Plaintext {
-            return Err(redirect_to_https(&self.0.web, request.uri()));
+            return Err(redirect_to_https(site.origin.as_deref(), request.uri()));
         }
         let forbidden = |why: String| plain_text(StatusCode::FORBIDDEN, why);
-        let (origins, headers) = (&self.0.origins, request.headers());
+        let (origins, headers) = (&site.allowed, request.headers());
         let host = origins.host(headers, caller.local).map_err(forbidden)?;
         if !matches!(*request.method(), Method::GET | Method::HEAD) {
             return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
@@ -144,14 +151,15 @@ impl WebGateway {
         let mut answer = match path {
             "/ws" => {
                 // The previous request may have reached another server behind the same name.
-                if self.0.shares_name {
+                if site.shares_name {
                     self.ready().await?;
                 }
                 return upgrade::upgrade(self, request, caller);
             }
             "/ready" => self.ready().await.unwrap_or_else(|refused| refused),
             "/cluster.json" => {
-                let cluster = Cluster::of(self.0.name.as_str(), &self.0.web, host);
+                let cluster =
+                    Cluster::of(self.0.name.as_str(), &site.pages, self.0.web.guests, host);
                 json(serde_json::to_vec(&cluster).unwrap_or_default())
             }
             "/invitation.json" => {
@@ -186,7 +194,7 @@ impl WebGateway {
             return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
         };
         let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, why);
-        if self.0.shares_name {
+        if self.site().shares_name {
             self.0.suspend.notify_waiters();
             // A retry on the same connection would only ever reach this server.
             set_header(&mut refused, CONNECTION, "close");
@@ -237,10 +245,8 @@ mod tests {
 
     #[test]
     fn cluster_json_says_when_invitations_are_required() {
-        let told = |guests| {
-            let web = Web { guests, ..Web::default() };
-            serde_json::to_string(&Cluster::of("s1", &web, "localhost")).unwrap()
-        };
+        let told =
+            |guests| serde_json::to_string(&Cluster::of("s1", &[], guests, "localhost")).unwrap();
         let (open, shut) =
             (r#"{"name":"s1","pages":[]}"#, r#"{"name":"s1","pages":[],"guests":"no"}"#);
         assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(told), [open, shut]);
@@ -249,8 +255,8 @@ mod tests {
     #[test]
     fn loopback_origins_are_listed_only_for_local_requests() {
         let (out, here) = ("https://chat.example.org", "http://127.0.0.1:7401");
-        let web = Web { pages: vec![out.to_owned(), here.to_owned()], ..Web::default() };
-        let told = |host| Cluster::of("s1", &web, host).pages;
+        let pages = [out.to_owned(), here.to_owned()];
+        let told = |host| Cluster::of("s1", &pages, GuestPolicy::Allowed, host).pages;
         assert_eq!(told("chat.example.org"), [out]);
         assert_eq!(told("LOCALHOST:7400"), [out, here]);
     }
@@ -268,8 +274,8 @@ mod tests {
 
     #[test]
     fn plain_http_gets_a_temporary_redirect() {
-        let address = Some("https://chat.example.org:7400".to_owned());
-        let answer = redirect_to_https(&Web { address, ..Web::default() }, &Uri::from_static("/"));
+        let answer =
+            redirect_to_https(Some("https://chat.example.org:7400"), &Uri::from_static("/"));
         assert_eq!(answer.status(), 307);
         assert_eq!(answer.headers()[LOCATION], "https://chat.example.org:7400/");
     }

@@ -1,5 +1,6 @@
-//! TLS for the TCP gateway. Browsers get a publicly trusted certificate, if one is configured.
-//! Native clients get the cluster's certificate, the only one they accept.
+//! TLS for the TCP gateway. Browsers get the web app's certificate, if there is one. Native clients
+//! get the cluster's certificate, the only one they accept. An ACME authority gets the answer to its
+//! challenge.
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -24,6 +25,8 @@ use crate::system::files;
 const ALPN_NATIVE: &[u8] = b"chatty-c/1";
 /// The ALPN protocol of browsers.
 const ALPN_HTTP: &[u8] = b"http/1.1";
+/// The ALPN protocol of an ACME authority that validates a challenge (RFC 8737).
+const ALPN_ACME: &[u8] = b"acme-tls/1";
 
 /// The current certificates. Clones share them.
 #[derive(Clone)]
@@ -42,6 +45,11 @@ struct TlsConfigs {
     validity: Option<Validity>,
     /// The last loaded contents of its files.
     read: Option<(String, String)>,
+    /// The answer to the current ACME challenge.
+    challenge: Option<Arc<ServerConfig>>,
+    /// The private root that signed the certificate for browsers.
+    root: Option<Arc<CertificateDer<'static>>>,
+    https_error: Option<String>,
 }
 
 /// An accepted connection, by kind of client.
@@ -50,6 +58,8 @@ pub(super) enum TlsClient {
     Browser(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
     Native(Box<TlsStream<TcpStream>>),
+    /// An ACME authority, which needs nothing but the handshake.
+    Validator(Box<TlsStream<TcpStream>>),
 }
 
 impl Certificates {
@@ -114,6 +124,49 @@ impl Certificates {
         self.configs().validity
     }
 
+    /// Returns why the last attempt to get or renew that certificate failed, here or on a linked
+    /// server that shares it. It is cleared once there is a fresh certificate.
+    pub(crate) fn https_error(&self) -> Option<String> {
+        self.configs().https_error
+    }
+
+    pub(super) fn set_https_error(&self, error: Option<String>) {
+        self.change(|shown| shown.https_error = error);
+    }
+
+    /// Presents this certificate to browsers from now on. `root` is the private root that signed it.
+    pub(super) fn set_for_browsers(
+        &self,
+        chain: &str,
+        key: &str,
+        root: Option<CertificateDer<'static>>,
+    ) -> Result<(), String> {
+        let (config, validity) = for_browsers(chain, key)?;
+        self.change(|shown| {
+            (shown.browser, shown.validity) = (Some(config), validity);
+            shown.root = root.map(Arc::new);
+        });
+        Ok(())
+    }
+
+    /// Returns the root that devices must install, with `https = "private"`.
+    pub(super) fn private_root(&self) -> Option<Arc<CertificateDer<'static>>> {
+        self.0.configs.read().unwrap_or_else(PoisonError::into_inner).root.clone()
+    }
+
+    /// Sets or clears the certificate and key that answer an ACME challenge.
+    pub(super) fn set_challenge(&self, answer: Option<(String, String)>) -> Result<(), String> {
+        let answer = answer.map(|(certificate, key)| {
+            let key = provider().key_provider.load_private_key(private_key(&key)?);
+            // `certified` would reject the challenge's critical extension.
+            let key = CertifiedKey::new(chain(&certificate)?, key.map_err(|it| it.to_string())?);
+            config(key, ALPN_ACME)
+        });
+        let answer = answer.transpose()?;
+        self.change(|shown| shown.challenge = answer);
+        Ok(())
+    }
+
     fn configs(&self) -> TlsConfigs {
         self.0.configs.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -129,16 +182,20 @@ impl Certificates {
     pub(super) async fn accept(&self, stream: TcpStream) -> Result<TlsClient, String> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await;
         let hello = hello.map_err(|error| error.to_string())?;
-        let is_program = hello
-            .client_hello()
-            .alpn()
-            .is_some_and(|mut protocols| protocols.any(|protocol| protocol == ALPN_NATIVE));
+        let offers = |wanted: &[u8]| {
+            hello.client_hello().alpn().is_some_and(|mut all| all.any(|offered| offered == wanted))
+        };
         let shown = self.configs();
-        let config = if is_program { shown.native } else { shown.browser };
-        let config = config.ok_or("there is no certificate for browsers")?;
+        let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
+            (shown.native, TlsClient::Native)
+        } else if offers(ALPN_ACME) {
+            (shown.challenge, TlsClient::Validator)
+        } else {
+            (shown.browser, TlsClient::Browser)
+        };
+        let config = config.ok_or("there is no certificate for this kind of client")?;
         let stream = hello.into_stream(config).await.map_err(|error| error.to_string())?;
-        let stream = Box::new(stream);
-        Ok(if is_program { TlsClient::Native(stream) } else { TlsClient::Browser(stream) })
+        Ok(client(Box::new(stream)))
     }
 }
 
@@ -163,14 +220,17 @@ pub(super) fn certified(
     chain: Vec<CertificateDer<'static>>,
     key: &str,
 ) -> Result<CertifiedKey, String> {
-    let key = PrivateKeyDer::from_pem_slice(key.as_bytes())
-        .map_err(|_| "its key is not a PEM private key".to_owned())?;
-    CertifiedKey::from_der(chain, key, &provider()).map_err(|error| match error {
+    CertifiedKey::from_der(chain, private_key(key)?, &provider()).map_err(|error| match error {
         Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
             "the key does not match the certificate".to_owned()
         }
         other => format!("TLS: {other}"),
     })
+}
+
+fn private_key(pem: &str) -> Result<PrivateKeyDer<'static>, String> {
+    PrivateKeyDer::from_pem_slice(pem.as_bytes())
+        .map_err(|_| "its key is not a PEM private key".to_owned())
 }
 
 /// Builds the TLS configuration for browsers, and returns it with the certificate's validity.

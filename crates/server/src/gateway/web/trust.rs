@@ -24,7 +24,7 @@ pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     }
     let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
-        let why = "browsers on other machines cannot open it: set certificate and key in [web]";
+        let why = "browsers on other machines cannot open it: set https, or certificate and key, in [web]";
         return (!is_near).then(|| why.to_owned());
     };
     let file = certificate.chain.display();
@@ -72,8 +72,7 @@ fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Re
 }
 
 fn matches_host(leaf: &CertificateDer<'_>, address: &str) -> bool {
-    let authority = address.split_once("://").map_or(address, |(_, authority)| authority);
-    let host = super::origin::host_of(authority).trim_matches(['[', ']']);
+    let host = super::site::origin_host(address).trim_matches(['[', ']']);
     let Ok(name) = ServerName::try_from(host) else { return false };
     ParsedCertificate::try_from(leaf).is_ok_and(|leaf| verify_server_name(&leaf, &name).is_ok())
 }
@@ -157,9 +156,11 @@ mod tests {
         let whole = Web { certificate: certificate(format!("{leaf}{authority}")), ..far.clone() };
         assert_eq!([trust_problem(&whole), trust_problem(&web(&["127.0.0.1:7400"]))], [None, None]);
         let alone = Web { certificate: certificate(leaf.clone()), ..far.clone() };
-        for (web, told) in
-            [(web(&[]), "disabled"), (far, "set certificate and key"), (alone, "use fullchain.pem")]
-        {
+        for (web, told) in [
+            (web(&[]), "disabled"),
+            (far, "set https, or certificate and key"),
+            (alone, "use fullchain.pem"),
+        ] {
             let why = trust_problem(&web).unwrap();
             assert!(why.contains(told), "{told}: {why}");
         }

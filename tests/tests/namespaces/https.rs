@@ -1,0 +1,230 @@
+//! HTTPS without a proxy, as in `docs/web-hosting.md`. The browser checks certificates as usual, and
+//! trusts one additional root.
+
+use chatty_tests::Browser;
+
+use super::page::BROWSER;
+use super::*;
+
+/// Installs the program on three machines without a firewall.
+const MACHINES: &str = r#"
+for i in 1 2 3; do
+  ssh root@10.0.0.$i nft flush ruleset
+  scp target/release/chatty-server root@10.0.0.$i:/usr/local/bin/
+done
+on() { ssh "root@10.0.0.$1" "${@:2}"; }
+eventually() {
+  local until=$((SECONDS + 60))
+  until "$@"; do
+    ((SECONDS < until)) || { echo "never: $*" >&2; return 1; }
+    sleep 0.1
+  done
+}
+# Prints the machine's number for each line with this text in its server's log.
+logged() { for i in 1 2 3; do grep -sh "$1" "$work/10.0.0.$i/var/log/chatty" | sed "s/.*/$i/" || true; done | xargs; }
+# Prints the serial number of a machine's certificate, if root.pem vouches for it under this name.
+serial() { # NUMBER NAME
+  openssl s_client -connect "10.0.0.$1:443" -CAfile root.pem -verify_return_error -verify_hostname "$2" \
+    </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null
+}
+trust_root() {
+  mkdir -p ~/.pki/nssdb
+  certutil -d "sql:$HOME/.pki/nssdb" -N --empty-password
+  certutil -d "sql:$HOME/.pki/nssdb" -A -t C,, -n root -i root.pem
+}
+"#;
+
+/// Runs an ACME authority and a DNS server on the home computer. Certificates last `$lifetime` seconds.
+const PEBBLE: &str = r#"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=pebble \
+  -addext subjectAltName=IP:10.0.0.9 -addext basicConstraints=CA:FALSE -keyout pebble.key -out pebble.pem
+cat >pebble.json <<END_OF_FILE
+{"pebble": {"listenAddress": "10.0.0.9:14000", "managementListenAddress": "10.0.0.9:15000", "tlsPort": 443,
+  "certificate": "pebble.pem", "privateKey": "pebble.key", "certificateValidityPeriod": $lifetime}}
+END_OF_FILE
+pebble-challtestsrv -dns01 127.0.0.1:53 -management 127.0.0.1:8055 -http01 '' -https01 '' -tlsalpn01 '' \
+  -defaultIPv4 '' -defaultIPv6 '' >dns.log 2>&1 &
+PEBBLE_VA_NOSLEEP=1 PEBBLE_AUTHZREUSE=0 PEBBLE_WFE_NONCEREJECT=0 \
+  pebble -config pebble.json -dnsserver 127.0.0.1:53 >pebble.log 2>&1 &
+pebble=$!
+eventually curl -sf --noproxy '*' --cacert pebble.pem -o root.pem https://10.0.0.9:15000/roots/0
+resolve() { # NAME ADDRESSES
+  eventually curl -sf --noproxy '*' -d "{\"host\":\"$1\"}" http://127.0.0.1:8055/clear-a
+  curl -sf --noproxy '*' -d "{\"host\":\"$1\",\"addresses\":[$2]}" http://127.0.0.1:8055/add-a
+}
+scp pebble.pem root@10.0.0.1:/root/
+acme='--acme --acme-directory https://10.0.0.9:14000/dir --acme-authority /root/pebble.pem'
+"#;
+
+/// The authority is paused until all three servers are up, and the name leads it to the last one.
+const ONE_NAME: &str = r#"
+resolve chat.example.org '"10.0.0.3"'
+kill -STOP $pebble
+on 1 chatty-server new 10.0.0.1 --public chat.example.org "$acme" >links
+on 2 chatty-server join <links
+on 3 chatty-server join <links
+
+nft 'add table inet no_udp; add chain inet no_udp input { type filter hook input priority 0; }'
+nft add rule inet no_udp input udp sport 7400 drop
+url="chatty://10.0.0.2:7400/#$(grep -om1 '#[0-9a-f]\{64\}' links | tr -d '#')"
+target/release/chatty --cluster "$url" --nick bob send lobby 'Over TCP.'
+nft delete table inet no_udp
+
+kill -CONT $pebble
+for i in 1 2 3; do eventually serial $i chat.example.org; done >serials
+echo '=== result'
+echo "certificates: $(sort -u serials | wc -l)"
+echo "ordered by: $(logged 'ordering a certificate')"
+echo "validated at: $(logged 'answered an ACME challenge' | xargs -n1 | sort -u | xargs)"
+echo "keys in logs: $(logged 'PRIVATE KEY')"
+echo '=== browser'
+resolve chat.example.org '"10.0.0.1","10.0.0.2","10.0.0.3"'
+trust_root
+"#;
+
+/// Ann opens the owner's link, and chats while their server is removed.
+const OWNER: &str = r#"
+does "[\"open\",\"ann\",\"$(grep -o 'https://chat.example.org/#own/.*' links)\"]"
+does '["fills",0,"Nickname","ann"]'
+does '["clicks",0,"Become the owner"]'
+does '["fills",0,"Chat name","The Ship"]'
+does '["clicks",0,"Save name"]'
+shows 'bob Over TCP.\n'
+is_at ''
+[[ $answer =~ s([123]) ]]
+mine=${BASH_REMATCH[1]}
+on $((mine % 3 + 1)) chatty-server remove "s$mine"
+does '["taps",0,".box textarea"]'
+says 'Still here.'
+shows 'ann Still here.\n'
+"#;
+
+/// Sets up a cluster on one machine, and installs its root as a user would.
+const PRIVATE_ROOT: &str = r#"
+on 1 chatty-server new 10.0.0.1 --guests yes >links
+setup=$(grep -o 'http://.*/certificate' links)
+curl -sf --noproxy '*' "${setup%/*}$(curl -sf --noproxy '*' "$setup" | grep -o '/[a-z]*\.crt')" |
+  openssl x509 -inform der -out root.pem
+fingerprint=$(openssl x509 -in root.pem -noout -fingerprint -sha256 | cut -d= -f2)
+grep "$fingerprint" links
+on 1 chatty-server check --config /var/lib/chatty/server.toml | grep "$fingerprint"
+echo '=== before'
+echo '["open","ann","https://10.0.0.1/"]' | node "$driver"
+echo '=== after'
+trust_root
+"#;
+
+/// Ann opens the only server. Two more join, and the first is removed.
+const REPLACED: &str = r#"
+does '["phones"]'
+does '["open","ann","https://10.0.0.1/"]'
+does '["fills",0,"Choose a nickname","ann"]'
+does '["presses",0,"Enter"]'
+shows '▏'
+does '["runs",0,"navigator.serviceWorker.ready.then(() => null)"]'
+does '["taps",0,".box textarea"]'
+does '["types",0,"Half a sen"]'
+on 2 chatty-server join <links
+on 3 chatty-server join <links
+on 2 chatty-server remove s1
+answers '["runs",0,"performance.getEntriesByType(\"navigation\")[0].type"]' reload
+shows '▏Half a sen\n'
+does '["clicks",0,"Send"]'
+shows 'ann Half a sen\n'
+
+# The others still accept the removed server's origin after a restart.
+for i in 2 3; do on $i systemctl restart chatty; done
+does '["reloads",0]'
+does '["fills",0,"Message to lobby","Still here."]'
+does '["clicks",0,"Send"]'
+shows 'ann Still here.\n'
+does '["open","bob","https://10.0.0.3/"]'
+echo '=== result'
+curl -sf --noproxy '*' --cacert root.pem https://10.0.0.3/cluster.json
+"#;
+
+/// Runs the steps after [`MACHINES`], and returns the output.
+#[track_caller]
+fn run(steps: &[&str]) -> String {
+    let mut machines = Machines::new();
+    let driver = repository().join("tests/browser/driver.js");
+    machines.types(&format!("driver='{}'", driver.display()));
+    [&[MACHINES], steps].concat().iter().for_each(|step| machines.types(step));
+    machines.run()
+}
+
+fn result(out: &str) -> Vec<&str> {
+    under(out, "result").lines().skip(1).map(str::trim).collect()
+}
+
+#[test]
+fn three_machines_reach_a_browser_with_one_order_that_another_server_validates() {
+    if !Browser::is_available() {
+        return;
+    }
+    let out = run(&["lifetime=86400", PEBBLE, ONE_NAME, BROWSER, OWNER]);
+    let expected = ["certificates: 1", "ordered by: 1", "validated at: 3", "keys in logs:"];
+    assert_eq!(result(&out), expected);
+}
+
+#[test]
+fn without_a_public_name_each_server_orders_for_its_own_and_failures_are_reported() {
+    let steps = r#"
+for i in 1 2; do printf '10.0.0.%s s%s.example.org\n' 1 1 2 2 | on $i 'cat >/etc/hosts'; done
+resolve s1.example.org '"10.0.0.1"'
+resolve s2.example.org '"10.0.0.3"'
+on 1 chatty-server new s1.example.org "$acme" >links
+on 2 chatty-server join --address s2.example.org <links
+url="chatty://10.0.0.1:7400/#$(grep -om1 '#[0-9a-f]\{64\}' links | tr -d '#')"
+is_reported() { [[ $(target/release/chatty --cluster "$url" health --json) == *acme_failing* ]]; }
+eventually is_reported
+resolve s2.example.org '"10.0.0.2"'
+for i in 1 2; do eventually serial $i s$i.example.org; done
+eventually target/release/chatty --cluster "$url" health
+echo '=== result'
+logged 'cannot get a certificate for s2.example.org: .*Failed to connect to 10.0.0.3' | cut -c1
+logged 'got a certificate'
+"#;
+    assert_eq!(result(&run(&["lifetime=86400", PEBBLE, steps])), ["2", "1 2"]);
+}
+
+#[test]
+fn a_phone_trusts_the_private_root_and_its_tab_outlives_its_server() {
+    if !Browser::is_available() {
+        return;
+    }
+    let out = run(&[PRIVATE_ROOT, BROWSER, REPLACED]);
+    assert!(under(&out, "before").contains("ERR_CERT_AUTHORITY_INVALID"), "{out}");
+    assert_eq!(result(&out), [r#"{"name":"s3","pages":["https://10.0.0.3","https://10.0.0.2"]}"#]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    fn the_certificate_is_renewed_and_given_to_a_server_that_returns() {
+        let steps = r#"
+resolve chat.example.org '"10.0.0.2"'
+kill -STOP $pebble
+on 1 chatty-server new 10.0.0.1 --public chat.example.org "$acme" >links
+for i in 2 3; do on $i chatty-server join <links; done
+kill -CONT $pebble
+first=$(eventually serial 3 chat.example.org)
+on 3 systemctl stop chatty
+# Every check until then must find a valid certificate.
+while second=$(serial 2 chat.example.org) && [[ $second == "$first" ]]; do sleep 0.2; done
+[[ -n $second ]]
+kill -STOP $pebble
+on 3 systemctl start chatty
+has_second() { [[ $(serial "$1" chat.example.org) == "$second" ]]; }
+for i in 1 3; do eventually has_second $i; done
+# A restart needs neither the authority nor another server.
+for i in 1 2 3; do on $i systemctl stop chatty; done
+on 3 systemctl start chatty
+eventually has_second 3
+echo '=== result'
+logged 'ordering a certificate' | wc -w
+"#;
+        assert_eq!(result(&run(&["lifetime=24", PEBBLE, steps])), ["2"]);
+    }
+}
