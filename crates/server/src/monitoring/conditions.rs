@@ -231,10 +231,8 @@ impl Search<'_> {
         }
         if web.has_order_failed {
             let summary = format!("{me} fails to get a certificate for the web app.");
-            let action = format!(
-                "Check that the public name resolves to the servers, and that their TCP port 443 is open. The \
-                 log of {me} has the certificate authority's response."
-            );
+            let action = "The servers' logs have the reason. Check that the public name resolves to the servers, \
+                          and that their TCP port 443 is open.";
             // Without a certificate, nobody can open the web app.
             let grace = if validity.is_some() { TRANSFER_GRACE } else { Duration::ZERO };
             self.add(Code::AcmeFailing, summary, action).grace = grace;
