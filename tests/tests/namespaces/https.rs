@@ -198,6 +198,25 @@ fn a_phone_trusts_the_private_root_and_its_tab_outlives_its_server() {
     assert_eq!(result(&out), [r#"{"name":"s3","pages":["https://10.0.0.3","https://10.0.0.2"]}"#]);
 }
 
+#[test]
+fn a_server_with_a_public_name_extends_the_private_root_everywhere() {
+    let steps = r#"
+for i in 1 2; do printf '10.0.0.%s s%s.example.org\n' 1 1 2 2 | on $i 'cat >/etc/hosts'; done
+download() { curl -sf --noproxy '*' "http://10.0.0.$1:443/chatty.crt" | openssl x509 -inform der; }
+on 1 chatty-server new s1.example.org >links
+download 1 >root.pem
+on 2 chatty-server join --address s2.example.org <links
+is_extended() { [[ $(download 1) != "$(<root.pem)" && $(download 1) == "$(download 2)" ]]; }
+eventually is_extended
+trusted() { for i in 1 2; do if serial $i s$i.example.org >/dev/null; then echo s$i; fi; done | xargs; }
+echo '=== result'
+trusted
+download 1 >root.pem
+trusted
+"#;
+    assert_eq!(result(&run(&[steps])), ["s1", "s1 s2"], "with the first root, then the second");
+}
+
 mod long {
     use super::*;
 
