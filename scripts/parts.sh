@@ -67,6 +67,7 @@ can_torture() {
 # Like can_torture, plus the tools for the multi-machine tests.
 can_have_machines() {
   can_torture && need nft nftables 'a firewall in those tests' &&
+    need systemd-analyze systemd 'checks the unit' &&
     need openssl openssl 'a certificate for the page' && need pebble pebble 'an ACME authority' &&
     need curl curl 'tests of HTTPS' && need certutil libnss3-tools 'root certificates for the browser'
 }

@@ -10,6 +10,8 @@ use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
 #[path = "namespaces/https.rs"]
 mod https;
+#[path = "namespaces/membership.rs"]
+mod membership;
 #[path = "namespaces/page.rs"]
 mod page;
 

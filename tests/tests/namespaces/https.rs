@@ -7,7 +7,7 @@ use super::page::BROWSER;
 use super::*;
 
 /// Installs the program on three machines without a firewall.
-const MACHINES: &str = r#"
+pub(super) const MACHINES: &str = r#"
 for i in 1 2 3; do
   ssh root@10.0.0.$i nft flush ruleset
   scp target/release/chatty-server root@10.0.0.$i:/usr/local/bin/
