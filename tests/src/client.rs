@@ -86,6 +86,12 @@ impl TestUser {
         Self { server: Some(server.into()), ..self.clone() }
     }
 
+    /// The same user, in the cluster with this URL.
+    #[must_use]
+    pub fn at(&self, url: &str) -> Self {
+        Self { cluster: url.into(), ..self.clone() }
+    }
+
     /// The same user, running the client in this folder.
     #[must_use]
     pub fn with_programs(&self, programs: &Path) -> Self {

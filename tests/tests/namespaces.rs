@@ -190,7 +190,8 @@ target/release/chatty --cluster cluster --nick ann send lobby "before the backup
 ssh root@$s1 chatty-server backup --out - >backup
 "#,
     );
-    machines.types_headings(|heading| !heading.starts_with(char::is_numeric));
+    let is_adoption = |heading: &str| heading.starts_with("Adopt");
+    machines.types_headings(|it| !it.starts_with(char::is_numeric) && !is_adoption(it));
     machines.types(
         r#"
 echo "=== after all"
@@ -200,6 +201,8 @@ done
 ssh root@10.0.0.1 'ls -ld /var/lib/chatty /var/lib/chatty/server.key; ls -l /proc/$(</run/chatty.pid)/exe; find / -xdev -path /proc -prune -o -name "*authority*key*" -print'
 "#,
     );
+    machines.types_headings(is_adoption);
+    machines.types("all_linked; ssh root@$s3 stat -c %U:%a /var/lib/chatty/data/authority.key");
     let out = machines.run();
 
     let talk = under(&out, "5. Start chatting");
@@ -212,6 +215,7 @@ ssh root@10.0.0.1 'ls -ld /var/lib/chatty /var/lib/chatty/server.key; ls -l /pro
     }
     assert!(after.contains("drwx------"), "the folder is its user's alone: {after}");
     assert!(!after.contains("authority.key"), "no server has the authority's key: {after}");
+    assert!(under(&out, "Adopt").contains("chatty:600"), "{out}");
 }
 
 #[test]

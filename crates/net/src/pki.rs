@@ -24,7 +24,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 /// The default validity of a server's certificate.
-pub const SERVER_VALIDITY: Duration = Duration::from_hours(90 * 24);
+pub const SERVER_VALIDITY: Duration = Duration::from_hours(3650 * 24);
 /// The validity of a certificate that does not expire.
 pub const NO_EXPIRY: Duration = Duration::MAX;
 /// The end of the year 9999 in Unix time, which stands for "no expiry" (RFC 5280, section 4.1.2.5).

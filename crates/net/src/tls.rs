@@ -263,7 +263,7 @@ impl Trust {
     /// # Errors
     /// [`CredentialsError::Tls`] if the TLS library was built without TLS 1.3.
     pub fn pinned(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
-        Self::for_protocol(fingerprint, ALPN_CLIENT)
+        Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_CLIENT)
     }
 
     /// Like [`Self::pinned`], for connections that enrol a server.
@@ -271,14 +271,24 @@ impl Trust {
     /// # Errors
     /// As for [`Self::pinned`].
     pub fn for_enrolment(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
-        Self::for_protocol(fingerprint, ALPN_ENROLMENT)
+        Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_ENROLMENT)
     }
 
-    fn for_protocol(fingerprint: Fingerprint, alpn: &[u8]) -> Result<Self, CredentialsError> {
+    /// Like [`Self::for_enrolment`], but it accepts expired certificates. The caller must identify
+    /// such a server in another way.
+    ///
+    /// # Errors
+    /// As for [`Self::pinned`].
+    pub fn for_adoption(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
+        Self::for_protocol(PinnedVerifier { fingerprint, accepts_expired: true }, ALPN_ENROLMENT)
+    }
+
+    fn for_protocol(verifier: PinnedVerifier, alpn: &[u8]) -> Result<Self, CredentialsError> {
+        let fingerprint = verifier.fingerprint;
         let mut tls = client_builder()
             .map_err(CredentialsError::Tls)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(PinnedVerifier { fingerprint }))
+            .with_custom_certificate_verifier(Arc::new(verifier))
             .with_no_client_auth();
         tls.alpn_protocols = vec![alpn.to_vec()];
         let mut plain = tls.clone();
@@ -351,7 +361,7 @@ pub(crate) mod tests {
         let mut tls = client_builder()
             .unwrap()
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(PinnedVerifier { fingerprint }))
+            .with_custom_certificate_verifier(Arc::new(PinnedVerifier::new(fingerprint)))
             .with_no_client_auth();
         tls.alpn_protocols = vec![ALPN_SERVER.to_vec()];
         Arc::new(QuicClientConfig::try_from(tls).unwrap())

@@ -291,7 +291,7 @@ impl RunningServer {
             web: page,
             ownership,
         };
-        let enrolments = Enrolments::new(renewer.config(), doors.clone());
+        let enrolments = Enrolments::new(renewer.clone(), doors.clone());
         sources.spawn(renewer.clone().run());
         sources.spawn(operator::serve(socket, door));
         sources.spawn(accept(endpoint.clone(), greeter, sessions, enrolments));

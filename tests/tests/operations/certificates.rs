@@ -28,7 +28,7 @@ fn renewed_certificate_is_reloaded_without_affecting_clients() {
     let line = flow.send_line("before");
     flow.replicated(line);
     let pid = cluster.pid("s1");
-    assert!(days_left(&cluster, "s1").is_some_and(|days| days >= 89));
+    assert!(days_left(&cluster, "s1").is_some_and(|days| days >= 3649));
     let links =
         |other: &str| cluster.log_of("s1").matches(&format!("linked peer={other} ")).count();
     let before = ["s2", "s3"].map(|other| (other, links(other)));

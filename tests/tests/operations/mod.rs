@@ -1,6 +1,7 @@
 //! Setting up and operating servers.
 
 mod address_families;
+mod adoption;
 mod backup;
 mod certificates;
 mod cluster_script;
@@ -11,6 +12,7 @@ mod maintenance;
 mod membership;
 mod metrics;
 mod rebalancing;
+mod recovery;
 mod stalled_log;
 mod startup_errors;
 mod verify;

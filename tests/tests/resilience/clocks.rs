@@ -55,6 +55,9 @@ const YEAR: i64 = 365 * DAY;
 #[test]
 fn server_started_with_clock_off_by_a_year_rejects_writes_until_fixed() {
     let cluster = TestCluster::up(3);
+    let dir = cluster.dir().display().to_string();
+    let renewed = cluster.run_server_command(&["renew", "--dir", &dir, "--valid-days", "90", "s3"]);
+    assert!(renewed.status.success(), "{renewed:?}");
     let ann = cluster.person("ann").on("s3");
     let mut said = vec!["before".to_owned()];
     ann.say(ROOM, "before");

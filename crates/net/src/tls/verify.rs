@@ -110,6 +110,13 @@ impl ServerCertVerifier for PeerVerifier<WebPkiServerVerifier> {
 #[derive(Debug)]
 pub(super) struct PinnedVerifier {
     pub(super) fingerprint: Fingerprint,
+    pub(super) accepts_expired: bool,
+}
+
+impl PinnedVerifier {
+    pub(super) const fn new(fingerprint: Fingerprint) -> Self {
+        Self { fingerprint, accepts_expired: false }
+    }
 }
 
 impl ServerCertVerifier for PinnedVerifier {
@@ -133,6 +140,7 @@ impl ServerCertVerifier for PinnedVerifier {
         roots.add(authority.clone().into_owned())?;
         let validity = Validity::of(end_entity)
             .map_err(|_| Error::InvalidCertificate(CertificateError::BadEncoding))?;
+        let now = if self.accepts_expired { now.min(unix(validity.not_after())) } else { now };
         verify_leaf(end_entity, &roots, &name, verification_time(now, None, validity))?;
         Ok(ServerCertVerified::assertion())
     }

@@ -43,6 +43,7 @@ use free_space::ReserveGuard;
 pub use destination::Destination;
 pub use format::{Summary, verify, verify_from};
 pub use restore::restore;
+pub(crate) use restore::{verify_file, write_database};
 
 /// The first bytes of a backup.
 const MAGIC: &[u8; 16] = b"chatty backup 1\n";
@@ -162,6 +163,15 @@ pub enum BackupError {
         server: ServerId,
         /// The server's name.
         slot: Slot,
+    },
+    /// The server is in a roster, whose members get their data from each other.
+    #[error(
+        "{name} gets its data from the other servers, so it needs no backup: replace it with `chatty-server join \
+         --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from BACKUP`"
+    )]
+    HasRoster {
+        /// The server's name.
+        name: Slot,
     },
     /// The data folder is not empty.
     #[error("{}: the data folder is not empty ({what}); restore into an empty one", data.display())]

@@ -16,7 +16,7 @@ use crate::config::Config;
 use crate::data_dir::{self, DataDir};
 use crate::identity::credentials;
 use crate::init;
-use crate::store::FjallStore;
+use crate::store::{FjallStore, roster_file};
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError};
 
@@ -38,10 +38,10 @@ pub fn restore(
     from: &Path,
     cluster_dir: Option<&Path>,
 ) -> Result<Summary, BackupError> {
-    if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
-        return Err(BackupError::NotAFile { file: from.to_owned() });
+    if roster_file::paths(&config.data).iter().any(|file| file.exists()) {
+        return Err(BackupError::HasRoster { name: config.name.clone() });
     }
-    let summary = verify(from)?;
+    let summary = verify_file(from)?;
     data_dir::check_free(&config.data).map_err(CheckError::from)?;
     check_empty(&config.data)?;
     if let Some(dir) = cluster_dir {
@@ -64,11 +64,41 @@ pub fn restore(
         return Err(BackupError::IdentityNotNew { server: identity.server, slot: identity.slot });
     }
 
-    clear(&config.data)?;
+    // An interrupted restore may have left this, for another identity.
+    let leftover = config.data.join(IDENTITY);
+    files::remove(&leftover).map_err(FileError::new(&leftover, "removing"))?;
     let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
-    let broken = |source| BackupError::Store { data: config.data.clone(), source };
+    let restored = write_database(&config.data, from, &summary);
+    drop(data);
+    restored
+}
+
+/// Verifies a backup that is going to be restored, and therefore read again.
+///
+/// # Errors
+/// See [`BackupError`].
+pub(crate) fn verify_file(from: &Path) -> Result<Summary, BackupError> {
+    if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
+        return Err(BackupError::NotAFile { file: from.to_owned() });
+    }
+    verify(from)
+}
+
+/// Creates the database of a locked data folder from a verified backup.
+///
+/// # Errors
+/// See [`BackupError`].
+pub(crate) fn write_database(
+    data: &Path,
+    from: &Path,
+    summary: &Summary,
+) -> Result<Summary, BackupError> {
+    let broken = |source| BackupError::Store { data: data.to_owned(), source };
+    let mark = data.join(HIGH_WATER_MARK);
+    files::remove(&mark).map_err(FileError::new(&mark, "removing"))?;
     // Build the database under a temporary name, so that it appears atomically.
-    let new = config.data.join(UNFINISHED);
+    let new = data.join(UNFINISHED);
+    files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
     let slots = summary.holders.iter().map(|(slot, server, generation)| NameHolder {
         slot: slot.clone(),
@@ -82,8 +112,8 @@ pub fn restore(
         store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
     })?;
     drop(store);
-    fs::rename(&new, data.database()).map_err(FileError::new(&new, "renaming"))?;
-    files::sync_folder(&config.data).map_err(FileError::new(&config.data, "writing"))?;
+    fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
+    files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
     Ok(again)
 }
 
@@ -138,15 +168,6 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
         }
     }
     Ok(())
-}
-
-/// Removes the leftovers of an interrupted restore, after `check_empty` has passed.
-fn clear(data: &Path) -> Result<(), FileError> {
-    for file in [data.join(IDENTITY), data.join(HIGH_WATER_MARK)] {
-        files::remove(&file).map_err(FileError::new(&file, "removing"))?;
-    }
-    let unfinished = data.join(UNFINISHED);
-    files::remove_folder(&unfinished).map_err(FileError::new(&unfinished, "removing"))
 }
 
 #[cfg(test)]

@@ -2,10 +2,11 @@
 
 use std::io::{self, IsTerminal as _, Read as _};
 use std::net::UdpSocket;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_core::id::Slot;
+use chatty_core::session::ServerAddr;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::encoding::decode_text;
 use clap::Args;
@@ -35,7 +36,7 @@ const INPUT_BYTES: u64 = 64 * 1024;
 const PORTS: u16 = 100;
 
 /// The arguments of `join`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct Join {
     /// The link that `new` or `invite` printed. Other users of this machine can see arguments, so it is safer to paste
     /// it when asked, or to pipe it in.
@@ -88,6 +89,16 @@ impl Pending {
 pub(crate) fn run(join: &Join) -> Outcome {
     let home = Home::choose(join.dir.as_deref())?;
     let link = read_link(join, is_member(&home) && join.replace.is_none())?;
+    join_with(join, home, link)
+}
+
+/// Like `join --dir DIR --address ADDRESS --replace NAME` for this server, with this link.
+pub(crate) fn in_folder(dir: &Path, server: &ServerAddr, link: JoinLink) -> Outcome {
+    let (address, replace) = (Some(server.addr.parse()?), Some(server.name.clone()));
+    join_with(&Join { address, replace, ..Join::default() }, Home::choose(Some(dir))?, Some(link))
+}
+
+fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     let mut enrolled = None;
     match (service::running(&home), link) {
         (Some(config), link) => check_running(join, &config, link.as_ref())?,

@@ -2,15 +2,20 @@
 //!
 //! - `new.rs`, `join.rs`: setting up a server on this machine
 //! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
+//! - `adopt.rs`: converting a cluster with a fixed list
+//! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
 //! - `home.rs`: the folder of this machine's server
 //! - `install.rs`: the files in that folder
 //! - `service.rs`: starting the server
 
+pub(crate) mod adopt;
 pub(crate) mod home;
 mod install;
 pub(crate) mod join;
 pub(crate) mod members;
 pub(crate) mod new;
+pub(crate) mod recover;
+pub(crate) mod refound;
 mod service;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};

@@ -110,7 +110,8 @@ fn check_same(new: &New, config: &Config) -> Outcome {
     .into())
 }
 
-fn settings(new: &New) -> Outcome<Settings> {
+/// The cluster-wide settings that the arguments ask for.
+pub(super) fn settings(new: &New) -> Outcome<Settings> {
     let mut settings = Settings::default();
     if let Some(guests) = &new.guests {
         settings.top.insert("guests".into(), guests.clone().into());

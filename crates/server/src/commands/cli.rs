@@ -10,7 +10,7 @@ use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
 use crate::backup::{Destination, Summary};
-use crate::cluster::{self, Address, home::NO_SERVER, members, server_name};
+use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::control::OnTimeout;
 use crate::identity::certificate::NEVER_EXPIRES_DAYS;
@@ -80,6 +80,27 @@ enum Command {
         #[command(flatten)]
         server: AnyServer,
     },
+    /// Convert a cluster made by `init` or by an earlier release, so that its servers can change.
+    ///
+    /// Run it once, with --dir, on the machine that has the cluster's folder, after upgrading all servers. They get the
+    /// authority's key and certificates that don't expire. Users can keep chatting, and the URL stays the same. If it
+    /// is interrupted, run it again.
+    Adopt {
+        #[command(flatten)]
+        options: adopt::Adopt,
+        #[command(flatten)]
+        server: AnyServer,
+    },
+    /// Go on after a majority of the servers is lost for good, or with --new-keys after a theft.
+    ///
+    /// Start all surviving servers, and run it on one of them. It is refused while a majority is running and healthy;
+    /// use `remove` then.
+    Recover {
+        #[command(flatten)]
+        options: recover::Recover,
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Run a cluster on this machine: create it on first use, start any stopped servers, and wait until all are
     /// linked.
     ///
@@ -89,7 +110,7 @@ enum Command {
         /// The cluster's folder [default: .chatty if it contains a cluster, otherwise ~/.local/share/chatty].
         #[arg(long)]
         dir: Option<PathBuf>,
-        /// Number of servers; fixed on first use [default: 3].
+        /// Number of servers on first use [default: 3].
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
         servers: Option<u16>,
         /// Port of the first server; the others use the following ports. Fixed on first use [default: 7400].
@@ -99,6 +120,13 @@ enum Command {
         /// [default: yes].
         #[arg(long, value_name = "yes|no", value_parser = guests)]
         guests: Option<GuestPolicy>,
+        /// Add a server to the running cluster instead. The first change adopts the cluster.
+        #[arg(long, conflicts_with_all = ["servers", "port", "guests", "names", "remove"])]
+        add: bool,
+        /// Remove this server from the running cluster instead. The first change adopts the cluster.
+        #[arg(long, value_name = "NAME", value_parser = server_name)]
+        #[arg(conflicts_with_all = ["servers", "port", "guests", "names"])]
+        remove: Option<Slot>,
         /// Start only these servers of an existing cluster, such as s1, and wait only until they respond.
         #[arg(conflicts_with_all = ["servers", "port", "guests"])]
         names: Vec<String>,
@@ -259,7 +287,7 @@ struct Init {
 /// For how long a certificate is issued.
 #[derive(Debug, Args)]
 struct Validity {
-    /// Validity of the certificates in days [default: 90].
+    /// Validity of the certificates in days [default: 3650].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3650))]
     valid_days: Option<u32>,
     /// Validity in seconds, for testing what happens when a certificate expires.
@@ -310,6 +338,16 @@ fn execute(command: Command) -> CommandResult {
         Command::SetAddress { name, address, server } => {
             members::set_address(&server.running()?, &name, &address)
         }
+        Command::Adopt { options, server } => match (options.confirm, server.cluster_folder()) {
+            (Some(code), _) => adopt::confirm(&server.running()?, code),
+            (None, Some(dir)) => adopt::run(dir, &options),
+            (None, None) => Err("name the folder that `init` made with --dir".into()),
+        },
+        Command::Recover { options, server } => match &options.from {
+            Some(backup) => recover::from_backup(backup, server.folder(), &options),
+            None if options.new_keys => recover::from_folder(&server.configs(), &options),
+            None => recover::without_lost(&server.first()?, &options),
+        },
         Command::Init(args) => init(args),
         Command::Reissue { dir, name } => reissue(&dir, &name),
         Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
@@ -328,7 +366,9 @@ fn execute(command: Command) -> CommandResult {
         Command::ResetPassword { nick, server } => reset_password(&nick, &server),
         Command::Url { server } => url(&server),
         Command::ConfirmDate { server } => confirm_date(&server),
-        Command::Up { dir, servers, port, guests, names } if names.is_empty() => {
+        Command::Up { dir, add: true, .. } => up::members::add(dir.as_deref()),
+        Command::Up { dir, remove: Some(name), .. } => up::members::remove(dir.as_deref(), &name),
+        Command::Up { dir, servers, port, guests, names, .. } if names.is_empty() => {
             up::up(dir.as_deref(), servers, port, guests).map_err(Into::into)
         }
         Command::Up { dir, names, .. } => up::up_only(&names, dir.as_deref()).map_err(Into::into),

@@ -64,6 +64,11 @@ impl AnyServer {
         self.dir.as_deref().filter(|dir| !dir.join("server.toml").exists())
     }
 
+    /// The folder that `--dir` names, or that of `--config`.
+    pub(super) fn folder(&self) -> Option<&Path> {
+        self.dir.as_deref().or_else(|| self.config.as_deref()?.parent())
+    }
+
     /// The servers that are running. There is at least one.
     pub(super) fn running(&self) -> Outcome<Vec<Config>> {
         home::running(&self.configs())

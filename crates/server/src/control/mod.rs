@@ -70,6 +70,8 @@ pub(crate) enum RosterCommand {
     Remove { name: Slot },
     /// Correct a server's host:port.
     SetAddress { name: Slot, address: String },
+    /// Start a new era without these servers.
+    Recover { lost: Vec<Slot> },
     /// Wait until this server is a full member that accepts clients.
     AwaitReady,
 }

@@ -39,12 +39,26 @@ pub(crate) fn call(
     request: &Request,
     tell: impl FnMut(&str),
 ) -> Result<String, CallError> {
+    let trust = Trust::for_enrolment(authority).map_err(interrupted)?;
+    call_checked(address, &trust, |_| Ok(()), request, tell)
+}
+
+/// Like [`call`], but sends the request only if `check` accepts the connection.
+pub(crate) fn call_checked(
+    address: &str,
+    trust: &Trust,
+    check: impl FnOnce(&Connection) -> Result<(), String>,
+    request: &Request,
+    tell: impl FnMut(&str),
+) -> Result<String, CallError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(interrupted)?.block_on(async {
         let endpoint = Endpoint::client().map_err(interrupted)?;
-        let trust = Trust::for_enrolment(authority).map_err(interrupted)?;
-        let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
-        let outcome = exchange(&connection, request, tell).await;
+        let (_, connection) = endpoint.dial_name(address, trust, DIAL_LIMIT).await?;
+        let outcome = match check(&connection) {
+            Ok(()) => exchange(&connection, request, tell).await,
+            Err(why) => Err(CallError::Refused(why)),
+        };
         endpoint.close("done");
         // Otherwise the server waits for a timeout, which does no harm.
         let _ = endpoint.wait_idle(Duration::from_millis(100)).await;

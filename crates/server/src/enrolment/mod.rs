@@ -3,6 +3,7 @@
 //! It runs on the server's QUIC port under its own ALPN. The caller verifies the server as a client
 //! does, and sends one [`Request`] as a line of JSON. The replies are those of the control socket.
 
+pub(crate) mod adoption;
 pub(crate) mod changes;
 mod client;
 pub(crate) mod join_link;
@@ -14,7 +15,7 @@ use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use client::{CallError, call};
+pub(crate) use client::{CallError, call, call_checked};
 pub(crate) use server::Enrolments;
 use settings::Settings;
 
@@ -26,6 +27,10 @@ pub(crate) enum Request {
     Join(JoinRequest),
     /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
     DialBack { proof: Secret },
+    /// Describe this server. The final reply is an [`adoption::Inspection`] in JSON.
+    Inspect,
+    /// Take the authority's key, and this roster in place of the fixed list.
+    Adopt { key: adoption::AuthorityKey, view: ClusterView },
 }
 
 /// A machine's request to become a server.

@@ -14,10 +14,11 @@ use tokio::time::timeout;
 
 use super::changes::{STOPPING, apply, await_link, stored_roster};
 use super::settings::Settings;
-use super::{Grant, JoinOutcome, JoinRequest, Request, disk_of};
+use super::{Grant, JoinOutcome, JoinRequest, Request, adoption, disk_of};
 use crate::config::Config;
 use crate::control::Reply;
 use crate::identity::authority;
+use crate::identity::certificate::CertificateReloader;
 use crate::runtime::inbox::InboxSender;
 use crate::system::files;
 use crate::transport::close::{self, DONE, FULL};
@@ -39,13 +40,19 @@ const ADDRESS_BYTES_MAX: usize = 260;
 #[derive(Clone)]
 pub(crate) struct Enrolments {
     config: Arc<Config>,
+    reloader: CertificateReloader,
     inbox: InboxSender,
     callers: Arc<Semaphore>,
 }
 
 impl Enrolments {
-    pub(crate) fn new(config: Arc<Config>, inbox: InboxSender) -> Self {
-        Self { config, inbox, callers: Arc::new(Semaphore::new(CALLERS_MAX)) }
+    pub(crate) fn new(reloader: CertificateReloader, inbox: InboxSender) -> Self {
+        Self {
+            config: reloader.config(),
+            reloader,
+            inbox,
+            callers: Arc::new(Semaphore::new(CALLERS_MAX)),
+        }
     }
 
     /// Answers a connection's request.
@@ -63,6 +70,10 @@ impl Enrolments {
                     self.join(join, connection.remote_address(), &mut caller).await
                 }
                 Ok(Request::DialBack { proof }) => self.dial_back(disk_of(&proof)).await,
+                Ok(Request::Inspect) => adoption::inspect(&self.config, &self.inbox).await,
+                Ok(Request::Adopt { key, view }) => {
+                    adoption::adopt(key, view, &self.reloader, &self.inbox, &mut caller).await
+                }
                 Err(_) => Err("unknown request; use the same version of chatty-server".into()),
             };
             let reply = outcome.map_or_else(Reply::Error, Reply::Done);

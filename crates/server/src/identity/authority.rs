@@ -26,6 +26,11 @@ pub(crate) fn key_file(data: &Path) -> PathBuf {
     data.join("authority.key")
 }
 
+/// Where the certificate is in a data folder that has the authority's key.
+pub(crate) fn certificate_file(data: &Path) -> PathBuf {
+    data.join("server.pem")
+}
+
 /// Loads the authority, or returns `None` if this server does not hold its key.
 pub(crate) fn load(config: &Config) -> Result<Option<Authority>, AuthorityError> {
     let file = key_file(&config.data);

@@ -11,6 +11,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 
 use crate::config::Config;
+use crate::identity::authority;
 use crate::system::files::{self, FileError};
 
 /// A server's certificate, keys and derived secrets.
@@ -90,19 +91,20 @@ pub enum LoadCredentialsError {
 /// # Errors
 /// See [`LoadCredentialsError`].
 pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> {
-    let cert_pem = files::read(&config.certificate)?;
+    // An adopted server's configuration still names the certificate that expires.
+    let is_adopted = authority::key_file(&config.data).exists();
+    let file = match is_adopted {
+        true => authority::certificate_file(&config.data),
+        false => config.certificate.clone(),
+    };
+    let cert_pem = files::read(&file)?;
     let key_pem = files::read(&config.key)?;
     let authority_pem = files::read(&config.authority)?;
-    let (identity, validity) = identity_of(&cert_pem).map_err(|source| {
-        LoadCredentialsError::Certificate { file: config.certificate.clone(), source }
-    })?;
+    let (identity, validity) = identity_of(&cert_pem)
+        .map_err(|source| LoadCredentialsError::Certificate { file: file.clone(), source })?;
     if identity.slot != config.name {
         let (of, name) = (identity.slot, config.name.clone());
-        return Err(LoadCredentialsError::OtherServerName {
-            file: config.certificate.clone(),
-            of,
-            name,
-        });
+        return Err(LoadCredentialsError::OtherServerName { file, of, name });
     }
     let text = files::read(&config.token_key)?;
     let (token_key_of, token_key) = parse_token_key(&text)

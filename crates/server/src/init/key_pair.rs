@@ -17,7 +17,6 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
 use super::{InitError, Layout, ServerLayout, quoted};
-use crate::config;
 use crate::data_dir;
 use crate::identity::credentials::identity_of;
 use crate::system::files::{self, Readable};
@@ -123,9 +122,8 @@ pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitErr
 }
 
 /// Whether the local data belongs to this current or previous identity of the server.
-fn matches_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
-    let data = config::load(&server.config()).map_or_else(|_| server.data(), |config| config.data);
-    is_same_slot(held, newest) && data_dir::has_data_of(&data, held)
+pub(super) fn matches_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
+    is_same_slot(held, newest) && data_dir::has_data_of(&server.configured_data(), held)
 }
 
 fn is_same_slot(one: &Identity, other: &Identity) -> bool {

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::id::{Generation, Slot};
 
+use crate::{config, data_dir};
+
 /// A cluster's folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Layout {
@@ -49,6 +51,16 @@ impl Layout {
     /// A marker that exists until the owner link has been printed.
     pub(super) fn owner_link_pending(&self) -> PathBuf {
         self.authority_dir().join("owner.untold")
+    }
+
+    /// The state of the cluster's adoption.
+    pub(super) fn adoption(&self) -> PathBuf {
+        self.authority_dir().join("adoption.json")
+    }
+
+    /// Whether `adopt` has begun to hand the authority to the servers.
+    pub(crate) fn is_adopted(&self) -> bool {
+        self.adoption().exists()
     }
 
     /// The key of the session tokens.
@@ -114,5 +126,15 @@ impl ServerLayout {
     /// The data.
     pub fn data(&self) -> PathBuf {
         self.dir.join("data")
+    }
+
+    /// The data folder that the configuration names, or else the default one.
+    pub(crate) fn configured_data(&self) -> PathBuf {
+        config::load(&self.config()).map_or_else(|_| self.data(), |config| config.data)
+    }
+
+    /// Whether the server has run here, and was not wiped since.
+    pub(crate) fn has_data(&self) -> bool {
+        data_dir::database(&self.configured_data()).exists()
     }
 }

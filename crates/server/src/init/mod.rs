@@ -4,6 +4,7 @@
 //! ```text
 //! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
 //! DIR/authority/server-s1.pem                                a copy of each server's certificate
+//! DIR/authority/adoption.json                                exists once `adopt` has begun
 //! DIR/token.key                                              the original of every server's copy
 //! DIR/servers/s1/server.toml, server.pem, server.key, authority.pem, token.key, data/
 //! DIR/client.toml                                            what a client needs to know
@@ -12,6 +13,7 @@
 //! A second call repairs what is missing and changes nothing else, after an interruption too.
 //! `cluster.toml` is the record of what was issued, so it is written before the certificates.
 
+mod adoption;
 mod leftovers;
 mod layout;
 mod next_steps;
@@ -37,6 +39,7 @@ use crate::system::console::print_err;
 use crate::system::files::{self, FileError, Readable};
 use crate::system::random::{self, NoRandomness};
 
+pub(crate) use adoption::{Adoption, current_certificate, first_address};
 pub use layout::{Layout, ServerLayout};
 pub use next_steps::next_steps;
 pub(crate) use next_steps::quoted;
@@ -144,6 +147,14 @@ pub enum InitError {
         /// The expected name.
         name: Slot,
     },
+    /// The cluster has been adopted, so its servers issue the certificates.
+    #[error("the cluster in {} has been adopted, and now manages its own servers; {advice}", dir.display())]
+    Adopted {
+        /// The folder.
+        dir: PathBuf,
+        /// What to do instead.
+        advice: String,
+    },
     /// The system gave no random numbers.
     #[error(transparent)]
     Randomness(#[from] NoRandomness),
@@ -177,6 +188,26 @@ impl Cluster {
             let known: Vec<&str> = self.servers.iter().map(|server| server.name.as_str()).collect();
             InitError::NoServer { name: name.to_owned(), known: known.join(", ") }
         })
+    }
+
+    /// The same cluster with only some of its servers.
+    pub(crate) fn with_only(&self, is_wanted: impl Fn(&ServerAddr) -> bool) -> Self {
+        let servers = self.servers.iter().filter(|server| is_wanted(server)).cloned().collect();
+        Self { layout: self.layout.clone(), servers, ..*self }
+    }
+
+    /// Changes the servers that `client.toml` lists.
+    ///
+    /// # Errors
+    /// Any I/O error.
+    pub(crate) fn set_servers(&mut self, servers: Vec<ServerAddr>) -> Result<(), FileError> {
+        if servers != self.servers {
+            let client =
+                record::ClientFile { cluster: self.id, authority: self.authority, servers };
+            files::write(&self.layout.client(), &client.to_toml(), Readable::ByAll)?;
+            self.servers = client.servers;
+        }
+        Ok(())
     }
 
     /// The address that links for browsers use, according to the servers' configurations in this folder.
@@ -214,10 +245,15 @@ impl Cluster {
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
 pub fn init(dir: &Path, wanted: &ClusterSpec) -> Result<Cluster, InitError> {
+    if Layout::of(dir).is_adopted() {
+        let advice = "add one with `chatty-server invite` and `join`, or replace the cluster's keys \
+                      with `chatty-server recover --new-keys`";
+        return Err(InitError::Adopted { dir: dir.to_owned(), advice: advice.into() });
+    }
     init_with(dir, wanted, Setup::default())
 }
 
-/// The same as [`init`], with another [`Setup`].
+/// The same as [`init`], with another [`Setup`]. An adopted cluster is only checked and opened.
 pub(crate) fn init_with(
     dir: &Path,
     wanted: &ClusterSpec,
@@ -225,6 +261,17 @@ pub(crate) fn init_with(
 ) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
     let (authority, record) = match Record::load(&layout)? {
+        Some(record) if layout.is_adopted() => {
+            let cluster = open(dir)?;
+            // A script may repeat the options that created the cluster.
+            let is_as_created = wanted.check_against(dir, &record.servers()).is_ok();
+            if !is_as_created {
+                wanted.check_against(dir, &cluster.servers)?;
+            }
+            let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
+            setup.check_guests(&layout, &with_data.servers)?;
+            return Ok(cluster);
+        }
         Some(record) => {
             wanted.check_against(dir, &record.servers())?;
             setup.check_guests(&layout, &record.servers())?;
@@ -274,6 +321,14 @@ pub fn open(dir: &Path) -> Result<Cluster, InitError> {
 /// See [`InitError`].
 pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     let layout = Layout::of(dir);
+    if layout.is_adopted() {
+        let advice = format!(
+            "to replace {name}, get a link with `chatty-server invite` on another server, and run \
+             `chatty-server join --replace {name}` on its machine. If all servers are lost, run \
+             `chatty-server recover --new-keys --from BACKUP`"
+        );
+        return Err(InitError::Adopted { dir: dir.to_owned(), advice });
+    }
     let mut record = load_record(dir)?;
     let authority = load_authority(&layout)?;
     let at = record.position(name)?;
@@ -291,7 +346,7 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
 
 /// Renews the certificates of the named servers (all if none is named) with the same identity and
 /// key, valid for `validity` from now. This includes a previous identity whose certificate was
-/// restored.
+/// restored. Servers that have been adopted are skipped, because their certificates don't expire.
 ///
 /// # Errors
 /// See [`InitError`]. If a name is unknown, nothing is issued.
@@ -303,8 +358,13 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
         record.position(name)?;
     }
     let wanted = |slot: &&SlotRecord| names.is_empty() || names.contains(&slot.name.to_string());
+    let adoption = Adoption::load(&layout)?;
     let mut renewed = Vec::new();
     for slot in record.slots.iter().filter(wanted) {
+        if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(slot.server)) {
+            print_err(format!("{}: nothing to renew since the cluster was adopted", slot.name));
+            continue;
+        }
         let server = layout.server(&slot.name);
         let file = server.cert();
         if !key_pair::restore_copy(&layout, &slot.name)? {
@@ -352,7 +412,11 @@ fn make_authority(layout: &Layout) -> Result<Authority, InitError> {
     Ok(authority)
 }
 
-fn load_authority(layout: &Layout) -> Result<Authority, InitError> {
+/// Loads the authority of a cluster's folder.
+///
+/// # Errors
+/// Its key or certificate is missing or invalid.
+pub(crate) fn load_authority(layout: &Layout) -> Result<Authority, InitError> {
     for file in [layout.authority_cert(), layout.authority_key()] {
         if !file.exists() {
             return Err(InitError::NoAuthority { file });

@@ -57,7 +57,7 @@ impl ClusterSpec {
                 dir: dir.to_owned(),
                 is: describe(held),
                 asked,
-                what: "a cluster cannot be changed yet; omit the options, or use another --dir",
+                what: "omit the options, or use another --dir",
             })
         };
         if !self.named.is_empty() {

@@ -51,6 +51,7 @@ pub(super) async fn execute(
             Ok("All join links are revoked.".into())
         }
         RosterCommand::Remove { name } => remove(name, view, context, caller).await,
+        RosterCommand::Recover { lost } => recover(lost, view, context, caller).await,
         RosterCommand::SetAddress { name, address } => {
             let disk = member(view, &name)?.disk;
             apply(inbox, RosterChange::SetAddress(disk, address.clone()), caller).await?;
@@ -90,6 +91,29 @@ async fn remove(
     }
     apply(inbox, RosterChange::Remove(leaver.disk), caller).await?;
     Ok(format!("{name} has been removed. {}", summary(&stored_roster(inbox).await?.view)))
+}
+
+async fn recover(
+    mut lost: Vec<Slot>,
+    view: &ClusterView,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let inbox = &context.inbox;
+    let known = inbox.ask(|it, _| it.broadcast().holders().map(|old| old.slot.clone()).collect());
+    let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
+    let (counter, named) = (view.roster.id.era.counter, lost.len());
+    lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
+    // If all of them are gone already, this repeats a recovery, which may not have finished.
+    let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
+    let disks = lost.iter().map(|name| member(view, name).map(|it| it.disk));
+    apply(inbox, RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? }, caller)
+        .await?;
+    Ok(format!(
+        "Recovered. {}\nIf a lost server returns, it stops by itself; `chatty-server join` adds it \
+         again with its messages.",
+        summary(&stored_roster(inbox).await?.view)
+    ))
 }
 
 /// What stops working with a server's address, unless the cluster has a public name.

@@ -51,6 +51,9 @@ pub enum UpError {
     /// A file cannot be used.
     #[error(transparent)]
     File(#[from] FileError),
+    /// The servers of an adopted cluster could not be changed.
+    #[error("{0}")]
+    Change(#[from] Box<dyn std::error::Error>),
     /// A socket or timer for querying the servers could not be created.
     #[error("cannot query the servers' status: {0}")]
     Query(String),

@@ -5,6 +5,7 @@
 //! run concurrently, and also find servers that were started by hand.
 //!
 //! - `location.rs`: the folder and the ports
+//! - `members.rs`: adding and removing servers
 //! - `server.rs`: finding or starting one server
 //! - `process.rs`: its process
 //! - `status.rs`: querying the servers
@@ -13,6 +14,7 @@
 mod status;
 mod error;
 mod location;
+pub(crate) mod members;
 mod process;
 mod server;
 mod output;
@@ -58,10 +60,16 @@ pub fn up(
     guests: Option<GuestPolicy>,
 ) -> Result<(), UpError> {
     let folder = location::folder(dir)?;
-    let cluster = create_or_open(&folder, count, port, guests)?;
+    let mut cluster = create_or_open(&folder, count, port, guests)?;
+    if cluster.layout.is_adopted() {
+        cluster = members::open(Some(&folder))?;
+        // Servers that joined from other folders are started there.
+        cluster = cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists());
+    }
     if let Some(other) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
         return Err(UpError::NotLocal { name: other.name.clone(), addr: other.addr.clone() });
     }
+    join_empty_servers(&cluster)?;
     let seen =
         start(&cluster, "all servers are ready and linked to each other", status::all_ready)?;
     let table = output::table(&cluster, &seen);
@@ -85,16 +93,28 @@ pub fn up(
 /// # Errors
 /// See [`UpError`]. Servers that did start keep running.
 pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
-    let dir = location::folder(dir)?;
-    // Canonicalize, since processes are found by this path. `open` reports a missing folder.
-    let mut cluster = init::open(&dir.canonicalize().unwrap_or(dir))?;
+    let mut cluster = members::open(dir)?;
     let named = names.iter().map(|name| cluster.server(name).cloned());
     cluster.servers = named.collect::<Result<Vec<_>, _>>()?;
-    let seen = start(&cluster, "they respond", |seen| seen.iter().all(Option::is_some))?;
+    join_empty_servers(&cluster)?;
+    let seen = start(&cluster, "they respond", status::all_respond)?;
     let silent = cluster.servers.iter().zip(seen).find(|(_, seen)| seen.is_none());
     let Some((ServerAddr { name, .. }, _)) = silent else { return Ok(()) };
     let log = cluster.layout.server(name).dir.join(server::LOG);
     Err(UpError::NoResponse { name: name.clone(), log })
+}
+
+/// Makes those of these servers join that have no data, after starting the others.
+fn join_empty_servers(wanted: &Cluster) -> Result<(), UpError> {
+    let is_empty = |server: &ServerAddr| members::is_empty(&wanted.layout, &server.name);
+    let empty = wanted.with_only(is_empty).servers;
+    if !empty.is_empty() {
+        start(&wanted.with_only(|server| !is_empty(server)), "they respond", status::all_respond)?;
+    }
+    for server in &empty {
+        members::join_empty(&mut init::open(wanted.layout.dir())?, server)?;
+    }
+    Ok(())
 }
 
 /// The folder of the cluster that `up` runs.

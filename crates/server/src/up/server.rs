@@ -12,10 +12,14 @@ use rustix::process::Signal;
 
 use super::process::Process;
 use super::{POLL_INTERVAL, STOP_LIMIT, UpError, location};
+use crate::cluster::Outcome;
 use crate::config::{self, Config};
 use crate::control;
-use crate::data_dir::{self, DataDirError};
-use crate::init::{self, Layout};
+use crate::data_dir::{self, DataDir, DataDirError};
+use crate::enrolment::adoption::store_authority;
+use crate::identity::credentials;
+use crate::init::{self, Adoption, Layout, ServerLayout};
+use crate::store::roster_file;
 use crate::system::console::print_err;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError};
@@ -112,11 +116,7 @@ impl Started {
 
 fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     let home = layout.server(name);
-    // Everything that starts, stops or wipes the server takes this lock first, including
-    // `scripts/cluster`.
-    let lock = home.dir.join("lock");
-    let open = || File::options().create(true).truncate(false).write(true).open(&lock);
-    let _turn = as_owner_of(&home.dir, || lock_file(&lock, open()))?;
+    let _turn = lock_server(&home)?;
     finish_wipe(layout, name)?;
     let file = home.config();
     if let Some(process) = Process::of(&file) {
@@ -128,6 +128,7 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     }
     let config = config::load(&file)?;
     wait_for_release(&config);
+    adopt_stopped(layout, &config)?;
     let log = home.dir.join(LOG);
     let opened = as_owner_of(&home.dir, || open_log(&log));
     let (out, log_from) = opened.map_err(FileError::new(&log, "opening"))?;
@@ -146,6 +147,16 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
         .spawn()
         .map_err(FileError::new(&program, "starting"))?;
     Ok(State::Started(Started { child, config, log, log_from }))
+}
+
+/// Everything that starts, stops or wipes a server takes this lock first, including `scripts/cluster`.
+///
+/// # Errors
+/// Any I/O error.
+pub(super) fn lock_server(home: &ServerLayout) -> Result<File, FileError> {
+    let lock = home.dir.join("lock");
+    let open = || File::options().create(true).truncate(false).write(true).open(&lock);
+    as_owner_of(&home.dir, || lock_file(&lock, open()))
 }
 
 /// Waits for an exclusive lock on the file, which is held until the file is dropped.
@@ -167,9 +178,24 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
     let dir = layout.dir();
     as_owner_of(dir, || -> Result<(), UpError> {
         let _turn = lock_file(dir, File::open(dir))?;
-        init::reissue(dir, name.as_str())?;
+        // In an adopted cluster, the server has got its new identity by joining.
+        if !layout.is_adopted() {
+            init::reissue(dir, name.as_str())?;
+        }
         Ok(files::remove_folder(&wiped).map_err(FileError::new(&wiped, "deleting"))?)
     })
+}
+
+/// Adopts a stopped server that was left out when its cluster was adopted.
+fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
+    let Some(adoption) = Adoption::load(layout)? else { return Ok(()) };
+    if roster_file::read(&config.data)?.is_some() {
+        return Ok(());
+    }
+    let authority = init::load_authority(layout)?;
+    let data = DataDir::open(&config.data, &credentials::load(config)?.identity)?;
+    let stored = as_owner_of(&config.data, || store_authority(config, &authority, adoption.view));
+    Ok(data.save_roster(&stored.map_err(|why| why.to_string())?)?)
 }
 
 /// Waits for a server that was just killed to release its data and port. If something else holds

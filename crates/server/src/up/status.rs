@@ -34,10 +34,16 @@ impl ServerStatus {
     }
 }
 
+/// Whether all servers have answered.
+pub(super) fn all_respond(seen: &[Option<ServerStatus>]) -> bool {
+    seen.iter().all(Option::is_some)
+}
+
 /// Whether all servers are ready and linked to each other.
 pub(super) fn all_ready(seen: &[Option<ServerStatus>]) -> bool {
-    let whole = ServerStatus { state: ServerState::Ready, linked: seen.len().saturating_sub(1) };
-    seen.iter().all(|server| *server == Some(whole))
+    // There are more links if servers outside the cluster's folder have joined.
+    let is_whole = |it: ServerStatus| it.state == ServerState::Ready && it.linked + 1 >= seen.len();
+    seen.iter().all(|server| server.is_some_and(is_whole))
 }
 
 /// Asks all servers at the same time; `None` for one that does not answer.

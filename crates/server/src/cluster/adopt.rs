@@ -1,0 +1,269 @@
+//! `chatty-server adopt`: gives the servers of a fixed list the authority's key and a roster.
+//!
+//! It first inspects every server, and hands over nothing unless all are ready for it.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::SystemTime;
+
+use chatty_core::id::Slot;
+use chatty_core::types::roster::{Member, Roster, VOTERS_MAX};
+use chatty_net::pki::Validity;
+use chatty_net::{Authority, Connection, DialError, Trust};
+use clap::Args;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use x509_parser::prelude::{FromDer as _, X509Certificate};
+
+use super::{Outcome, public_name, server_name};
+use crate::config::Config;
+use crate::enrolment::adoption::{AuthorityKey, Confirmation, Inspection};
+use crate::enrolment::{self, CallError, Request};
+use crate::init::{self, Adoption, Layout};
+use crate::system::console::{print_err, print_out};
+use crate::system::file_owner::as_owner_of;
+
+/// The arguments of `adopt`.
+#[derive(Debug, Default, Args)]
+#[group(skip)]
+pub(crate) struct Adopt {
+    /// One DNS name with the addresses of all servers. It starts later URLs and links.
+    #[arg(long, value_name = "NAME", value_parser = public_name)]
+    pub(crate) public: Option<String>,
+    /// Leave out this server, because it is down. Repeat for each one.
+    #[arg(long, value_name = "NAME", value_parser = server_name, value_delimiter = ',')]
+    pub(crate) without: Vec<Slot>,
+    /// On a server whose certificate has expired: enter the code that `adopt` printed.
+    #[arg(long, value_name = "CODE", conflicts_with_all = ["public", "without"])]
+    pub(crate) confirm: Option<Confirmation>,
+}
+
+/// Records the operator's confirmation for the `running` servers of this machine.
+pub(crate) fn confirm(running: &[Config], code: Confirmation) -> Outcome {
+    for config in running {
+        code.save(config)?;
+        print_out(format!("{}: confirmed; now repeat `chatty-server adopt`", config.name))?;
+    }
+    Ok(())
+}
+
+/// Adopts the servers of the cluster in `dir` that are not adopted yet.
+pub(crate) fn run(dir: &Path, options: &Adopt) -> Outcome {
+    for name in hand_over(dir, options)? {
+        print_err(format!(
+            "{name} was left out. If it returns, repeat this command; otherwise run `chatty-server \
+             remove {name}` on another server."
+        ));
+    }
+    Ok(print_out("The cluster is adopted: its servers can change, and nothing needs renewing.")?)
+}
+
+/// Does the work of [`run`]. Returns the members that still have a fixed list.
+pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
+    let layout = Layout::of(dir);
+    // Two commands at once could each make their own roster 1.
+    let folder = std::fs::File::open(dir).map_err(|why| format!("{}: {why}", dir.display()))?;
+    folder.lock()?;
+    let plan = Adoption::plan(&layout, options.public.clone())?;
+    let founders = plan.view.roster.clone();
+    if let Some(name) = options.without.iter().find(|name| founders.named(name).is_none()) {
+        return Err(
+            format!("--without {name}: the cluster in that folder has no such server").into()
+        );
+    }
+    let saved = Adoption::load(&layout)?;
+    let is_new = saved.is_none();
+    let (adoption, authority) = (saved.unwrap_or(plan), init::load_authority(&layout)?);
+    let mut adopter = Adopter { layout, authority, adoption };
+    let pending = adopter.inspect_all(&founders, &options.without, is_new)?;
+    let public = &adopter.adoption.view.roster.public_name;
+    if options.public.is_some() && options.public != *public {
+        let name = public.as_deref().unwrap_or("none");
+        return Err(format!("the public name was fixed when adopting began: {name}").into());
+    }
+    adopter.save()?;
+    for (member, key) in pending {
+        let view = adopter.adoption.view.clone();
+        let name = &member.name;
+        adopter
+            .call(&member, &Request::Adopt { key, view })
+            .map_err(|why| format!("{name} was not adopted: {why}. Repeat this command"))?;
+        adopter.adoption.remaining.remove(&member.disk);
+        adopter.save()?;
+        print_err(format!("{name}: adopted"));
+    }
+    let left_out = founders.members.iter().filter(|it| adopter.adoption.awaits(it.disk));
+    Ok(left_out.map(|member| member.name.clone()).collect())
+}
+
+struct Adopter {
+    layout: Layout,
+    authority: Authority,
+    adoption: Adoption,
+}
+
+/// A server that proved to have the key which the folder lists for it.
+struct Reached {
+    inspection: Inspection,
+    has_expired: bool,
+}
+
+impl Adopter {
+    fn save(&self) -> Outcome {
+        Ok(as_owner_of(self.layout.dir(), || self.adoption.save(&self.layout))?)
+    }
+
+    /// Returns the servers that have to be adopted, each with the key to send it.
+    ///
+    /// # Errors
+    /// What is in the way, on any of the servers.
+    fn inspect_all(
+        &mut self,
+        founders: &Roster,
+        without: &[Slot],
+        is_new: bool,
+    ) -> Outcome<Vec<(Member, AuthorityKey)>> {
+        let mut seen = Vec::new();
+        for member in founders.members.iter().filter(|it| !without.contains(&it.name)) {
+            if self.adoption.view.roster.member(member.disk).is_some() {
+                seen.push((member, self.inspect(member)));
+            }
+        }
+        // A roster may have shown that a server has been removed.
+        seen.retain(|(member, _)| self.adoption.view.roster.member(member.disk).is_some());
+        if seen.is_empty() && is_new {
+            return Err("--without leaves out all servers".into());
+        }
+        let is_first = is_new && self.adoption.remaining.len() == founders.members.len();
+        let code = Confirmation::of(&self.authority);
+        let (mut pending, mut problems, mut unconfirmed) = (Vec::new(), Vec::new(), Vec::new());
+        for (member, reached) in seen {
+            let name = &member.name;
+            let checked = reached.and_then(|reached| match is_first {
+                true => check_list(founders, &reached.inspection).map(|()| reached),
+                false => Ok(reached),
+            });
+            match checked {
+                Err(why) => problems.push(format!("{name}: {why}")),
+                Ok(it) if it.inspection.roster.is_some() => {}
+                Ok(_) if !self.adoption.awaits(member.disk) => problems.push(format!(
+                    "{name}: it has lost its data since it was adopted. Stop it, and run \
+                     `chatty-server join --replace {name}` there"
+                )),
+                Ok(it) if !it.has_expired => {
+                    pending.push((member.clone(), AuthorityKey::Plain(self.authority.key_pem())));
+                }
+                Ok(it) if it.inspection.confirmation == Some(code.digest()) => {
+                    let key = Confirmation::seal(&self.authority).ok_or("encrypting failed")?;
+                    pending.push((member.clone(), key));
+                }
+                Ok(_) => unconfirmed.push(name.as_str()),
+            }
+        }
+        if !unconfirmed.is_empty() {
+            problems.push(format!(
+                "{}: the certificate has expired, so confirm that the server is yours. Run this on \
+                 its machine, keep the code secret, and then repeat `adopt`:\n    chatty-server \
+                 adopt --confirm {}",
+                unconfirmed.join(", "),
+                code.reveal()
+            ));
+        }
+        if problems.is_empty() {
+            return Ok(pending);
+        }
+        Err(format!("nothing was handed over:\n  {}", problems.join("\n  ")).into())
+    }
+
+    /// Inspects a server, and takes note of its roster.
+    fn inspect(&mut self, member: &Member) -> Result<Reached, String> {
+        let (reply, has_expired) = self.call(member, &Request::Inspect)?;
+        let inspection: Inspection = serde_json::from_str(&reply).map_err(|why| why.to_string())?;
+        if let Some(signed) = &inspection.roster {
+            if !signed.is_signed(&self.authority.roster_key(), member.disk) {
+                return Err("this cluster's authority did not sign its server list".into());
+            }
+            self.adoption.learn(&signed.view);
+            self.adoption.remaining.remove(&member.disk);
+        }
+        Ok(Reached { inspection, has_expired })
+    }
+
+    /// Sends a request if the server has the member's key. Returns the reply, and whether the
+    /// member's certificate has expired, in the folder or on the server.
+    fn call(&self, member: &Member, request: &Request) -> Result<(String, bool), String> {
+        let name = &member.name;
+        let issued = init::current_certificate(&self.layout, member)
+            .and_then(|pem| CertificateDer::from_pem_slice(pem.as_bytes()).ok())
+            .ok_or_else(|| {
+                let file = self.layout.server(name).cert();
+                format!(
+                    "{} is missing or from before a `reissue`. Copy the newest one there, or leave \
+                     the server out with --without {name}",
+                    file.display()
+                )
+            })?;
+        let mut is_expired = has_expired(&issued);
+        let recognize = |connection: &Connection| {
+            let shown = certificate_of(connection).filter(|shown| has_same_key(shown, &issued));
+            let shown = shown.ok_or_else(|| {
+                format!(
+                    "it does not have the newest key that this folder issued for {name}. Leave it \
+                     out with --without {name}, and later run `chatty-server join --replace \
+                     {name}` there"
+                )
+            })?;
+            is_expired |= has_expired(&shown);
+            Ok(())
+        };
+        let trust = Trust::for_adoption(self.authority.fingerprint());
+        let trust = trust.map_err(|why| why.to_string())?;
+        let address = self.adoption.view.address(member);
+        let tell = |line: &str| print_err(format!("{name}: {line}"));
+        match enrolment::call_checked(address, &trust, recognize, request, tell) {
+            Ok(reply) => Ok((reply, is_expired)),
+            Err(CallError::Dial(DialError::Unintelligible { .. })) => {
+                Err("it runs an older version of chatty-server; upgrade and restart it first"
+                    .into())
+            }
+            Err(CallError::Dial(why)) => {
+                Err(format!("{why} (if it is down for long, add --without {name})"))
+            }
+            Err(why) => Err(why.to_string()),
+        }
+    }
+}
+
+/// Checks that roster 1 describes the cluster as this server knows it.
+fn check_list(roster: &Roster, server: &Inspection) -> Result<(), String> {
+    let voters: BTreeSet<Slot> = server.servers.iter().take(VOTERS_MAX).cloned().collect();
+    let has_all = server.servers.iter().all(|name| roster.named(name).is_some());
+    if voters != roster.voters || !has_all {
+        return Err("[[servers]] in its server.toml differs from the list that `init` made".into());
+    }
+    let mut newer = server.generations.iter().filter(|(name, generation)| {
+        roster.named(name).is_some_and(|member| member.generation < *generation)
+    });
+    newer.next().map_or(Ok(()), |(name, _)| {
+        Err(format!(
+            "it knows a newer certificate of {name} than this folder does. Use the folder in which \
+             `reissue` was last run"
+        ))
+    })
+}
+
+fn certificate_of(connection: &Connection) -> Option<CertificateDer<'static>> {
+    let chain = connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?;
+    chain.into_iter().next()
+}
+
+fn has_same_key(one: &CertificateDer<'_>, other: &CertificateDer<'_>) -> bool {
+    match (X509Certificate::from_der(one), X509Certificate::from_der(other)) {
+        (Ok((_, one)), Ok((_, other))) => one.public_key().raw == other.public_key().raw,
+        _ => false,
+    }
+}
+
+fn has_expired(certificate: &CertificateDer<'_>) -> bool {
+    !Validity::of(certificate).is_ok_and(|validity| validity.not_after() >= SystemTime::now())
+}

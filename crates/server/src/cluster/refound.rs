@@ -1,0 +1,74 @@
+//! Makes a stopped server the only member of its cluster, and keeps its configuration and data.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use chatty_core::id::{ServerId, Slot};
+use chatty_core::io::Standing;
+use chatty_core::store::{Batch, Store as _};
+use chatty_core::types::roster::{ClusterView, Era, Member, Roster, Stage, StoredRoster};
+use chatty_net::pki::NO_EXPIRY;
+use chatty_net::{Authority, Identity};
+
+use super::Outcome;
+use crate::data_dir::DataDir;
+use crate::identity::authority;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, Readable};
+use crate::system::random;
+use crate::{config, store};
+
+/// The cluster that the server is to found.
+pub(crate) struct Refounding {
+    pub(crate) name: Slot,
+    pub(crate) address: String,
+    pub(crate) public_name: Option<String>,
+    pub(crate) authority: Authority,
+    /// The text of `token.key`.
+    pub(crate) token_key: String,
+    /// The last roster under the same authority, if there was one.
+    pub(crate) replaces: Option<Arc<Roster>>,
+}
+
+impl Refounding {
+    /// Writes the server's files. `fill` runs while the data folder is locked.
+    ///
+    /// The folder gets its new disk ID first and the matching certificate last. So the server cannot
+    /// start with a mix of old and new keys, and an interrupted call can simply be repeated.
+    pub(crate) fn write(self, file: &Path, data: &Path, fill: impl FnOnce() -> Outcome) -> Outcome {
+        let Self { name, address, public_name, authority, token_key, replaces } = self;
+        let generation = replaces.as_ref().map_or(0, |old| old.generation.saturating_add(1));
+        let (cluster, disk) = (authority.cluster(), ServerId::new(random::bits128()?));
+        let identity = Identity { cluster, slot: name.clone(), generation, server: disk };
+        let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
+        let me = Member { name, generation, disk, stage: Stage::Full, first_address: address };
+        let mut roster = Roster::first(vec![me], public_name);
+        if let Some(old) = replaces {
+            let counter = old.id.era.counter.saturating_add(1);
+            roster.id.era = Era { counter, id: random::bits64()? };
+            roster.link_epoch = old.link_epoch.saturating_add(1);
+        }
+        as_owner_of(data, || {
+            files::create_folder(data, Readable::ByOwner)?;
+            let folder = DataDir::reassign(data, &identity)?;
+            fill()?;
+            // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
+            // repaired when the server starts.
+            if let Ok(mut database) = store::open_to_read(&folder.database()) {
+                database
+                    .commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
+            }
+            folder
+                .save_roster(&StoredRoster::new(authority.roster_key(), ClusterView::of(roster)))?;
+            let config = config::load(file)?;
+            let contents = [
+                (config.key, credentials.key_pem, Readable::ByOwner),
+                (config.token_key, token_key, Readable::ByOwner),
+                (config.authority, authority.cert_pem().to_owned(), Readable::ByAll),
+                (authority::key_file(data), authority.key_pem(), Readable::ByOwner),
+                (authority::certificate_file(data), credentials.cert_pem, Readable::ByAll),
+            ];
+            Ok(contents.iter().try_for_each(|(file, text, who)| files::write(file, text, *who))?)
+        })
+    }
+}

@@ -1,0 +1,200 @@
+//! Adds, removes and replaces the servers of a local cluster. The first change adopts it.
+//!
+//! `client.toml` lists an adopted cluster's members, and also the servers that are about to join:
+//! those that have a folder but no data, because they are new or were wiped. Starting such a server
+//! makes it join, which also finishes an interrupted change.
+
+use std::fs::{self, File};
+use std::net::SocketAddr;
+use std::path::Path;
+
+use chatty_core::id::Slot;
+use chatty_core::session::ServerAddr;
+use chatty_core::types::roster::{ClusterView, Member};
+use rustix::process::Signal;
+
+use super::process::Process;
+use super::server::{lock_file, lock_server};
+use super::{STOP_LIMIT, UpError, location, start, status};
+use crate::cluster::adopt::{self, Adopt};
+use crate::cluster::refound::Refounding;
+use crate::cluster::{Outcome, join, members};
+use crate::config::{self, Config};
+use crate::control::{self, RosterCommand};
+use crate::init::{self, Adoption, Cluster, Layout, ServerLayout};
+use crate::store::roster_file;
+use crate::system::console::{print_err, print_out};
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, Readable};
+
+/// Adds a server, and waits until it has caught up.
+pub(crate) fn add(dir: Option<&Path>) -> Outcome {
+    let mut cluster = adopted(dir)?;
+    let view = refresh(&mut cluster, |_| {})?;
+    let unfinished = cluster.servers.iter().find(|it| view.roster.named(&it.name).is_none());
+    let server = unfinished.cloned().map_or_else(|| next_server(&cluster), Ok)?;
+    let home = cluster.layout.server(&server.name).dir;
+    as_owner_of(&home, || files::create_folder(&home, Readable::ByOwner))?;
+    refresh(&mut cluster, |listed| {
+        if !listed.contains(&server) {
+            listed.push(server.clone());
+        }
+    })?;
+    join_empty(&mut cluster, &server)
+}
+
+/// Removes a server, and waits until it has stopped. Its folder stays.
+pub(crate) fn remove(dir: Option<&Path>, name: &Slot) -> Outcome {
+    // Check this before the cluster is adopted for it.
+    let cluster = open(dir)?;
+    cluster.server(name.as_str())?;
+    if cluster.servers.len() == 1 {
+        return Err(format!("{name} is the only server; add another one first").into());
+    }
+    let mut cluster = adopted(dir)?;
+    if refresh(&mut cluster, |_| {})?.roster.named(name).is_some() {
+        members::remove(&linked(&cluster)?, name)?;
+    } else {
+        print_out(format!("{name} has been removed."))?;
+    }
+    refresh(&mut cluster, |listed| listed.retain(|server| server.name != *name))?;
+    // A paused server has not heard of its removal, and `down` would no longer find it.
+    if let Some(process) = Process::of(&cluster.layout.server(name).config()) {
+        process.signal(name.as_str(), Signal::TERM)?;
+        process.signal(name.as_str(), Signal::CONT)?;
+        process.ends_within(STOP_LIMIT);
+    }
+    Ok(())
+}
+
+/// Opens an existing cluster, with its current servers.
+pub(super) fn open(dir: Option<&Path>) -> Result<Cluster, UpError> {
+    let dir = location::folder(dir)?;
+    // Canonicalize, since processes are found by this path. `init::open` reports a missing folder.
+    let mut cluster = init::open(&dir.canonicalize().unwrap_or(dir))?;
+    if cluster.layout.is_adopted() {
+        refresh(&mut cluster, |_| {})?;
+    }
+    Ok(cluster)
+}
+
+/// Opens the cluster and adopts its running servers. The others are adopted when they start.
+fn adopted(dir: Option<&Path>) -> Outcome<Cluster> {
+    let cluster = open(dir)?;
+    let running = linked(&cluster)?;
+    if running.iter().any(|config| matches!(roster_file::read(&config.data), Ok(None))) {
+        let founders = Adoption::plan(&cluster.layout, None)?.view.servers();
+        let without = founders.into_iter().map(|server| server.name);
+        let without = without.filter(|name| running.iter().all(|it| it.name != *name)).collect();
+        adopt::hand_over(cluster.layout.dir(), &Adopt { without, ..Adopt::default() })?;
+    }
+    Ok(cluster)
+}
+
+/// Updates `client.toml` from the rosters in the folder, after `edit` has changed its list. Returns
+/// the newest roster.
+fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Outcome<ClusterView> {
+    let layout = cluster.layout.clone();
+    let dir = layout.dir();
+    as_owner_of(dir, || {
+        let _turn = lock_file(dir, File::open(dir))?;
+        let saved = Adoption::load(&layout)?.ok_or("the cluster's adoption.json is missing")?;
+        let (mut adoption, key) = (saved.clone(), init::load_authority(&layout)?.roster_key());
+        for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
+            let data = ServerLayout { dir: entry.path() }.configured_data();
+            if let Some(stored) = roster_file::read(&data).ok().flatten().filter(|it| it.key == key)
+            {
+                adoption.learn(&stored.view);
+            }
+        }
+        if adoption != saved {
+            adoption.save(&layout)?;
+        }
+        *cluster = init::open(dir)?;
+        let mut listed = cluster.servers.clone();
+        edit(&mut listed);
+        listed.retain(|it| {
+            adoption.view.roster.named(&it.name).is_some() || is_empty(&layout, &it.name)
+        });
+        for member in adoption.view.servers() {
+            match listed.iter_mut().find(|server| server.name == member.name) {
+                Some(server) => *server = member,
+                None => listed.push(member),
+            }
+        }
+        cluster.set_servers(listed)?;
+        Ok(adoption.view)
+    })
+}
+
+/// Whether the server runs from this cluster's folder, and has to join before it can start.
+pub(super) fn is_empty(layout: &Layout, name: &Slot) -> bool {
+    let server = layout.server(name);
+    layout.is_adopted() && server.dir.exists() && !server.has_data()
+}
+
+/// The first unused name from s1 on whose port is free. As in a new cluster, the port of sN is that
+/// of s1 plus N - 1.
+fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
+    let first = init::first_address(&cluster.layout)?.and_then(|it| it.parse::<SocketAddr>().ok());
+    let first = first.ok_or("add servers to this cluster with `invite` and `join`")?;
+    let mut candidates = (first.port()..=u16::MAX).zip(1..).filter_map(|(port, n): (u16, u32)| {
+        let (name, addr) = (Slot::new(format!("s{n}")).ok()?, SocketAddr::new(first.ip(), port));
+        let server = ServerAddr { name, addr: addr.to_string() };
+        let is_listed = |it: &ServerAddr| it.name == server.name || it.addr == server.addr;
+        let is_used = cluster.servers.iter().any(is_listed)
+            || cluster.layout.server(&server.name).dir.exists()
+            || location::is_taken(addr);
+        (!is_used).then_some(server)
+    });
+    Ok(candidates.next().ok_or("no port is free")?)
+}
+
+/// The running servers, once they are linked to each other. There is at least one.
+fn linked(cluster: &Cluster) -> Outcome<Vec<Config>> {
+    let file = |server: &ServerAddr| cluster.layout.server(&server.name).config();
+    let runs = |server: &ServerAddr| Process::of(&file(server)).is_some_and(|it| !it.is_paused());
+    let running = cluster.with_only(runs);
+    if running.servers.is_empty() {
+        return Err("this needs a majority of the servers, but none is running; start them".into());
+    }
+    start(&running, "the running servers are linked to each other", status::all_ready)?;
+    running.servers.iter().map(|server| Ok(config::load(&file(server))?)).collect()
+}
+
+/// Makes a server without data a member under a new identity, and starts it.
+pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome {
+    let layout = cluster.layout.clone();
+    let home = layout.server(&server.name);
+    let turn = lock_server(&home)?;
+    if home.has_data() {
+        // Another command was faster.
+        return Ok(());
+    }
+    let roster = refresh(cluster, |_| {})?.roster;
+    let is_wiped = |member: &&Member| is_empty(&layout, &member.name);
+    let wiped: Vec<&Member> = roster.members.iter().filter(is_wiped).collect();
+    if wiped.len() == roster.members.len() && home.config().exists() {
+        let refounding = Refounding {
+            name: server.name.clone(),
+            address: server.addr.clone(),
+            public_name: roster.public_name.clone(),
+            authority: init::load_authority(&layout)?,
+            token_key: files::read(&layout.token_key())?,
+            replaces: Some(roster.clone()),
+        };
+        refounding.write(&home.config(), &home.configured_data(), || Ok(()))?;
+        drop(turn);
+        start(&cluster.with_only(|it| it == server), "it is ready", status::all_ready)?;
+    } else {
+        let running = linked(cluster)?;
+        let helper = running.first().ok_or("no server is running")?;
+        if !roster.has_majority(&roster.voters, |disk| wiped.iter().all(|it| it.disk != disk)) {
+            let lost = wiped.iter().map(|member| member.name.clone()).collect();
+            control::roster(helper, RosterCommand::Recover { lost }, |line| print_err(line))?;
+        }
+        let link = control::roster(helper, RosterCommand::Invite { places: 1 }, |_| {})?;
+        join::in_folder(&home.dir, server, link.parse()?)?;
+    }
+    refresh(cluster, |_| {}).map(drop)
+}
