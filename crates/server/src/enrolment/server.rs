@@ -119,7 +119,9 @@ impl Enrolments {
         if !is_address(&addr) || addr.len() > ADDRESS_BYTES_MAX {
             return Err(format!("{addr:?} is not HOST:PORT"));
         }
-        let mut name = request.name.clone();
+        // A server that returns keeps its name, unless another one has taken it.
+        let unused = request.previous_name.clone().filter(|name| roster.named(name).is_none());
+        let mut name = request.name.clone().or(unused);
         // Unless it is named, only a member that ran in the same folder at the same address is replaced.
         let is_replaced = request.replace || old_addr == Some(&addr);
         if let Some(old) = old.filter(|old| is_replaced && old.disk != disk) {
