@@ -130,6 +130,15 @@ fn one_server_grows_to_three_and_the_first_leaves_and_returns() {
     let told = ok(cluster.join(1, &cluster.invite(3), &[]));
     assert!(told.contains("s1 has joined") && told.contains("survives the loss of 1"), "{told}");
     assert_eq!(cluster.history(1), ["alone", "without s1"]);
+
+    // It may still be exiting when it is added again.
+    let link = cluster.invite(1);
+    ok(cluster.run(1, &["remove", "s2"]));
+    eventually("s2 knows of its removal", LONG, || {
+        let log = cluster.server(2).log();
+        log.contains("servers s3, s1; voters s1, s3\n").then_some(()).ok_or(log)
+    });
+    assert!(ok(cluster.join(2, &link, &[])).contains("has 3 servers: s3, s1, s2."));
 }
 
 #[test]

@@ -99,6 +99,9 @@ pub(crate) fn in_folder(dir: &Path, server: &ServerAddr, link: JoinLink) -> Outc
 }
 
 fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
+    if config::load(&home.config_file()).is_ok_and(|config| members::has_left(&config)) {
+        service::await_exit(&home.data());
+    }
     let mut enrolled = None;
     match (service::running(&home), link) {
         (Some(config), link) => check_running(join, &config, link.as_ref())?,

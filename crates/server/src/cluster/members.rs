@@ -1,23 +1,17 @@
 //! `chatty-server invite`, `remove` and `set-address`, which a running server executes.
 
-use std::time::{Duration, Instant};
-
 use chatty_core::id::Slot;
 use chatty_net::Fingerprint;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-use super::{Address, Outcome};
+use super::{Address, Outcome, service};
 use crate::config::{self, Config};
 use crate::control::{self, ControlError, RosterCommand};
-use crate::data_dir;
 use crate::identity::{authority, owner_link};
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
 use crate::system::files;
-
-/// How long a removed server on this machine has to exit.
-const EXIT_LIMIT: Duration = Duration::from_secs(15);
 
 /// The fingerprint of a server's authority.
 pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {
@@ -63,10 +57,7 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
         done => done?,
     };
     if let Some(leaver) = leaver {
-        let began = Instant::now();
-        while data_dir::check_free(&leaver.data).is_err() && began.elapsed() < EXIT_LIMIT {
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        service::await_exit(&leaver.data);
         print_err(match authority::was_removed(leaver) {
             true => format!(
                 "{name} has stopped and deleted its keys. Its messages are still in {}.",
@@ -78,7 +69,8 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
     Ok(print_out(done)?)
 }
 
-fn has_left(config: &Config) -> bool {
+/// Whether a server's own roster no longer lists its name.
+pub(super) fn has_left(config: &Config) -> bool {
     matches!(roster_file::read(&config.data), Ok(Some(it)) if it.view.roster.named(&config.name).is_none())
 }
 

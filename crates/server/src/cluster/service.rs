@@ -13,6 +13,7 @@ use super::Outcome;
 use super::home::{Home, SERVICE_HOME};
 use crate::config::{self, Config};
 use crate::control;
+use crate::data_dir::{self, DataDirError};
 use crate::system::console::print_err;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
@@ -27,6 +28,8 @@ const PACKAGED_PROGRAM: &str = "/usr/bin/chatty-server";
 const COPIED_PROGRAM: &str = "/usr/local/bin/chatty-server";
 /// How long a server has to open its database.
 const START_LIMIT: Duration = Duration::from_secs(120);
+/// How long a removed server has to exit.
+const EXIT_LIMIT: Duration = Duration::from_secs(15);
 /// How many lines of its log are shown if it does not start.
 const LOG_LINES: usize = 5;
 
@@ -54,6 +57,15 @@ pub(super) fn prepare(home: &Home) -> Outcome {
 /// The configuration of the server in this folder, if it is running.
 pub(super) fn running(home: &Home) -> Option<Config> {
     config::load(&home.config_file()).ok().filter(|it| control::listen_address(it).is_ok())
+}
+
+/// Gives a server that was just removed some time to release its data folder.
+pub(super) fn await_exit(data: &Path) {
+    let began = Instant::now();
+    let is_in_use = || matches!(data_dir::check_free(data), Err(DataDirError::InUse { .. }));
+    while is_in_use() && began.elapsed() < EXIT_LIMIT {
+        std::thread::sleep(Duration::from_millis(20));
+    }
 }
 
 /// Starts the server unless it is running, and waits until it answers.

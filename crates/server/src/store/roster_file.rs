@@ -80,6 +80,15 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_file_from_when_the_format_was_introduced_is_read() {
+        let stored = decode(include_bytes!("../../../../tests/released/roster.txt")).unwrap();
+        let roster = &stored.view.roster;
+        assert_eq!((roster.id.number, roster.link_uses.len()), (6, 1));
+        assert_eq!(stored.view.servers()[0].addr, "127.0.0.1:27400");
+        assert_eq!(roster.public_name.as_deref(), Some("chat.example.org"));
+    }
+
+    #[test]
     fn one_intact_copy_is_enough_and_none_is_an_error() {
         let dir = TempDir::new().unwrap();
         assert_eq!(read(dir.path()).unwrap(), None);
