@@ -77,61 +77,75 @@ fn assert_can_change(cluster: &TestCluster, release: Release, leaver: &str, rema
     assert_eq!(cluster.history("s4", ROOM).last().map(|it| &it["nick"]), Some(&"ann".into()));
 }
 
-#[test]
-fn released_data_is_adopted_after_an_upgrade() {
-    for release in Release::ALL {
-        let cluster = TestCluster::from_fixture(release.data());
-        let url = succeeds(&cluster, &["url"]);
-        cluster.ok(&["start", "s1", "s2"]);
-        if let Some(released) = release.programs(cluster.folder()) {
-            let _old = cluster.server("s3").with(&released).started(&[]);
-            cluster.wait_linked();
-            fails(&cluster, &["adopt"], "s3: it runs an older version");
-            assert_eq!(key_holders(&cluster), [""; 0]);
-        }
-        cluster.start_all();
-        let pids = || cluster.names().iter().map(|name| cluster.pid(name)).collect::<Vec<_>>();
-        let before = pids();
-
-        succeeds(&cluster, &["adopt"]);
-
-        assert_eq!((succeeds(&cluster, &["url"]), pids()), (url, before));
-        for server in cluster.status() {
-            let days = server["certificate_days_left"].as_u64();
-            assert!(days.is_none_or(|days| days > 1000 * 365), "{server}");
-        }
-        assert_can_change(&cluster, release, "s1", &["s2", "s3", "s4"]);
+fn assert_adopted_after_an_upgrade(release: Release) {
+    let cluster = TestCluster::from_fixture(release.data());
+    let url = succeeds(&cluster, &["url"]);
+    cluster.ok(&["start", "s1", "s2"]);
+    if let Some(released) = release.programs(cluster.folder()) {
+        let _old = cluster.server("s3").with(&released).started(&[]);
+        cluster.wait_linked();
+        fails(&cluster, &["adopt"], "s3: it runs an older version");
+        assert_eq!(key_holders(&cluster), [""; 0]);
     }
+    cluster.start_all();
+    let pids = || cluster.names().iter().map(|name| cluster.pid(name)).collect::<Vec<_>>();
+    let before = pids();
+
+    succeeds(&cluster, &["adopt"]);
+
+    assert_eq!((succeeds(&cluster, &["url"]), pids()), (url, before));
+    for server in cluster.status() {
+        let days = server["certificate_days_left"].as_u64();
+        assert!(days.is_none_or(|days| days > 1000 * 365), "{server}");
+    }
+    assert_can_change(&cluster, release, "s1", &["s2", "s3", "s4"]);
 }
 
 #[test]
-fn released_data_with_expired_certificates_and_a_dead_server_is_adopted() {
-    for release in Release::ALL {
-        let cluster = TestCluster::from_fixture(release.data());
-        succeeds(&cluster, &["renew", "--valid-seconds", "0"]);
-        // `up` would renew the certificates.
-        let mut servers = ["s1", "s2"].map(|name| cluster.server(name).started(&[]));
-        for server in &mut servers {
-            server.wait_until_listening(LONG).expect("it starts");
-        }
-        fails(&cluster, &["adopt"], "--without s3");
-        let adopt = ["adopt", "--without", "s3"];
-        let error = fails(&cluster, &adopt, "s1, s2: the certificate has expired");
-        let code = error.split_whitespace().next_back().expect("a code");
-        let confirm = |server, code: &str| {
-            cluster.run_server_command_on(server, "adopt", &["--confirm", code]).expect("saved");
-        };
-        confirm("s1", code);
-        confirm("s2", &"0".repeat(32));
-        fails(&cluster, &adopt, "  s2: the certificate has expired");
-        assert_eq!(key_holders(&cluster), [""; 0]);
-        confirm("s2", code);
+fn the_first_release_is_adopted_after_an_upgrade() {
+    assert_adopted_after_an_upgrade(Release::First);
+}
 
-        succeeds(&cluster, &adopt);
+#[test]
+fn the_second_release_is_adopted_after_an_upgrade() {
+    assert_adopted_after_an_upgrade(Release::Second);
+}
 
-        assert_eq!(key_holders(&cluster), ["s1", "s2"]);
-        assert_can_change(&cluster, release, "s3", &["s1", "s2", "s4"]);
+fn assert_adopted_when_expired_and_without_s3(release: Release) {
+    let cluster = TestCluster::from_fixture(release.data());
+    succeeds(&cluster, &["renew", "--valid-seconds", "0"]);
+    // `up` would renew the certificates.
+    let mut servers = ["s1", "s2"].map(|name| cluster.server(name).started(&[]));
+    for server in &mut servers {
+        server.wait_until_listening(LONG).expect("it starts");
     }
+    fails(&cluster, &["adopt"], "--without s3");
+    let adopt = ["adopt", "--without", "s3"];
+    let error = fails(&cluster, &adopt, "s1, s2: the certificate has expired");
+    let code = error.split_whitespace().next_back().expect("a code");
+    let confirm = |server, code: &str| {
+        cluster.run_server_command_on(server, "adopt", &["--confirm", code]).expect("saved");
+    };
+    confirm("s1", code);
+    confirm("s2", &"0".repeat(32));
+    fails(&cluster, &adopt, "  s2: the certificate has expired");
+    assert_eq!(key_holders(&cluster), [""; 0]);
+    confirm("s2", code);
+
+    succeeds(&cluster, &adopt);
+
+    assert_eq!(key_holders(&cluster), ["s1", "s2"]);
+    assert_can_change(&cluster, release, "s3", &["s1", "s2", "s4"]);
+}
+
+#[test]
+fn the_first_release_is_adopted_with_expired_certificates_and_a_dead_server() {
+    assert_adopted_when_expired_and_without_s3(Release::First);
+}
+
+#[test]
+fn the_second_release_is_adopted_with_expired_certificates_and_a_dead_server() {
+    assert_adopted_when_expired_and_without_s3(Release::Second);
 }
 
 #[test]

@@ -18,6 +18,7 @@ use super::{Address, Outcome, public_name, server_name, service};
 use crate::config::{self, Config};
 use crate::control::{self, ControlError, OnTimeout, RosterCommand};
 use crate::identity::credentials::token_key_text;
+use crate::init::Layout;
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
 use crate::system::files::{self, FileError, Readable};
@@ -101,6 +102,15 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
     };
     confirm()?;
     replace_keys(&config, cluster, recover, || Ok(()))?;
+    // As in DIR/servers/s1/server.toml.
+    if let Some(dir) = config.file.ancestors().nth(3).filter(|it| Layout::of(it).client().exists())
+    {
+        print_err(format!(
+            "warning: {} still describes the old cluster. Give clients the new URL with --cluster, \
+             and start its servers with `chatty-server join --dir FOLDER` instead of `up`.",
+            dir.display()
+        ));
+    }
     start(&config.file)
 }
 

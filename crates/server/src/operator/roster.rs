@@ -140,6 +140,8 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
 /// Whether this server has become a full member and accepts clients.
 fn readiness(replica: &Replica) -> Progress {
     let (lag, has_links) = (replica.broadcast().lag(), replica.broadcast().links_announced() > 0);
+    let is_changing =
+        replica.membership().saved().is_some_and(|it| it.view.roster.next_voters.is_some());
     match (replica.membership().status(), replica.state()) {
         (MemberStatus::Member(Stage::Joining), _) if !has_links => {
             Progress::Working("connecting to the other servers".into())
@@ -148,6 +150,9 @@ fn readiness(replica: &Replica) -> Progress {
             0 => "waiting for the other servers".into(),
             _ => format!("copying data: {lag} events left"),
         }),
+        (MemberStatus::Member(Stage::Full), _) if is_changing => {
+            Progress::Working("finishing the change of voters".into())
+        }
         (MemberStatus::Member(Stage::Full), _) => Progress::Done,
         _ => Progress::Refused("this server is being removed from the cluster".into()),
     }
