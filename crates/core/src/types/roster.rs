@@ -293,7 +293,8 @@ pub struct StoredRoster {
     pub key: RosterKey,
     /// The newest roster that this server knows.
     pub view: ClusterView,
-    /// The last era in which this server was a member.
+    /// The last era that this server entered as a member. It follows the roster's era once the
+    /// database has been reset for that era.
     pub member_era: Era,
     /// Its vote on the next roster.
     pub vote: Vote,

@@ -117,6 +117,11 @@ impl Membership {
                 // The folder may come from an earlier membership, even from another era.
                 broadcast.forget_peer_disks();
             }
+            if membership.is_entering_era(state) {
+                // A crash may have come between the roster and the rest of its batch.
+                reset_for_new_era(broadcast);
+                broadcast.save_roster(state.clone());
+            }
             membership.announce(broadcast);
             membership.schedule_check(now);
         }
@@ -233,6 +238,13 @@ impl Membership {
         if !bug!(RosterAfterHaves) {
             self.announce(broadcast);
         }
+        let era = state.view.roster.id.era;
+        if let Some(newest) = self.state.clone()
+            && newest.view.roster.id.era == era
+            && self.is_entering_era(&newest)
+        {
+            self.store(broadcast, StoredRoster { member_era: era, ..StoredRoster::clone(&newest) });
+        }
         let relink = self.state == self.saved && std::mem::take(&mut self.must_relink);
         let refusal = |peer: &Peer| match self.admits(peer) {
             Ok(()) => relink.then(|| "reconnecting with a new roster".to_owned()),
@@ -287,9 +299,6 @@ impl Membership {
         let mut state = StoredRoster::clone(&old);
         if other.roster.id.is_after(old.view.roster.id) {
             (state.view.roster, state.vote) = (other.roster.clone(), Vote::default());
-            if other.roster.member(self.me.server).is_some() {
-                state.member_era = other.roster.id.era;
-            }
         }
         let ClusterView { roster, addresses } = &mut state.view;
         for (disk, address) in &other.addresses {
@@ -312,10 +321,8 @@ impl Membership {
             return;
         }
         if old.as_ref().is_some_and(|old| old.id.era != new.id.era) {
-            // The survivors of a recovery count as healthy with whatever they have.
             self.must_relink |= !broadcast.is_healthy();
-            broadcast.declare_healthy();
-            broadcast.forget_peer_disks();
+            reset_for_new_era(broadcast);
         }
         self.unadopted.retain(|disk, _| new.member(*disk).is_some());
         self.informed.retain(|disk| new.member(*disk).is_some());
@@ -324,6 +331,12 @@ impl Membership {
         self.changing.restart(now, old.as_deref(), &new);
         self.schedule_check(now);
         broadcast.log(Severity::Info, describe(&new));
+    }
+
+    /// Whether this server is a member of an era for which its database may not have been reset.
+    fn is_entering_era(&self, state: &StoredRoster) -> bool {
+        let roster = &state.view.roster;
+        roster.id.era != state.member_era && roster.member(self.me.server).is_some()
     }
 
     /// Queues the state for the next write, which syncs it before the rest of its batch.
@@ -348,6 +361,12 @@ impl Membership {
     pub fn is_linked(&self, disk: ServerId) -> bool {
         disk == self.me.server || self.peers.values().any(|at| at.peer.server == disk)
     }
+}
+
+/// The survivors of a recovery count as healthy with whatever they have.
+fn reset_for_new_era(broadcast: &mut Broadcast) {
+    broadcast.declare_healthy();
+    broadcast.forget_peer_disks();
 }
 
 /// Joins names with commas.
