@@ -15,6 +15,7 @@ pub mod history;
 pub mod maelstrom;
 pub mod model;
 pub mod html_report;
+mod operator;
 mod user;
 mod recorder;
 mod report;

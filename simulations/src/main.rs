@@ -7,8 +7,10 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
+use chatty_simulations::scenarios::membership::SCRIPTS;
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
+use clap::builder::PossibleValuesParser;
 use clap::{Parser, Subcommand};
 
 /// chatty's core against a virtual network, disk and clock.
@@ -63,6 +65,15 @@ enum Command {
     Page(chatty_simulations::command::PageCommand),
     Replay(chatty_simulations::command::ReplayCommand),
     RosterModel(chatty_simulations::roster_model::Command),
+    /// Run the scripted changes of a cluster's servers, with many seeds each.
+    Rosters {
+        /// Run only this script.
+        #[arg(value_parser = PossibleValuesParser::new(SCRIPTS.iter().map(|script| script.name)))]
+        script: Option<String>,
+        /// How many seeds.
+        #[arg(long, default_value_t = 20)]
+        seeds: u64,
+    },
     Run(chatty_simulations::command::RunCommand),
     /// Measure the broadcast's cost and the servers' memory use with 3 to 1,000 servers.
     Scale(chatty_simulations::scale::command::Command),
@@ -97,6 +108,7 @@ fn main() -> ExitCode {
         Command::Page(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::RosterModel(command) => command.run(),
+        Command::Rosters { script, seeds } => rosters(script.as_deref(), seeds),
         Command::Run(command) => command.run(),
     }
 }
@@ -127,6 +139,22 @@ fn directed(seeds: u64) -> ExitCode {
     }
     println!("{seeds} seeds of each passed");
     ExitCode::SUCCESS
+}
+
+fn rosters(only: Option<&str>, seeds: u64) -> ExitCode {
+    std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
+    let mut code = ExitCode::SUCCESS;
+    for script in SCRIPTS.iter().filter(|script| only.is_none_or(|name| name == script.name)) {
+        let failure = |seed| Some((seed, catch_panic(|| script.run(seed)).err()?));
+        match (1..=seeds).find_map(failure) {
+            Some((seed, Failure { what, at })) => {
+                eprintln!("seed {seed} FAILED, {}, at {at:?}: {what}", script.name);
+                code = ExitCode::FAILURE;
+            }
+            None => println!("{}: {seeds} seeds passed", script.name),
+        }
+    }
+    code
 }
 
 fn feeds(seed: u64) -> ExitCode {

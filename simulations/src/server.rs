@@ -1,12 +1,13 @@
 //! A simulated server: the real core on a simulated disk, and its driver (`drive.rs`).
 
 mod drive;
+pub(crate) mod hello;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use chatty_core::event::Identity;
-use chatty_core::id::{EventId, Generation, Origin, PersistToken, RoomId, ServerId, Slot};
+use chatty_core::id::{EventId, Generation, Log, Origin, PersistToken, RoomId, ServerId, Slot};
 use chatty_core::io::{Input, Standing};
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
@@ -20,11 +21,16 @@ use crate::injection::certificates::Expired;
 use crate::injection::effects::Cause;
 use crate::injection::newer_version::NewerVersion;
 
+/// The port of a server that has not moved.
+const FIRST_PORT: u16 = 7;
+
 /// A simulated server.
 pub(crate) struct Server {
     /// Its index in the configuration. A copy has the index of its original.
     pub(crate) index: usize,
     pub(crate) slot: Slot,
+    /// Its port, which changes when it moves.
+    pub(crate) port: u16,
     pub(crate) generation: Generation,
     pub(crate) id: ServerId,
     pub(crate) origin: Origin,
@@ -35,6 +41,8 @@ pub(crate) struct Server {
     pub(crate) disk: Disk,
     /// The disks that this server name had before.
     lost_disks: Vec<Disk>,
+    /// Whether an older state of its disk was ever restored.
+    pub(crate) was_rolled_back: bool,
     pub(crate) replica: Option<Replica>,
     last_origin: Option<Origin>,
     inbox: VecDeque<Input>,
@@ -77,6 +85,8 @@ pub(crate) struct Server {
 enum Lifecycle {
     /// It restarts.
     Restarts,
+    /// It has not joined the cluster, or has left it.
+    Outside,
     /// It was a copy and has been stopped permanently.
     Retired,
 }
@@ -86,7 +96,12 @@ pub(crate) fn slot_of(n: usize) -> Slot {
 }
 
 pub(crate) fn addr_of(n: usize) -> String {
-    format!("s{}:7", n + 1)
+    format!("s{}:{FIRST_PORT}", n + 1)
+}
+
+/// Whether a crash can leave a part of this batch on the disk.
+fn can_tear(batch: &Batch) -> bool {
+    !batch.entries.is_empty() || batch.roster.is_some()
 }
 
 impl Server {
@@ -95,6 +110,7 @@ impl Server {
         Self {
             index: n,
             slot: slot_of(n),
+            port: FIRST_PORT,
             generation: 1,
             id: ServerId::new(rng.bits128()),
             origin: Origin::new(0),
@@ -102,6 +118,7 @@ impl Server {
             run: 0,
             disk: Disk::default(),
             lost_disks: Vec::new(),
+            was_rolled_back: false,
             replica: None,
             last_origin: None,
             inbox: VecDeque::new(),
@@ -134,6 +151,7 @@ impl Server {
         let mut copy = Self::new(original.index, 0, &mut Rng::new(0));
         copy.expired = original.expired;
         copy.generation = original.generation;
+        copy.port = original.port;
         copy.minor = original.minor;
         copy.id = original.id;
         copy.disk = original.disk.clone();
@@ -159,6 +177,34 @@ impl Server {
         self.life == Lifecycle::Retired
     }
 
+    /// Its current address.
+    pub(crate) fn addr(&self) -> String {
+        format!("{}:{}", self.slot, self.port)
+    }
+
+    /// Whether it has not joined the cluster, or has left it.
+    pub(crate) fn is_outside(&self) -> bool {
+        self.life == Lifecycle::Outside
+    }
+
+    /// Prepares its folder for joining: the logs stay, under a new disk ID.
+    pub(crate) fn leave(&mut self, rng: &mut Rng) {
+        self.life = Lifecycle::Outside;
+        self.id = ServerId::new(rng.bits128());
+        self.last_origin = None;
+        (self.disk.roster, self.disk.standing) = (None, Standing::Sound);
+    }
+
+    /// Lets it start again, with a certificate of this generation.
+    pub(crate) const fn enter(&mut self, generation: Generation) {
+        (self.life, self.generation) = (Lifecycle::Restarts, generation);
+    }
+
+    /// How many events of a log were on a disk that it has lost.
+    pub(crate) fn lost_upto(&self, log: Log) -> u64 {
+        self.lost_disks.iter().map(|disk| disk.upto(log)).max().unwrap_or(0)
+    }
+
     /// Stops a copy permanently and returns its disk.
     pub(crate) fn retire(&mut self) -> Disk {
         self.life = Lifecycle::Retired;
@@ -173,6 +219,7 @@ impl Server {
     /// Writes a batch as its release would. An older release stores feature changes without
     /// applying them.
     fn commit(&mut self, batch: &Batch) -> Result<Committed, String> {
+        self.save_roster(batch);
         let committed = self.disk.try_commit(batch)?;
         if self.minor < CHANGES_FROM {
             self.disk.forget_features();
@@ -180,13 +227,19 @@ impl Server {
         Ok(committed)
     }
 
+    /// Syncs a batch's roster, which has its own files and precedes the rest.
+    fn save_roster(&mut self, batch: &Batch) {
+        self.disk.roster = batch.roster.clone().or(self.disk.roster.take());
+    }
+
     /// Commits only a prefix of the write in progress. Returns `false` if there is none.
     pub(crate) fn tear_write(&mut self, rng: &mut Rng) -> bool {
-        let Some((_, batch)) = self.saving.take_if(|(_, batch)| !batch.entries.is_empty()) else {
+        let Some((_, batch)) = self.saving.take_if(|(_, batch)| can_tear(batch)) else {
             return false;
         };
-        let whole = rng.below(batch.entries.len() as u64) as usize;
+        let whole = rng.below(batch.entries.len().max(1) as u64) as usize;
         if !self.full {
+            self.save_roster(&batch);
             let entries = batch.entries[..whole].to_vec();
             self.disk.commit(&Batch { entries, ..Batch::default() });
         }
@@ -252,6 +305,7 @@ impl Server {
 
     /// Restores an older state of the disk.
     pub(crate) fn roll_back(&mut self, kept: Disk) {
+        self.was_rolled_back = true;
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }
 }

@@ -142,9 +142,10 @@ pub(crate) struct SimUser {
 
 impl SimUser {
     pub(crate) fn new(n: usize, swarm: &Swarm, rng: &mut Rng, edition: Edition) -> Self {
-        let servers: Vec<ServerAddr> =
-            (0..swarm.servers).map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) }).collect();
-        let first = addr_of(rng.below(swarm.servers as u64) as usize);
+        let servers: Vec<ServerAddr> = (0..swarm.founders())
+            .map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) })
+            .collect();
+        let first = addr_of(rng.below(swarm.founders() as u64) as usize);
         let mut config = Config {
             servers,
             roam: if rng.one_in(2) { Roam::Anywhere } else { Roam::First(first) },

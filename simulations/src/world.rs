@@ -21,7 +21,7 @@ use chatty_core::vector::Vector;
 
 use crate::environment::client_connections::ClientConnection;
 use crate::environment::randomness::{RandomStream, Randomness};
-use crate::environment::server_links::{RouteFaults, ServerLink};
+use crate::environment::server_links::{RouteFaults, ServerLink, Stalls};
 use crate::experiments::overload::OverloadStats;
 use crate::faults::{Fault, Swarm};
 use crate::history::{History, Rule};
@@ -31,6 +31,8 @@ use crate::injection::effects::{Cause, FaultSite};
 use crate::injection::newer_version::UnknownData;
 use crate::injection::scrubs::Scrubs;
 use crate::invariants::liveness::LivenessMonitor;
+use crate::invariants::rosters::RosterMonitor;
+use crate::operator::Operator;
 pub use crate::report::{Failure, Report};
 use crate::scenarios::{ScenarioRun, Scene, Visitors};
 use crate::schedule::{Entry, InjectedFault, Planned, PlantedFault, Redraws, Schedule};
@@ -75,6 +77,8 @@ pub struct World {
     pub(crate) blocked: BTreeMap<(usize, usize), Vec<Cause>>,
     /// The degraded routes.
     pub(crate) routes: BTreeMap<(usize, usize), RouteFaults>,
+    /// The events that a script holds back.
+    pub(crate) stalls: Stalls,
     /// Each route's delay, as a multiple of the base delay.
     pub(crate) delay_factors: BTreeMap<(usize, usize), u64>,
     /// The injections of this run.
@@ -91,6 +95,8 @@ pub struct World {
     pub(crate) scrubs: Scrubs,
     pub(crate) overload: OverloadStats,
     pub(crate) liveness: LivenessMonitor,
+    pub(crate) operator: Operator,
+    pub(crate) rosters: RosterMonitor,
     pub(crate) faults_active: bool,
     /// The servers whose disks were last lost, and what the others held at the time.
     pub(crate) replaced: Option<(Vec<usize>, Vector)>,
@@ -146,7 +152,7 @@ impl World {
 
     fn build(swarm: Swarm, mut luck: Randomness, edition: Edition) -> Self {
         let mut servers: Vec<Server> = (0..swarm.servers)
-            .map(|n| Server::new(n, swarm.servers, luck.of(RandomStream::Server(n))))
+            .map(|n| Server::new(n, swarm.founders(), luck.of(RandomStream::Server(n))))
             .collect();
         let people: Vec<SimUser> = (0..swarm.clients)
             .map(|n| SimUser::new(n, &swarm, luck.of(RandomStream::Client(n)), edition))
@@ -184,6 +190,7 @@ impl World {
             last_id: 0,
             blocked: BTreeMap::new(),
             routes: BTreeMap::new(),
+            stalls: Stalls::default(),
             delay_factors: times,
             injections: Vec::new(),
             causes: BTreeMap::new(),
@@ -193,6 +200,8 @@ impl World {
             scrubs: Scrubs::default(),
             overload: OverloadStats::default(),
             liveness: LivenessMonitor::default(),
+            operator: Operator::default(),
+            rosters: RosterMonitor::default(),
             faults_active: true,
             replaced: None,
             rollback_detected_at: Time::from_micros(0),
@@ -207,6 +216,7 @@ impl World {
             narrate: false,
         };
         world.history = world.new_history();
+        world.found_cluster();
         for server in 0..world.servers.len() {
             world.later(0, Action::Start { server });
         }

@@ -7,6 +7,7 @@ mod retention;
 mod overload;
 mod data_loss;
 mod maelstrom;
+mod membership;
 mod planted_fault;
 mod ring;
 mod roster_model;

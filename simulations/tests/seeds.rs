@@ -187,13 +187,15 @@ fn ineffective_fault_is_counted_separately() {
 #[test]
 fn later_fault_kinds_happen_without_changing_other_draws() {
     let later = |entry: &Entry| match &entry.what {
-        Planned::Injection(strike) => Fault::ALL[Fault::SECOND..].contains(&strike.fault),
+        Planned::Injection(strike) => {
+            Fault::ALL[Fault::SECOND..Fault::THIRD].contains(&strike.fault)
+        }
         Planned::Act(_) => false,
     };
     let draws = |seed: &u64| Schedule::draw(*seed).entries.iter().any(later);
     let with = (1..=100).filter(draws).count();
     assert!((20..60).contains(&with), "{with} of 100 seeds draw one");
-    for fault in Fault::ALL[Fault::SECOND..].iter().copied() {
+    for fault in Fault::ALL[Fault::SECOND..Fault::THIRD].iter().copied() {
         let schedule = with_single_fault(fault, 60, Duration::from_secs(3));
         let written = ScheduleFile { schedule, why: String::new(), fails: None };
         let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
@@ -208,7 +210,7 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
     let mut pairs = 0;
     for seed in 1..=20 {
         let mut schedule = Schedule::draw(seed);
-        schedule.swarm.servers = 5;
+        (schedule.swarm.servers, schedule.swarm.founding) = (5, None);
         schedule.swarm.fault_period = Duration::from_secs(8);
         schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
         for nth in 1..=7 {

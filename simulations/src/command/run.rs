@@ -34,6 +34,9 @@ pub struct Command {
     /// The first seed.
     #[arg(long, default_value_t = 1)]
     first: u64,
+    /// Skip the seeds in which no servers join or leave.
+    #[arg(long)]
+    rosters: bool,
     /// Fail unless every kind of fault happened this many times.
     #[arg(long, default_value_t = 0)]
     each_fault: u64,
@@ -98,13 +101,14 @@ impl Command {
             for thread in 0..threads {
                 let send = send.clone();
                 scope.spawn(move || {
-                    let mut nth = thread;
-                    while nth < self.seeds {
-                        let seed = self.first.wrapping_add(nth);
+                    let seeds = (0..).map(|nth| self.first.wrapping_add(nth));
+                    let seeds =
+                        seeds.filter(|seed| !self.rosters || Schedule::changes_servers(*seed));
+                    let seeds = seeds.take(self.seeds as usize);
+                    for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                         if send.send((seed, crate::run(seed))).is_err() {
                             return;
                         }
-                        nth += threads;
                     }
                 });
             }

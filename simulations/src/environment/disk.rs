@@ -101,13 +101,16 @@ impl Disk {
     /// server names are kept, and everything else is rebuilt from them.
     #[must_use]
     pub fn restored(&self) -> Self {
-        self.rebuilt(|_, events| events)
+        let mut restored = self.rebuilt(|_, events| events);
+        restored.roster = None;
+        restored
     }
 
     /// Builds a new disk from the first events of each log. `sound` returns how many.
     fn rebuilt(&self, mut sound: impl FnMut(Log, usize) -> usize) -> Self {
         let mut made = Self::default();
         made.slots.clone_from(&self.slots);
+        made.roster.clone_from(&self.roster);
         for (log, entries) in &self.logs {
             for entry in &entries[..sound(*log, entries.len())] {
                 made.commit(&Batch { entries: vec![entry.clone()], ..Batch::default() });

@@ -6,14 +6,15 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::id::LinkId;
-use chatty_core::io::{Input, Peer};
+use chatty_core::id::{LinkId, Log};
+use chatty_core::io::Input;
 use chatty_core::time::Time;
 use chatty_core::wire::frame::{Class, Frame};
 
 use crate::environment::randomness::RandomStream;
 use crate::faults::Fault;
 use crate::injection::effects::{Cause, FaultSite};
+use crate::server::hello::Hello;
 use crate::world::{Action, World};
 
 /// The faults on the route from one server to another, and when they end.
@@ -48,6 +49,26 @@ pub(crate) enum Payload {
     Unknown(u8, Arc<[u8]>, usize),
 }
 
+/// Events that are held back on their way to a server, while all other frames pass.
+#[derive(Debug, Default)]
+pub(crate) struct Stalls {
+    /// The servers, each with the log that it does not receive, or `None` for all logs.
+    pub(crate) of: Vec<(usize, Option<Log>)>,
+    frames: Vec<Action>,
+}
+
+impl Stalls {
+    fn holds(&self, to: usize, payload: &Payload) -> bool {
+        let Payload::Frame(frame) = payload else { return false };
+        let log = match &**frame {
+            Frame::Events(events) => events.log,
+            Frame::Range(range) => range.log,
+            _ => return false,
+        };
+        self.of.iter().any(|(n, only)| *n == to && only.is_none_or(|only| only == log))
+    }
+}
+
 /// A held frame with its class, cost and send time.
 type Held = (Class, Payload, usize, Time);
 
@@ -62,6 +83,8 @@ pub(crate) struct ServerLink {
     /// When the last frame of each class arrives at each end.
     last: [[Time; 4]; 2],
     held: [VecDeque<Held>; 2],
+    /// What each end said when the connection began, in a cluster whose servers change.
+    hellos: [Option<Hello>; 2],
 }
 
 impl World {
@@ -161,6 +184,7 @@ impl World {
                 if reachable
                     && !linked
                     && fit
+                    && self.may_connect(a, b)
                     && self.randomness.of(RandomStream::Route(a, b)).one_in(2)
                     && self.accepts_link(a, b)
                     && self.accepts_link(b, a)
@@ -237,6 +261,7 @@ impl World {
         }
         let id = self.next_id();
         let runs = [self.servers[a].run, self.servers[b].run];
+        let hellos = [a, b].map(|n| self.hello(n));
         self.links.insert(
             id,
             ServerLink {
@@ -246,6 +271,7 @@ impl World {
                 was_up: [false, false],
                 last: [[self.time; 4]; 2],
                 held: Default::default(),
+                hellos,
             },
         );
         for (from, to) in [(b, a), (a, b)] {
@@ -264,6 +290,15 @@ impl World {
         if !alive {
             return;
         }
+        let hello = cable.hellos[1 - side].clone();
+        if let Some(hello) = &hello {
+            if self.servers[to].is_paused(self.time) {
+                return self.later(50_000, Action::LinkUp { link: id, to });
+            }
+            if !self.greet(to, hello) {
+                return self.hang_up(id, to);
+            }
+        }
         let rival = self.rival(to, other, id);
         if let Some((rival, _)) = rival.filter(|(_, rival)| self.is_one_run(*rival, other)) {
             self.replace_link(rival, to);
@@ -274,15 +309,7 @@ impl World {
         }
         let Some(cable) = self.links.get_mut(&id) else { return };
         (cable.up[side], cable.was_up[side]) = (true, true);
-        let far = &self.servers[other];
-        let peer = Peer {
-            slot: far.slot.clone(),
-            generation: far.generation,
-            server: far.id,
-            origin: far.origin,
-            standing: far.standing,
-            minor: far.minor,
-        };
+        let peer = hello.map_or_else(|| self.servers[other].peer(), |hello| hello.peer);
         self.send_input(to, Input::LinkUp(LinkId(id), peer));
         if !self.blocked.contains_key(&(other, to)) {
             self.release_frames(id, to);
@@ -355,6 +382,17 @@ impl World {
         cost: usize,
         sent: Time,
     ) -> Result<(), String> {
+        if self.stalls.holds(to, &said) {
+            self.stalls.frames.push(Action::Frame {
+                link: id,
+                to,
+                class,
+                payload: said,
+                cost,
+                sent,
+            });
+            return Ok(());
+        }
         let Some(cable) = self.links.get_mut(&id) else { return Ok(()) };
         let side = Self::side(cable, to);
         let (from, up) = (cable.ends[1 - side], cable.up[side]);
@@ -373,6 +411,14 @@ impl World {
             }
             Payload::Unknown(kind, body, nth) if up => self.on_unknown(kind, &body, nth),
             Payload::Unknown(..) => Ok(()),
+        }
+    }
+
+    /// Replaces the stalls, and delivers the events that are no longer held back.
+    pub(crate) fn set_stalls(&mut self, of: Vec<(usize, Option<Log>)>) {
+        self.stalls.of = of;
+        for frame in std::mem::take(&mut self.stalls.frames) {
+            self.at(self.time, frame);
         }
     }
 

@@ -8,7 +8,7 @@ mod swarm;
 
 use std::collections::BTreeMap;
 
-pub use swarm::{NamedLimit, RANDOM_LIMITS, Swarm};
+pub use swarm::{Founding, NamedLimit, RANDOM_LIMITS, Swarm};
 
 macro_rules! faults {
     ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {
@@ -120,6 +120,15 @@ faults! {
     Rot = "rot",
     /// All servers are restarted in turn as the previous release, and then upgraded.
     Upgrade = "upgrade",
+    /// The servers of a fixed list get a roster one by one. A strong injection skips one until the
+    /// faults end.
+    Adopt = "adopt",
+    /// A machine joins the cluster, with the logs that it has from an earlier membership.
+    Join = "join",
+    /// A server is removed from the cluster, whether it is running or not.
+    Remove = "remove",
+    /// A server restarts at another address, and the operator corrects the roster.
+    Move = "move",
 }
 
 impl Fault {
@@ -128,6 +137,8 @@ impl Fault {
     /// The number of kinds that a seed's main random stream chooses from. Later kinds have their
     /// own streams.
     pub const SECOND: usize = 33;
+    /// The number of kinds that any run can have. The rest need a [`Founding`].
+    pub const THIRD: usize = 38;
 }
 
 /// How often each fault happened.

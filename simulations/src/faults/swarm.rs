@@ -12,8 +12,10 @@ use super::Fault;
 /// The parameters of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Swarm {
-    /// The number of servers.
+    /// The number of machines for servers.
     pub servers: usize,
+    /// How the cluster begins, or `None` if all machines form a fixed list throughout.
+    pub founding: Option<Founding>,
     /// The number of clients.
     pub clients: usize,
     /// The number of rooms.
@@ -42,6 +44,15 @@ pub struct Swarm {
     pub retention: Retention,
     /// The servers' limits, often tight.
     pub limits: Limits,
+}
+
+/// The beginning of a cluster whose servers change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Founding {
+    /// The first this many machines form the cluster. The others can join it.
+    pub founders: usize,
+    /// Whether they have a roster. If not, they have a fixed list until they are adopted.
+    pub has_roster: bool,
 }
 
 /// A randomized limit: its name and an accessor.
@@ -83,6 +94,9 @@ impl std::fmt::Display for Swarm {
             self.injections,
             faults.join(", ")
         )?;
+        if let Some(founding) = self.founding {
+            write!(f, ", {founding:?}")?;
+        }
         if !self.retention.is_for_ever() {
             write!(f, ", {:?}", self.retention)?;
         }
@@ -97,10 +111,16 @@ impl std::fmt::Display for Swarm {
 }
 
 impl Swarm {
+    /// The number of servers at the beginning.
+    pub fn founders(&self) -> usize {
+        self.founding.map_or(self.servers, |founding| founding.founders)
+    }
+
     /// A run without faults.
     pub fn calm(servers: usize, clients: usize) -> Self {
         Self {
             servers,
+            founding: None,
             clients,
             rooms: 1,
             messages: 0,
@@ -129,6 +149,7 @@ impl Swarm {
         }
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
+            founding: None,
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,
@@ -159,6 +180,7 @@ impl Swarm {
         }
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
+            founding: None,
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,

@@ -27,7 +27,7 @@ use chatty_core::time::{Hlc, Key, Time};
 pub use rules::{Verdict, check, evaluate};
 pub use stats::{HistoryStats, Quantiles, Stall, stats};
 
-/// A server, as an index into [`History::servers`]. All of them vote.
+/// A server, as an index into [`History::servers`].
 pub type Server = usize;
 /// A session, as an index into [`History::sessions`]. It is one run of one client, including
 /// failovers. A restarted client is a new session, possibly of the same account.
@@ -38,6 +38,8 @@ pub type Session = usize;
 pub struct History {
     /// The servers' names.
     pub servers: Vec<String>,
+    /// The voters over time. If it is empty, all servers vote throughout.
+    pub voters: Vec<Voters>,
     /// The sessions' names.
     pub sessions: Vec<String>,
     /// The rooms and their names.
@@ -52,6 +54,18 @@ pub struct History {
     pub began_ms: u64,
     /// The operations, in recording order.
     pub ops: Vec<Op>,
+}
+
+/// The servers of which a majority had to hold a *replicated* message during some period. Periods
+/// overlap after a recovery, because the servers that it left out may still be running.
+#[derive(Clone, Debug)]
+pub struct Voters {
+    /// The servers.
+    pub servers: BTreeSet<Server>,
+    /// When they were decided.
+    pub from: Time,
+    /// When their successors were.
+    pub until: Option<Time>,
 }
 
 impl History {

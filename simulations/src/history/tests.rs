@@ -8,7 +8,7 @@ use chatty_core::id::{AccountId, Mid, Origin, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::{Hlc, Key, Time};
 
-use super::{ClientOp, History, Op, OpKind, Quantiles, Rule, SeenMessage, check, stats};
+use super::{ClientOp, History, Op, OpKind, Quantiles, Rule, SeenMessage, Voters, check, stats};
 
 mod mixed;
 
@@ -112,6 +112,7 @@ fn history(ops: Vec<OpKind>) -> History {
     let at = |(n, what)| Op { at: Time::from_micros(n as u64 * 1000), what };
     History {
         servers: ["s1", "s2", "s3"].map(str::to_owned).into(),
+        voters: Vec::new(),
         sessions: ["ann", "bob", "eve"].map(str::to_owned).into(),
         rooms: [(ROOM, "lobby".to_owned())].into(),
         directs: [].into(),
@@ -413,6 +414,26 @@ fn minority_must_not_report_replicated() {
     assert_eq!(made_at(99, vec![OpKind::Healed]), [], "the heal came first");
     // Eve resends a message that was replicated before the partition.
     assert_eq!(check(&eve_said(Level::Replicated, vec![])), []);
+}
+
+#[test]
+fn minority_is_judged_by_the_voters_at_the_time() {
+    let mut history = eve_said(Level::Replicated, vec![]);
+    for op in &mut history.ops {
+        if let OpKind::Client(EVE, ClientOp::Answered { key: Some(key), .. }) = &mut op.what {
+            key.hlc = Hlc::at_ms(99);
+        }
+    }
+    let mut is_violated_if_s3_votes_alone_from = |micros: u64| {
+        let at = Time::from_micros(micros);
+        history.voters = vec![
+            Voters { servers: [0, 1, 2].into(), from: Time::default(), until: Some(at) },
+            Voters { servers: [2].into(), from: at, until: None },
+        ];
+        check(&history).iter().any(|found| found.rule == Rule::MinorityReplicated)
+    };
+    assert!(!is_violated_if_s3_votes_alone_from(1));
+    assert!(is_violated_if_s3_votes_alone_from(1_000_000));
 }
 
 #[test]

@@ -71,7 +71,8 @@ impl World {
             let side = cable.ends.iter().position(|end| *end == n);
             side.is_some_and(|side| cable.up[side] && cable.runs[side] == run)
         });
-        let alone = (links.count() + 1) * 2 <= self.swarm.servers;
+        let voters = self.servers[n].replica.as_ref().map(|it| it.members().voters().count());
+        let alone = voters.is_some_and(|voters| (links.count() + 1) * 2 <= voters);
         let server = &mut self.servers[n];
         let outside = server.expired.is_some_and(|expired| now.wall_ms > expired.expires_ms);
         let Some(replica) = server.replica.as_ref().filter(|_| alone && outside) else {

@@ -76,9 +76,9 @@ impl Fork {
 impl World {
     /// Clones a machine, without its connections. With a strong injection, some servers can reach
     /// only one of the two.
-    pub(super) fn clone_machine(&mut self, nth: usize, strike: &Injection) -> bool {
+    pub(crate) fn clone_machine(&mut self, nth: usize, strike: &Injection) -> bool {
         let (n, clone) = (strike.server, self.servers.len());
-        if !self.is_responsive(n) || !self.may_lose_a_disk() || clone + 1 >= PARTICIPANTS_MAX {
+        if !self.is_responsive(n) || !self.may_copy() || clone + 1 >= PARTICIPANTS_MAX {
             return false;
         }
         let Some(twin) = Server::clone_of(&self.servers[n]) else { return false };
@@ -163,7 +163,7 @@ impl World {
         let one = |run: ForkSide| held.iter().all(|of| of.contains(&run));
         fork.ended.is_some()
             && (one(ForkSide::Original) || one(ForkSide::Clone))
-            && !self.originals().any(refuses)
+            && !self.insiders().any(refuses)
     }
 
     /// Whether all consequences of clones are known by now, including whether the original is
@@ -185,7 +185,8 @@ impl World {
             let mut links = links.map(|(id, _)| LinkId(*id));
             replica.is_some_and(|replica| links.any(|id| replica.broadcast().has_announced(id)))
         };
-        (0..self.swarm.servers).filter(|other| *other != n).all(hears)
+        let mut others = self.insiders().map(|server| server.index).filter(|other| *other != n);
+        self.servers[n].is_outside() || others.all(hears)
     }
 
     /// The logs that are still forked.

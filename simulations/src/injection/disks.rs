@@ -21,16 +21,27 @@ impl World {
         self.servers.iter().take(self.swarm.servers)
     }
 
+    /// Those of them that have joined the cluster and not left it.
+    pub(crate) fn insiders(&self) -> impl Iterator<Item = &crate::server::Server> {
+        self.originals().filter(|server| !server.is_outside())
+    }
+
+    /// Whether a copy or clone of a server has been started and not yet stopped for good.
+    pub(crate) fn has_copy(&self) -> bool {
+        self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired())
+    }
+
     pub(super) fn may_lose_a_disk(&self) -> bool {
-        let well = self.originals().all(|server| server.is_alive());
-        let sound = self.originals().all(|server| server.disk.standing() == Standing::Sound);
-        let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired());
-        let whole = self.originals().all(|server| server.disk.rot.is_none());
+        let well = self.insiders().all(|server| server.is_alive());
+        let sound = self.insiders().all(|server| server.disk.standing() == Standing::Sound);
+        let whole = self.insiders().all(|server| server.disk.rot.is_none());
         let judged = !self.is_current_edition() || self.rollback_detected_at <= self.time;
         well && sound
             && whole
             && judged
-            && !copied
+            && !self.has_copy()
+            && self.fewest_voters() >= 2
+            && self.lost_members().is_empty()
             && self.is_caught_up()
             && self.are_clones_judged()
     }
@@ -45,11 +56,11 @@ impl World {
 
     /// Whether this server's disk may be lost, because no other is being repaired.
     pub(super) fn others_are_healthy(&self, n: usize) -> bool {
-        let whole = |(other, server): (usize, &crate::server::Server)| {
+        let whole = |server: &crate::server::Server| {
             let sound = server.disk.standing() == Standing::Sound && server.disk.rot.is_none();
-            other == n || server.is_alive() && sound
+            server.index == n || server.is_alive() && sound
         };
-        self.originals().enumerate().all(whole)
+        self.insiders().all(whole)
             && (self.is_caught_up() || self.replaced.as_ref().is_some_and(|(of, _)| *of == [n]))
     }
 
@@ -72,10 +83,11 @@ impl World {
 
     /// True half of the time, if two disks are a minority.
     fn may_lose_another(&mut self, n: usize) -> bool {
-        let minority = (self.swarm.servers - 1) / 2;
+        let minority = (self.fewest_voters() - 1) / 2;
         self.is_current_edition()
             && minority >= 2
             && n < self.swarm.servers
+            && !self.servers[n].is_outside()
             && self.randomness.of(RandomStream::Injection).one_in(2)
     }
 
@@ -90,19 +102,24 @@ impl World {
         self.originals().nth(of).map(|server| server.disk.restored())
     }
 
-    pub(super) fn replace_disk(&mut self, n: usize, long: u64) {
+    pub(crate) fn replace_disk(&mut self, n: usize, long: u64) {
         self.kill(n);
         self.servers[n].lose_disk(self.randomness.of(RandomStream::Server(n)));
         self.record_disk_lost(n);
         self.require_catch_up(&[n]);
-        self.later(long, Action::Start { server: n });
+        if self.has_roster() {
+            self.take_out(n);
+            self.plan_join(n, Duration::from_micros(long), None);
+        } else {
+            self.later(long, Action::Start { server: n });
+        }
     }
 
     /// Records that disks lost data. They have caught up once they hold everything that exists now.
     pub(super) fn require_catch_up(&mut self, lost: &[usize]) {
         let mut owed = Vector::new();
         let forked = self.open_forks();
-        for server in self.originals() {
+        for server in self.insiders() {
             let logs = server.disk.logs().iter().filter(|(log, _)| !forked.contains(log));
             logs.for_each(|(log, entries)| {
                 owed.raise(*log, entries.len() as u64);
@@ -120,7 +137,7 @@ impl World {
         InjectionStart::Armed
     }
 
-    pub(super) fn roll_back(&mut self, n: usize, id: ServerId, kept: Disk, nth: usize) {
+    pub(super) fn roll_back(&mut self, n: usize, id: ServerId, mut kept: Disk, nth: usize) {
         if !self.faults_active || self.servers[n].id != id {
             return;
         }
@@ -133,6 +150,9 @@ impl World {
         }
         self.kill(n);
         self.require_catch_up(&[n]);
+        if !self.may_restore_roster(n, &kept) {
+            kept.roster.clone_from(&self.servers[n].disk.roster);
+        }
         let older = kept.events() < self.servers[n].disk.events();
         self.servers[n].roll_back(kept);
         self.record_disk_lost(n);

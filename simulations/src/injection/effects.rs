@@ -49,7 +49,9 @@ impl Fault {
             | Self::ClientCrash
             | Self::ClientForgets
             | Self::AnswerLost
-            | Self::Upgrade => true,
+            | Self::Upgrade
+            | Self::Adopt
+            | Self::Move => true,
             Self::RollBack
             | Self::Damage
             | Self::Cut
@@ -72,7 +74,9 @@ impl Fault {
             | Self::Newer
             | Self::Clone
             | Self::Expired
-            | Self::Rot => false,
+            | Self::Rot
+            | Self::Join
+            | Self::Remove => false,
         }
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod certificates;
 mod clients;
 pub(crate) mod clones;
 mod disks;
+mod membership;
 pub(crate) mod newer_version;
 mod releases;
 pub(crate) mod scrubs;
@@ -189,9 +190,12 @@ impl World {
     fn victims(&self, strike: &Injection) -> (Vec<usize>, Option<usize>) {
         let Injection { server, other, client, .. } = *strike;
         match strike.fault {
-            Fault::CrashAll | Fault::ResetAll | Fault::Blip | Fault::Partition | Fault::Upgrade => {
-                ((0..self.swarm.servers).collect(), None)
-            }
+            Fault::CrashAll
+            | Fault::ResetAll
+            | Fault::Blip
+            | Fault::Partition
+            | Fault::Upgrade
+            | Fault::Adopt => ((0..self.swarm.servers).collect(), None),
             Fault::Cut
             | Fault::OneWay
             | Fault::Reset
@@ -224,7 +228,10 @@ impl World {
             | Fault::Newer
             | Fault::Clone
             | Fault::Expired
-            | Fault::Rot => (vec![server], None),
+            | Fault::Rot
+            | Fault::Join
+            | Fault::Remove
+            | Fault::Move => (vec![server], None),
         }
     }
 
@@ -233,6 +240,11 @@ impl World {
         let strike = self.injections[nth].injection.clone();
         let (n, m, p) = (strike.server, strike.other, strike.client);
         let long = strike.micros();
+        if self.victims(&strike).0 == [n]
+            && self.servers[n].is_outside() != (strike.fault == Fault::Join)
+        {
+            return InjectionStart::No;
+        }
         match strike.fault {
             Fault::Crash => self.crash(n, long).into(),
             Fault::CrashAll => {
@@ -309,6 +321,10 @@ impl World {
             Fault::Expired => self.expire(nth, &strike).into(),
             Fault::Rot => self.rot(nth, &strike).into(),
             Fault::Upgrade => self.downgrade_and_upgrade(&strike).into(),
+            Fault::Adopt => self.start_adoption(&strike).into(),
+            Fault::Join => self.start_join(nth, n).into(),
+            Fault::Remove => self.start_removal(nth, &strike).into(),
+            Fault::Move => self.start_move(&strike).into(),
         }
     }
 

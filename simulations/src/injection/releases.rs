@@ -27,7 +27,10 @@ impl World {
     /// random time.
     pub(super) fn downgrade_and_upgrade(&mut self, strike: &Injection) -> bool {
         let all = self.swarm.servers;
-        if self.originals().any(|server| server.minor == OLDER || server.disk.has_features()) {
+        // The older release opens no folder with a roster or with features.
+        if self.has_roster()
+            || self.originals().any(|server| server.minor == OLDER || server.disk.has_features())
+        {
             return false;
         }
         let turn = TURN_MICROS.max(strike.micros() / (2 * all as u64));
@@ -43,7 +46,7 @@ impl World {
 
     /// Starts another release on a server's disk.
     pub(super) fn install(&mut self, n: usize, minor: u16) {
-        if minor == SERVER_MINOR || self.faults_active {
+        if minor == SERVER_MINOR || self.faults_active && !self.has_roster() {
             self.crash(n, DOWN_MICROS);
             self.servers[n].minor = minor;
         }

@@ -94,7 +94,7 @@ impl World {
         InjectionStart::Yes
     }
 
-    pub(super) fn reset(&mut self, which: impl Fn(&[usize; 2]) -> bool) -> bool {
+    pub(crate) fn reset(&mut self, which: impl Fn(&[usize; 2]) -> bool) -> bool {
         let cables: Vec<(u64, [usize; 2])> = self
             .links
             .iter()

@@ -98,6 +98,7 @@ impl World {
         let heard = self.clock_off_until.is_none_or(|off| off + CLOCK_HEARD <= self.time);
         if self.servers.iter().any(|server| server.skew_ms != 0)
             || self.is_current_edition() && !heard
+            || self.swarm.founding.is_some() && self.fewest_voters() < 3
         {
             return false;
         }
@@ -122,8 +123,9 @@ impl World {
                 && !self.is_blocked(n, *other)
                 && !self.is_blocked(*other, n)
         };
-        let others = (0..self.swarm.servers).filter(reaches).count();
-        if (others + 1) * 2 <= self.swarm.servers {
+        let voters = self.voters_on_disk(n);
+        let others = voters.iter().copied().filter(reaches).count();
+        if (others + usize::from(voters.contains(&self.servers[n].index))) * 2 <= voters.len() {
             self.servers[n].skew_ms = 0;
         }
     }
@@ -171,7 +173,7 @@ impl World {
     /// from half of the others, which then reach only the copy.
     pub(super) fn copy(&mut self, nth: usize, strike: &Injection) -> bool {
         let n = strike.server;
-        if !self.may_lose_a_disk() || self.servers.len() + 1 >= PARTICIPANTS_MAX {
+        if !self.may_copy() || self.servers.len() + 1 >= PARTICIPANTS_MAX {
             return false;
         }
         let copy = Server::copy_of(&self.servers[n]);

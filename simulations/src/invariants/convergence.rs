@@ -10,6 +10,9 @@ use crate::world::World;
 impl World {
     /// Describes what has not converged yet.
     pub(crate) fn differences(&self) -> Option<String> {
+        if let Some(what) = self.rosters_differ() {
+            return Some(what);
+        }
         if let Some(server) = self.originals().find(|server| !server.is_alive()) {
             return Some(format!("{} is down", server.slot));
         }

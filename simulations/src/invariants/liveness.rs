@@ -69,8 +69,8 @@ impl World {
         let ways = self.routes.values().map(RouteFaults::degraded_until);
         let servers = self.servers.iter().map(|server| server.sluggish.1);
         let until = ways.chain(servers).max().unwrap_or_default();
-        let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired());
-        copied
+        self.has_copy()
+            || !self.stalls.of.is_empty()
             || !self.open_forks().is_empty()
             || until > Time::default() && self.time < until + RECOVERY_TIME
     }
@@ -159,9 +159,9 @@ impl World {
     }
 
     fn check_spread(&mut self) -> Result<(), String> {
-        let all = self.swarm.servers;
-        let well = (0..all).all(|n| {
-            let server = &self.servers[n];
+        let all = self.insiders().count();
+        let well = self.insiders().all(|server| {
+            let n = server.index;
             self.is_awake(n)
                 && server.slow_micros == 0
                 && !server.full

@@ -3,4 +3,5 @@
 pub(crate) mod convergence;
 pub(crate) mod liveness;
 pub mod reachability;
+pub(crate) mod rosters;
 pub(crate) mod server_claims;

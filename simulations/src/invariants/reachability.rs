@@ -48,15 +48,20 @@ impl World {
             if at.is_some_and(|n| self.servers[n].is_alive() && !self.servers[n].is_paused(now)) {
                 reach.served = now;
             }
+            let known = self.swarm.founding.map(|_| person.client().servers());
+            let addresses = known.as_ref().map_or(takes.len(), Vec::len);
             for (n, free) in reach.free.iter_mut().enumerate() {
-                if !takes[n] || at == Some(n) {
+                let name = &self.servers[n].slot;
+                let is_known =
+                    known.as_ref().is_none_or(|all| all.iter().any(|it| it.name == *name));
+                if !takes[n] || !is_known || at == Some(n) {
                     *free = now;
                 }
             }
             let late = reach
                 .free
                 .iter()
-                .position(|free| now > attach_deadline(reach.served, *free, takes.len()));
+                .position(|free| now > attach_deadline(reach.served, *free, addresses));
             if let Some(n) = late {
                 return Err(format!(
                     "person{p} has had no server for {:?}, and {} would have taken it for {:?}",
@@ -73,8 +78,6 @@ impl World {
     fn accepts_clients(&self, n: usize) -> bool {
         let server = &self.servers[n];
         let ready = server.replica.as_ref().is_some_and(|r| r.state() == ServerState::Ready);
-        // A copy of a server may answer at its address.
-        let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired());
         ready
             && server.is_alive()
             && !server.is_paused(self.time)
@@ -82,7 +85,8 @@ impl World {
             && server.slow_micros == 0
             && server.sluggish.1 <= self.time
             && server.expired.is_none()
-            && !copied
+            // A copy of a server may answer at its address.
+            && !self.has_copy()
     }
 }
 

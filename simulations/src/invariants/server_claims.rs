@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 
 use chatty_core::event::Identity;
 use chatty_core::id::{LinkId, Log, SessionId};
+use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::session::{Item, Level};
+use chatty_core::types::roster::Stage;
 use chatty_core::wire::frame::Frame;
 
 use crate::server::Server;
@@ -95,6 +97,11 @@ impl World {
                     return Err(format!("{} showed what it had not synced", self.servers[n].slot));
                 }
             }
+            Item::Welcome(_)
+                if self.servers[n].status() == Some(MemberStatus::Member(Stage::Joining)) =>
+            {
+                return Err(format!("{} accepted a client while joining", self.servers[n].slot));
+            }
             Item::Sent(sent) if sent.level == Level::Replicated => {
                 for line in sessions.iter().filter_map(|id| self.connections.get(&id.0)) {
                     let Some(account) = self.users[line.user].account() else { continue };
@@ -106,7 +113,7 @@ impl World {
                     // This guarantee doesn't cover messages that a machine accepted while it was
                     // cloned.
                     let twins = || self.forked_messages().contains_key(&(sent.room, sent.mid));
-                    if disks <= self.swarm.servers / 2 && !twins() {
+                    if disks <= self.current_voters(n) / 2 && !twins() {
                         return Err(format!(
                             "{} called a message replicated that is on {disks} disks",
                             self.servers[n].slot

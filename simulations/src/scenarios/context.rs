@@ -128,7 +128,7 @@ impl ScenarioContext<'_> {
 
     /// Runs the world until a server is linked to all others and knows what they hold.
     pub(super) fn wait_for_all_links(&mut self, n: usize) -> ScenarioResult {
-        let others = self.world.swarm.servers - 1;
+        let others = self.world.insiders().count() - 1;
         self.until(|stage| {
             let replica = stage.world.servers[n].replica.as_ref();
             replica.is_some_and(|replica| replica.broadcast().links_announced() == others)

@@ -8,6 +8,7 @@ mod admission;
 mod retries;
 mod room_access;
 mod invitations;
+pub mod membership;
 mod names;
 mod privacy;
 mod password_reset;

@@ -97,7 +97,7 @@ pub(super) fn a_ban_meets_a_join(stage: &mut ScenarioContext<'_>) -> ScenarioRes
 impl ScenarioContext<'_> {
     /// Creates a private room, with its founder at the first server and a member at each of the
     /// others.
-    fn private_room(
+    pub(super) fn private_room(
         &mut self,
         servers: [usize; 3],
     ) -> ScenarioResult<(RoomId, String, [Guest; 3])> {
@@ -118,7 +118,11 @@ impl ScenarioContext<'_> {
     }
 
     /// Sends the secret message.
-    fn send_secret(&mut self, speaker: Visitor, room: &str) -> ScenarioResult<LogPosition> {
+    pub(super) fn send_secret(
+        &mut self,
+        speaker: Visitor,
+        room: &str,
+    ) -> ScenarioResult<LogPosition> {
         let mid = self.mid();
         match self.send_to_room(speaker, room, SECRET, mid)? {
             Item::Sent(sent) => Ok(LogPosition::at_key(sent.key)),
@@ -140,7 +144,11 @@ impl ScenarioContext<'_> {
         self.expect_secret_withheld(listener, out)
     }
 
-    fn expect_secret_withheld(&self, listener: &Guest, out: LogPosition) -> ScenarioResult {
+    pub(super) fn expect_secret_withheld(
+        &self,
+        listener: &Guest,
+        out: LogPosition,
+    ) -> ScenarioResult {
         self.expect_secret_not_received(listener, out)?;
         // If the listener was not connected, that proves nothing.
         if self.is_connected(listener.id) { Ok(()) } else { Err(ScenarioStop::Inconclusive) }

@@ -13,7 +13,7 @@ use chatty_core::rng::Rng;
 use chatty_core::session::Level;
 use chatty_core::time::Time;
 
-use crate::faults::{Fault, Swarm};
+use crate::faults::{Fault, Founding, Swarm};
 use crate::scenarios::ScenarioRun;
 
 /// One in this many messages and reads is moved to the busy room.
@@ -24,6 +24,9 @@ const BUSY_ONE_IN: u64 = 4;
 const LATER_ONE_IN: u64 = 8;
 /// The lowest value of the maximum strength of those faults.
 const LATER_STRENGTH_MIN: u64 = 60;
+
+/// One seed in this many changes the cluster's servers.
+const ROSTERS_ONE_IN: u64 = 8;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -172,6 +175,9 @@ impl Schedule {
         }
         move_to_busy_room(seed, &mut entries);
         add_later_faults(seed, &mut swarm, &mut entries);
+        if Self::changes_servers(seed) {
+            add_roster_changes(seed, &mut swarm, &mut entries);
+        }
         entries.sort_by_key(|entry| entry.at);
         let plays = ScenarioRun::draw(seed);
         Self {
@@ -182,6 +188,11 @@ impl Schedule {
             planted_fault: None,
             scenarios: plays,
         }
+    }
+
+    /// Whether servers join and leave in the schedule of this seed.
+    pub const fn changes_servers(seed: u64) -> bool {
+        seed % ROSTERS_ONE_IN == 2
     }
 
     /// Whether it contains a fault of this kind.
@@ -218,7 +229,7 @@ fn move_to_busy_room(seed: u64, entries: &mut [Entry]) {
 fn add_later_faults(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     let mut rng = Rng::new(!seed.rotate_left(32));
     let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
-    for fault in &Fault::ALL[Fault::SECOND..] {
+    for fault in &Fault::ALL[Fault::SECOND..Fault::THIRD] {
         if !rng.one_in(LATER_ONE_IN) {
             continue;
         }
@@ -229,6 +240,36 @@ fn add_later_faults(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
             let at = Duration::from_micros(rng.below(span - span / 8));
             let strike = Injection::draw(&mut rng, swarm, *fault, hardest);
             entries.push(Entry { at, what: Planned::Injection(strike) });
+        }
+    }
+}
+
+/// Makes some of the machines a cluster, and adds the operator's changes to its other faults.
+fn add_roster_changes(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
+    let mut rng = Rng::new(!seed.rotate_left(48));
+    let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
+    swarm.servers = swarm.servers.max(3 + rng.below(2) as usize);
+    let founders = [1, 2, 3, 3, swarm.servers][rng.below(5) as usize];
+    let has_roster = !rng.one_in(2);
+    swarm.founding = Some(Founding { founders, has_roster });
+    for entry in entries.iter_mut() {
+        if let Planned::Injection(injection) = &mut entry.what {
+            injection.pick_targets(&mut rng, swarm);
+        }
+    }
+    let changes = [
+        (Fault::Adopt, u64::from(!has_roster), span / 4),
+        (Fault::Join, 1 + rng.below(4), span - span / 8),
+        (Fault::Remove, 1 + rng.below(3), span - span / 8),
+        (Fault::Move, rng.below(3), span - span / 8),
+    ];
+    for (fault, count, within) in changes.into_iter().filter(|(_, count, _)| *count > 0) {
+        swarm.faults.push((fault, 100));
+        for _ in 0..count {
+            swarm.injections += 1;
+            let at = Duration::from_micros(rng.below(within));
+            let injection = Injection::draw(&mut rng, swarm, fault, 100);
+            entries.push(Entry { at, what: Planned::Injection(injection) });
         }
     }
 }

@@ -175,22 +175,25 @@ impl Schedule {
     /// Whether every server, client and room that it refers to exists.
     fn is_possible(&self) -> bool {
         let (servers, clients, rooms) = (self.swarm.servers, self.swarm.clients, self.swarm.rooms);
-        self.entries.iter().all(|entry| match &entry.what {
-            Planned::Injection(s) => s.server < servers && s.other < servers && s.client < clients,
-            Planned::Act(act) => {
-                act.client < clients
-                    && match act.action {
-                        super::UserAction::Send { room, .. }
-                        | super::UserAction::Read { room, .. } => room < rooms,
-                        super::UserAction::SendDirect { client, .. }
-                        | super::UserAction::Kick(client) => client < clients,
-                        super::UserAction::Rename(_)
-                        | super::UserAction::Topic(_)
-                        | super::UserAction::JoinBusy
-                        | super::UserAction::SendBusy { .. }
-                        | super::UserAction::ReadBusy(_) => true,
-                    }
-            }
-        })
+        self.swarm.founders() <= servers
+            && self.entries.iter().all(|entry| match &entry.what {
+                Planned::Injection(s) => {
+                    s.server < servers && s.other < servers && s.client < clients
+                }
+                Planned::Act(act) => {
+                    act.client < clients
+                        && match act.action {
+                            super::UserAction::Send { room, .. }
+                            | super::UserAction::Read { room, .. } => room < rooms,
+                            super::UserAction::SendDirect { client, .. }
+                            | super::UserAction::Kick(client) => client < clients,
+                            super::UserAction::Rename(_)
+                            | super::UserAction::Topic(_)
+                            | super::UserAction::JoinBusy
+                            | super::UserAction::SendBusy { .. }
+                            | super::UserAction::ReadBusy(_) => true,
+                        }
+                }
+            })
     }
 }

@@ -11,7 +11,7 @@ use chatty_core::session::Level;
 use serde::Deserialize;
 
 use super::{Act, Entry, Injection, Planned, PlantedFault, Redraws, Schedule, UserAction};
-use crate::faults::{Fault, RANDOM_LIMITS, Swarm};
+use crate::faults::{Fault, Founding, RANDOM_LIMITS, Swarm};
 use crate::scenarios::{ScenarioRun, Scene};
 
 /// The format version. Others are rejected.
@@ -49,6 +49,9 @@ struct File {
 #[serde(deny_unknown_fields)]
 struct World {
     servers: usize,
+    founders: Option<usize>,
+    #[serde(default)]
+    roster: bool,
     clients: usize,
     rooms: usize,
     turmoil: f64,
@@ -127,6 +130,10 @@ impl ScheduleFile {
             InitialPush::Pruned => "pruned",
         };
         writeln!(out, "world.servers = {}", swarm.servers)?;
+        if let Some(Founding { founders, has_roster }) = swarm.founding {
+            writeln!(out, "world.founders = {founders} # the other servers can join")?;
+            writeln!(out, "world.roster = {has_roster} # false: a fixed list until it is adopted")?;
+        }
         writeln!(out, "world.clients = {}", swarm.clients)?;
         writeln!(out, "world.rooms = {}", swarm.rooms)?;
         writeln!(out, "world.turmoil = {:.6}", swarm.fault_period.as_secs_f64())?;
@@ -205,12 +212,16 @@ impl World {
         if !(2..=7).contains(&servers) || !(1..=16).contains(&clients) || self.rooms == 0 {
             return Err("2 to 7 servers, 1 to 16 clients and a room at least".into());
         }
+        if !self.founders.map_or(!self.roster, |founders| (1..=servers).contains(&founders)) {
+            return Err(format!("a cluster with a roster needs 1 to {servers} founders"));
+        }
         let start = match self.start.as_str() {
             "flooded" => InitialPush::Flooded,
             "pruned" => InitialPush::Pruned,
             other => return Err(format!("there is no start {other:?}")),
         };
         Ok(Swarm {
+            founding: self.founders.map(|founders| Founding { founders, has_roster: self.roster }),
             rooms: self.rooms,
             fault_period: seconds(self.turmoil)?,
             delay_micros: (self.delay[0], self.delay[1]),
@@ -400,6 +411,7 @@ mod tests {
             ("does = \"says\"", "does = \"sings\"", "sings"),
             ("fault = \"", "fault = \"no-", "there is no fault"),
             ("world.servers = ", "world.servers = 9", "servers"),
+            ("world.rooms", "world.founders = 6\nworld.rooms", "founders"),
             ("luck = ", "luk = ", "luk"),
         ] {
             assert!(good.contains(from), "{from} is in the file");

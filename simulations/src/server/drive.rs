@@ -14,7 +14,7 @@ use chatty_core::time::Time;
 use chatty_core::token::TokenKey;
 use chatty_core::wire::frame::SERVER_MINOR;
 
-use super::addr_of;
+use super::{Lifecycle, can_tear};
 use crate::environment::randomness::RandomStream;
 use crate::environment::server_links::Payload;
 use crate::faults::Fault;
@@ -33,7 +33,7 @@ const DISK_RETRY_MICROS: u64 = 200_000;
 
 impl World {
     pub(crate) fn start_server(&mut self, n: usize) {
-        if self.servers[n].is_alive() || self.servers[n].is_retired() {
+        if self.servers[n].is_alive() || self.servers[n].life != Lifecycle::Restarts {
             return;
         }
         self.fix_clock_if_isolated(n);
@@ -56,6 +56,7 @@ impl World {
         server.tick_at = None;
         server.saving = None;
         (server.forked_from, server.outside_from, server.damaged) = (None, None, false);
+        let listed = server.disk.roster.as_ref().map(|stored| stored.view.servers());
         let config = Config {
             me: ServerIdentity {
                 cluster: ClusterId::new(1),
@@ -64,9 +65,9 @@ impl World {
                 server: server.id,
                 origin,
                 prev,
-                addr: addr_of(server.index),
+                addr: server.addr(),
             },
-            servers: server.cluster.clone(),
+            servers: listed.unwrap_or_else(|| server.cluster.clone()),
             token_key: TokenKey::new([1; 32]),
             feeds: self.swarm.feeds,
             mesh: self.swarm.mesh,
@@ -157,6 +158,7 @@ impl World {
         self.check_peer_state(n, &replica)?;
         let deadline = replica.next_deadline();
         self.servers[n].replica = Some(replica);
+        self.check_rosters(n)?;
         if !self.forks.is_empty() {
             self.check_forked_run(n)?;
         }
@@ -170,6 +172,7 @@ impl World {
         if let Some(at) = deadline {
             self.tick_by(n, at.max(self.time + Duration::from_micros(1)));
         }
+        self.exit_if_removed(n);
         Ok(())
     }
 
@@ -193,7 +196,7 @@ impl World {
                 }
                 let micros = least + slow + self.randomness.of(RandomStream::Disk(n)).below(jitter);
                 assert!(self.servers[n].saving.is_none(), "one write at a time");
-                if !batch.entries.is_empty()
+                if can_tear(&batch)
                     && let Some(strike) = self.servers[n].torn_write.take()
                 {
                     self.later(micros / 2, Action::Tear { server: n, run, injection: strike });
@@ -291,6 +294,11 @@ impl World {
         }
         self.record_down(n);
         let server = &mut self.servers[n];
+        if let Some((_, batch)) = server.saving.clone().filter(|(_, batch)| batch.roster.is_some())
+            && self.randomness.of(RandomStream::Disk(n)).one_in(2)
+        {
+            server.save_roster(&batch);
+        }
         server.replica = None;
         server.paused_until = None;
         if let Some((_, batch)) = server.saving.take()

@@ -55,6 +55,7 @@ impl World {
         person.reads.clear();
         person.recorded_ops.push(ClientOp::Ended);
         person.config.token = person.client().token().to_vec();
+        person.config.servers = person.client().servers();
         if loses == CrashLoss::All {
             person.config.token = Vec::new();
             person.journal = person.journal.is_some().then(Journal::default);

@@ -8,7 +8,6 @@ use chatty_core::session::{Code, Item, Mode, Request};
 use crate::environment::randomness::RandomStream;
 use crate::environment::server_links::remove_cause;
 use crate::injection::effects::Cause;
-use crate::server::addr_of;
 use crate::world::{Action, World};
 
 /// How long a second device waits before checking again for the account, in microseconds.
@@ -44,7 +43,9 @@ impl World {
             match output {
                 Output::Dial(conn, addr) => {
                     let conn = self.users[p].world_conn(conn);
-                    let server = (0..self.swarm.servers).find(|n| addr_of(*n) == addr);
+                    // Clients still reach a server at the address that it has moved from.
+                    let host = addr.split(':').next();
+                    let server = self.originals().position(|it| host == Some(it.slot.as_str()));
                     let delay = self.client_delay(p);
                     match server {
                         Some(server) => {

@@ -177,6 +177,7 @@ impl World {
                 self.redial();
                 if self.is_current_edition() {
                     self.run_operator();
+                    self.operate_roster();
                 }
                 return self.check_liveness();
             }

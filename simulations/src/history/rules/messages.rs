@@ -9,7 +9,7 @@ use chatty_core::time::Time;
 
 use super::Findings;
 use crate::history::index::{Answer, Cut, HistoryIndex, ObservationKind, SendOutcome, Sent};
-use crate::history::{ClientOp, OpKind, Rule, Server, Session};
+use crate::history::{ClientOp, OpKind, Rule, Server, Session, Voters};
 
 pub(super) fn lost(facts: &HistoryIndex<'_>, found: &mut Findings) {
     for ((session, ticket), sent) in &facts.sent {
@@ -185,9 +185,18 @@ fn is_in_minority(
     server: Server,
     answered: Time,
 ) -> bool {
-    let side = cut.sides.iter().find(|side| side.contains(&server)).map_or(1, BTreeSet::len);
+    let alone = BTreeSet::from([server]);
+    let side = cut.sides.iter().find(|side| side.contains(&server)).unwrap_or(&alone);
     let during = cut.from <= sent.at && cut.until.is_none_or(|until| answered < until);
-    during && side * 2 <= facts.history.servers.len()
+    if facts.history.voters.is_empty() {
+        return during && side.len() * 2 <= facts.history.servers.len();
+    }
+    let had_majority = |voters: &Voters| {
+        voters.from <= answered
+            && voters.until.is_none_or(|until| sent.at <= until)
+            && voters.servers.intersection(side).count() * 2 > voters.servers.len()
+    };
+    during && !facts.history.voters.iter().any(had_majority)
 }
 
 pub(super) fn missed(facts: &HistoryIndex<'_>, found: &mut Findings) {
