@@ -64,7 +64,7 @@ pub(crate) fn advance(chat: &mut Chat, node: &mut Node, now: Time) {
         let old = std::mem::take(&mut chat.handover.listed);
         chat.handover.listed = node.members().serving().cloned().collect();
         if chat.handover.listed.iter().any(|server| !old.contains(server)) && !bug!(ListsStayOld) {
-            chat.handover.outdated = chat.sessions.ids().collect();
+            chat.handover.outdated = chat.sessions.welcomed().collect();
         }
         chat.servers_changed();
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_core::node::membership::RosterChange;
-use chatty_core::session::{Mode, ServerState};
+use chatty_core::session::{Item, Mode, ServerState};
 use chatty_core::types::roster::{ClusterView, Era, Member, RosterKey, Stage, StoredRoster};
 
 use super::{A, B, C, D, E, F, ScenarioContext, ScenarioResult, ScenarioStop};
@@ -118,7 +118,15 @@ pub(super) fn all_addresses_change(stage: &mut ScenarioContext<'_>) -> ScenarioR
 
 /// Clients that know only the founder find its successor.
 pub(super) fn clients_follow_to_a_new_server(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let late = stage.connect(A);
     stage.join(B, A)?;
+    stage.attach(late, Some("late"), &[]);
+    let is_welcomed = stage.wait_for_item(late, |item| match item {
+        Item::Welcome(_) => Some(true),
+        Item::Leaving(_) => Some(false),
+        _ => None,
+    })?;
+    stage.require("a client that gets the new list is not asked to reconnect", is_welcomed)?;
     stage.complete(B, stage.removal(A))?;
     stage.eventually("A leaves, and its clients attach to B", |stage| {
         let name = Some(stage.server_name(B));

@@ -155,6 +155,18 @@ impl Sessions {
         self.all.keys().copied()
     }
 
+    /// The sessions that have been sent their `Welcome`.
+    pub(crate) fn welcomed(&self) -> impl Iterator<Item = SessionId> + '_ {
+        let is_welcomed = |session: &Session| match &session.phase {
+            Phase::Attaching(attaching) => {
+                matches!(attaching.stage, connect::attach::Stage::Reading(..))
+            }
+            Phase::Live => true,
+            Phase::New | Phase::Closing => false,
+        };
+        self.all.iter().filter(move |(_, session)| is_welcomed(session)).map(|(id, _)| *id)
+    }
+
     pub(crate) fn contains(&self, id: SessionId) -> bool {
         self.all.contains_key(&id)
     }
