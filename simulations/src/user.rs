@@ -130,6 +130,8 @@ pub(crate) struct SimUser {
     writing: Vec<(u64, Vec<Note>)>,
     /// How long the client takes per item, and until when.
     pub(crate) slow: (u64, Time),
+    /// By when it has repeated the last request that a server was too busy for, and has the response.
+    pub(crate) retrying_until: Time,
     /// The injection that will drop its next acknowledgement.
     pub(crate) loses_answer: Option<usize>,
     /// Its operations since they were last collected for the history.
@@ -202,6 +204,7 @@ impl SimUser {
             running: true,
             writing: Vec::new(),
             slow: (0, Time::default()),
+            retrying_until: Time::default(),
             loses_answer: None,
             recorded_ops: Vec::new(),
             session: n,

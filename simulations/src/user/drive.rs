@@ -155,6 +155,11 @@ impl World {
             Item::Refused(refused) if refused.code == Code::Kicked => {
                 self.users[p].on_kicked(refused.request);
             }
+            Item::Refused(refused) if refused.code == Code::Busy => {
+                let wait = std::time::Duration::from_millis(2 * u64::from(refused.retry_ms));
+                self.users[p].retrying_until = self.time + wait;
+            }
+            Item::Moved(moved) => self.users[p].ui_state.record_move(&moved.shown.line),
             Item::Fact(fact) if fact.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;
             }

@@ -72,6 +72,15 @@ impl UiModel {
         }
     }
 
+    /// Records that a received message has moved to an earlier key. Retention may erase it from all
+    /// disks before the final checks.
+    pub(super) fn record_move(&mut self, line: &Line) {
+        let told = self.received.get_mut(&line.event.room).zip(line.identity());
+        if let Some(key) = told.and_then(|(told, identity)| told.get_mut(&identity)) {
+            *key = line.key().min(*key);
+        }
+    }
+
     /// Whether the front end has opened all its initial rooms.
     pub(super) fn has_opened_initial_rooms(&self) -> bool {
         self.initial_rooms.iter().all(|room| self.received.contains_key(room))

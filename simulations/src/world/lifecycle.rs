@@ -71,7 +71,8 @@ impl World {
     }
 
     /// Whether a client may still lack something that its server has: it hasn't noticed that the
-    /// server is gone, an item is in flight, or it is refetching what it missed.
+    /// server is gone, an item is in flight, or it is refetching what it missed or repeating a
+    /// request.
     pub(crate) fn is_behind(&self) -> bool {
         let is_up = |line: &ClientConnection| {
             line.up_at_server && line.up_at_client && self.servers[line.server].run == line.run
@@ -81,6 +82,7 @@ impl World {
         };
         !(0..self.users.len()).all(has_line)
             || self.users.iter().any(|person| person.client().is_rereading())
+            || self.users.iter().any(|person| person.retrying_until > self.time)
             || self.queue.values().any(|action| matches!(action, Action::Item { .. }))
     }
 
