@@ -26,7 +26,7 @@ impl World {
         self.originals().filter(|server| !server.is_outside())
     }
 
-    /// Whether a copy or clone of a server has been started and not yet stopped for good.
+    /// Whether a copy or clone of a server has been started and not yet permanently stopped.
     pub(crate) fn has_copy(&self) -> bool {
         self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_retired())
     }

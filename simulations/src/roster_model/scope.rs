@@ -29,7 +29,7 @@ pub struct Scope {
     pub(super) faults: u8,
     /// The servers that may crash and restart.
     crash: Vec<u8>,
-    /// The servers that may stop for good.
+    /// The servers that may stop permanently.
     kill: Vec<u8>,
     /// The servers whose database may be lost.
     damage: Vec<u8>,

@@ -49,11 +49,13 @@ pub(crate) fn invite(config: &Config, revoke: bool) -> Outcome {
 /// Removes a server with the help of one of the `running` ones on this machine.
 pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
     let leaver = running.iter().find(|config| config.name == *name);
-    let helper = running.iter().find(|config| config.name != *name).or(leaver);
-    let helper = helper.ok_or("no server is running here")?;
-    let done = match execute(helper, RosterCommand::Remove { name: name.clone() }) {
+    let executor = running.iter().find(|config| config.name != *name).or(leaver);
+    let executor = executor.ok_or("no server is running here")?;
+    let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
-        Err(_) if helper.name == *name && has_left(helper) => format!("{name} has been removed."),
+        Err(_) if executor.name == *name && has_left(executor) => {
+            format!("{name} has been removed.")
+        }
         done => done?,
     };
     if let Some(leaver) = leaver {

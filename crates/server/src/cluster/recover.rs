@@ -39,7 +39,7 @@ If the owner has no password, get a new owner link with `chatty-server owner`.";
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(crate) struct Recover {
-    /// The servers that are lost for good, as in s2,s3 [default: ask].
+    /// The servers that are permanently lost, as in s2,s3 [default: ask].
     #[arg(long, value_name = "NAMES", conflicts_with = "new_keys")]
     lost: Option<String>,
     /// Make this server a cluster of one with a new authority, token key and URL, after a theft or the loss of the
@@ -75,12 +75,12 @@ pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
             ask(&format!(
                 "The cluster's servers are {}, and this is {}.\nMessages that only the lost ones \
                  have will be missing. Run this command on one surviving server only.\nType the \
-                 names of the servers that are lost for good:",
+                 names of the servers that are permanently lost:",
                 all.join(", "),
                 config.name
             ))?
         }
-        None => return Err("name the servers that are lost for good, as in --lost s2,s3".into()),
+        None => return Err("name the servers that are permanently lost, as in --lost s2,s3".into()),
     };
     let names = names.split([',', ' ']).filter(|name| !name.is_empty());
     let lost = names.map(server_name).collect::<Result<Vec<Slot>, _>>()?;

@@ -91,7 +91,7 @@ enum Command {
         #[command(flatten)]
         server: AnyServer,
     },
-    /// Go on after a majority of the servers is lost for good, or with --new-keys after a theft.
+    /// Go on after a majority of the servers is permanently lost, or with --new-keys after a theft.
     ///
     /// Start all surviving servers, and run it on one of them. It is refused while a majority is running and healthy;
     /// use `remove` then.
@@ -220,7 +220,7 @@ enum Command {
     /// Confirm that this machine's date is right, after it has jumped ahead by more than 30 days.
     ///
     /// Until then, a cluster of one server deletes no expired messages, and a server that reaches no majority rejects
-    /// messages. Check the output of `date` first: messages that have expired by that date are deleted for good.
+    /// messages. Check the output of `date` first: messages that have expired by that date are permanently deleted.
     ConfirmDate {
         #[command(flatten)]
         server: AnyServer,

@@ -97,7 +97,7 @@ impl Search<'_> {
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
             );
             let action = format!(
-                "Start the other servers, or repair the network. If most of them are gone for good, run \
+                "Start the other servers, or repair the network. If most of them are permanently gone, run \
                  {first}`chatty-server recover`."
             );
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
@@ -106,7 +106,7 @@ impl Search<'_> {
         for peer in members.filter(|peer| peer.link == LinkState::Down) {
             let name = &peer.name;
             let action = format!(
-                "Start {name}, or check its log and its network. If it is gone for good, run \
+                "Start {name}, or check its log and its network. If it is permanently gone, run \
                  {first}`chatty-server remove {name}`."
             );
             let summary = format!("{name} is unreachable from {me}.");

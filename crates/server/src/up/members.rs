@@ -188,12 +188,12 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
         start(&cluster.with_only(|it| it == server), "it is ready", status::all_ready)?;
     } else {
         let running = linked(cluster)?;
-        let helper = running.first().ok_or("no server is running")?;
+        let executor = running.first().ok_or("no server is running")?;
         if !roster.has_majority(&roster.voters, |disk| wiped.iter().all(|it| it.disk != disk)) {
             let lost = wiped.iter().map(|member| member.name.clone()).collect();
-            control::roster(helper, RosterCommand::Recover { lost }, |line| print_err(line))?;
+            control::roster(executor, RosterCommand::Recover { lost }, |line| print_err(line))?;
         }
-        let link = control::roster(helper, RosterCommand::Invite { places: 1 }, |_| {})?;
+        let link = control::roster(executor, RosterCommand::Invite { places: 1 }, |_| {})?;
         join::in_folder(&home.dir, server, link.parse()?)?;
     }
     refresh(cluster, |_| {}).map(drop)

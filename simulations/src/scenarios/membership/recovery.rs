@@ -22,7 +22,7 @@ pub(super) fn the_small_side_recovers(stage: &mut ScenarioContext<'_>) -> Scenar
     })
 }
 
-/// C is dead for good, and B has repaired its database.
+/// C is permanently dead, and B has repaired its database.
 pub(super) fn a_survivor_has_repaired_its_disk(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
     let message = stage.replicate(B)?;
     stage.kill(C);
@@ -30,7 +30,7 @@ pub(super) fn a_survivor_has_repaired_its_disk(stage: &mut ScenarioContext<'_>) 
     recover_with(stage, Standing::Lossy)
 }
 
-/// C is dead for good, and B was restored from a snapshot.
+/// C is permanently dead, and B was restored from a snapshot.
 pub(super) fn a_survivor_was_rolled_back(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
     stage.kill(C);
     let snapshot = stage.world.servers[B].disk.clone();

@@ -54,7 +54,7 @@ pub enum RosterChange {
     Recover {
         /// The [`Era::counter`] before the recovery.
         era: u32,
-        /// The members that are lost for good.
+        /// The members that are permanently lost.
         lost: BTreeSet<ServerId>,
     },
 }
@@ -282,7 +282,7 @@ impl Membership {
         self.lacking(broadcast, roster, &roster.voters).map_or(Ok(()), |missing| {
             Err(format!(
                 "a change needs a majority of the servers, but {missing}; start those, or run \
-                 `chatty-server recover` if they are lost for good"
+                 `chatty-server recover` if they are permanently lost"
             ))
         })
     }
