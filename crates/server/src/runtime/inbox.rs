@@ -75,8 +75,10 @@ pub(crate) enum ReplicaRequest {
     /// Accept clients again.
     Resume,
     /// Run this on the replica. See [`InboxSender::ask`].
-    Call(Box<dyn FnOnce(&mut Replica, Now) + Send>),
+    Call(ReplicaCall),
 }
+
+type ReplicaCall = Box<dyn FnOnce(&mut Replica, Now) + Send>;
 
 /// What a server has on disk at one moment.
 #[derive(Clone, Debug)]

@@ -294,10 +294,9 @@ impl Membership {
         roster: &Roster,
         voters: &BTreeSet<Slot>,
     ) -> Option<String> {
-        let is_available = |disk| {
-            self.is_available(broadcast, disk)
-                || self.is_linked(disk) && (bug!(UnhealthyVotes) || bug!(UnhealthyMarks))
-        };
+        let ignores_health = [bug!(UnhealthyVotes), bug!(UnhealthyMarks)].contains(&true);
+        let is_available =
+            |disk| self.is_available(broadcast, disk) || ignores_health && self.is_linked(disk);
         if roster.has_majority(voters, is_available) {
             return None;
         }
