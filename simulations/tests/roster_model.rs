@@ -8,7 +8,7 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 /// Explores the small scopes that `is_wanted` selects by name.
 fn explore(is_wanted: fn(&str) -> bool) {
-    let mut scopes = Scope::parse_all(SCOPES).expect("it is valid");
+    let mut scopes = Scope::parse_all(SCOPES).unwrap_or_else(|why| panic!("{why}"));
     scopes.retain(|scope| !scope.large && is_wanted(&scope.name));
     assert!(!scopes.is_empty());
     for scope in scopes {
