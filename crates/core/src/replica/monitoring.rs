@@ -29,7 +29,7 @@ impl Replica {
         self.node.own_log()
     }
 
-    /// Replaces this server's problems. Its peers and the cluster's owner are told of changes.
+    /// Replaces this server's problems. Its peers and the cluster's owner are notified of changes.
     pub fn report_problems(&mut self, problems: &[Problem]) {
         self.chat.ephemeral_outbox.extend(self.chat.problems.set_own(problems));
     }

@@ -8,6 +8,7 @@ use nix::unistd::Uid;
 use super::Outcome;
 use crate::config::{self, Config};
 use crate::control::{self, ControlError};
+use crate::system::files;
 
 /// The folder of the system service.
 pub(super) const SERVICE_HOME: &str = "/var/lib/chatty";
@@ -59,9 +60,7 @@ fn has_systemd() -> bool {
 }
 
 fn user_home() -> Option<PathBuf> {
-    let folder = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let data = folder("XDG_DATA_HOME").or_else(|| Some(folder("HOME")?.join(".local/share")));
-    data.map(|data| data.join("chatty-server"))
+    files::data_home().map(|data| data.join("chatty-server"))
 }
 
 /// The folders in which a server is set up unless `--dir` names another.

@@ -1,4 +1,4 @@
-//! Carries out a change of the roster for a caller, and reports its progress.
+//! Executes a change of the roster for a caller, and reports its progress.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

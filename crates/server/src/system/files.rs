@@ -101,6 +101,12 @@ fn ignore_not_found(error: io::Error) -> io::Result<()> {
     if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
 }
 
+/// The folder for this user's data: `$XDG_DATA_HOME`, or else `~/.local/share`.
+pub fn data_home() -> Option<PathBuf> {
+    let folder = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    folder("XDG_DATA_HOME").or_else(|| Some(folder("HOME")?.join(".local/share")))
+}
+
 /// Creates a folder and its parents.
 ///
 /// # Errors

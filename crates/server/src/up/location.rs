@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::UpError;
 use crate::init::Layout;
+use crate::system::files;
 
 /// How many alternative port ranges are tried, and their spacing.
 const TRIES: u16 = 100;
@@ -24,9 +25,7 @@ pub(super) fn folder(named: Option<&Path>) -> Result<PathBuf, UpError> {
     if Layout::of(here).client().exists() {
         return Ok(here.to_owned());
     }
-    let folder = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let data = folder("XDG_DATA_HOME").or_else(|| Some(folder("HOME")?.join(".local/share")));
-    data.map(|data| data.join("chatty")).ok_or(UpError::NoHome)
+    files::data_home().map(|data| data.join("chatty")).ok_or(UpError::NoHome)
 }
 
 /// Checks that these UDP and TCP ports are free for a new cluster.

@@ -1,4 +1,4 @@
-//! Problems travel between servers, and reach whoever asks and the owner.
+//! Servers share their problems, return them on request, and notify the owner.
 
 use std::sync::Arc;
 
