@@ -218,6 +218,24 @@ mod chosen {
         SurvivorsStayUnhealthy = "survivors-stay-unhealthy",
         /// Attached clients never learn of new servers.
         ListsStayOld = "lists-stay-old",
+        /// Of two edits or reactions, the one accepted last wins instead of the one made last.
+        EditByStamp = "edit-by-stamp",
+        /// A copy of a deleted message that arrives after its tombstone is shown.
+        ResendUndeletes = "resend-undeletes",
+        /// An annotation that arrives after its message has expired is never erased.
+        LateAnnotationStays = "late-annotation-stays",
+        /// Annotations name no access changes.
+        EditUnguarded = "edit-unguarded",
+        /// A tombstone does not name the users of its direct conversation.
+        TombstoneWithoutPeer = "tombstone-without-peer",
+        /// Cached messages keep their text when they are edited or deleted.
+        CacheKeepsDeleted = "cache-keeps-deleted",
+        /// A page is sent as it was read, although its messages changed during the read.
+        ReadRacesUpdate = "read-races-update",
+        /// A client that catches up from disk gets no updates.
+        ReplaySkipsUpdates = "replay-skips-updates",
+        /// A client is not told that it may have missed updates in a gap.
+        GapHidesEdits = "gap-hides-edits",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

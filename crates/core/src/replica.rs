@@ -17,6 +17,7 @@ use crate::chat::features::SINCE;
 use crate::chat::features::account::reset::ResetLink;
 use crate::chat::features::admin::health;
 use crate::chat::features::invite::LinkPreview;
+use crate::chat::salts::Salts;
 use crate::chat::sessions::auth::reset::operator_link;
 use crate::chat::{Chat, handover};
 use crate::config::{Config, Members};
@@ -68,6 +69,14 @@ impl Replica {
         let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
         let chat = Chat::new(&node, loaded, node.time.at(now));
         Self { node, chat }
+    }
+
+    /// Sets the secret from which the random bytes in messages are derived. Unlike the seed, it must
+    /// not be logged.
+    #[must_use]
+    pub const fn with_salt_key(mut self, key: [u8; 32]) -> Self {
+        self.chat.salts = Salts::new(key);
+        self
     }
 
     /// Handles an input.

@@ -76,6 +76,13 @@ const REQUESTS: Numbers = &[
     ("account::check_name::CheckName", 42),
     ("moderation::quiet::GetReadOnly", 43),
     ("admin::health::GetHealth", 44),
+    ("timeline::annotations::EditMessage", 45),
+    ("timeline::annotations::DeleteMessage", 46),
+    ("timeline::annotations::React", 47),
+    ("timeline::replies::SendReply", 48),
+    ("timeline::read_messages::ReadMessages", 49),
+    ("timeline::typing::StartTyping", 50),
+    ("timeline::search::Search", 51),
 ];
 
 /// The updates.
@@ -99,6 +106,10 @@ const UPDATES: Numbers = &[
     ("moderation::removed::Removed", 27),
     ("moderation::quiet::ReadOnlyStatus", 28),
     ("admin::health::HealthReport", 29),
+    ("MessageUpdate", 30),
+    ("timeline::annotations::MessagesStale", 31),
+    ("timeline::typing::Typing", 32),
+    ("timeline::search::SearchResults", 33),
 ];
 
 /// The values stored on disk.
@@ -122,6 +133,9 @@ const STORED: Numbers = &[
     ("RESET_LINK", 20),
     ("RESET_CLAIM", 21),
     ("RESET_RECORD", 22),
+    ("ANNOTATION", 23),
+    ("ANNOTATIONS_USED", 24),
+    ("ERASED_ACCOUNT", 25),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would
@@ -147,6 +161,7 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("address_bans.rs ADDRESS_EVENT", 4),
     ("listeners.rs LISTENERS_EVENT", 5),
     ("problems.rs PROBLEMS_EVENT", 6),
+    ("features/timeline/typing.rs TYPING_EVENT", 7),
 ];
 
 /// The advice for a new entry in a list.

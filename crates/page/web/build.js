@@ -129,7 +129,7 @@ async function build_worker() {
 }
 
 /** The size budget after brotli. `/live` doesn't count, because it is only fetched when opened. */
-const BYTES_MAX = 275_000;
+const BYTES_MAX = 400_000;
 /** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
 const MACHINE = {
   params: { [constants.BROTLI_PARAM_NPOSTFIX]: 3, [constants.BROTLI_PARAM_NDIRECT]: 24 },

@@ -221,7 +221,8 @@ impl RunningServer {
         let identity = Arc::new(proof.identity.clone());
         let core = core_config(&config, &proof, (origin, prev));
         let mut rng = Rng::new(seed);
-        let replica = Replica::new(core, &loaded, rng.bits(), clock.now());
+        let replica =
+            Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
         let state = watch::Sender::new(ClusterState::of(&replica));
         let cluster = state.subscribe();
         let (doors, inbox) = inbox();

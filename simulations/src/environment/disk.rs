@@ -10,6 +10,7 @@ use chatty_core::id::{EventId, Log, RoomId};
 use chatty_core::io::Standing;
 use chatty_core::kit;
 use chatty_core::rng::Rng;
+use chatty_core::store::Successor;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::scrub;
 use chatty_core::store::{Batch, Entry, RoomChecksum};
@@ -56,7 +57,8 @@ impl Disk {
     /// Drops the feature state, as if its changes were stored but never applied.
     pub(crate) fn forget_features(&mut self) {
         self.registers.retain(|key, _| !is_of_feature(key));
-        self.lost.retain(|_, key| !is_of_feature(key));
+        self.lost.retain(|_, by| matches!(by, Successor::Register(key) if !is_of_feature(key)));
+        self.annotations.clear();
     }
 
     /// Builds a new disk from the undamaged prefix of each log. Each log is damaged from a random

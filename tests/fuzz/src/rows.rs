@@ -50,6 +50,7 @@ fn load(loaded: &mut LoadedState, found: DecodedRow) {
         DecodedRow::Keys(_, keys) => assert!(keys.len() <= 8),
         DecodedRow::Position(_)
         | DecodedRow::Lost(..)
+        | DecodedRow::Annotations(..)
         | DecodedRow::Run(..)
         | DecodedRow::Unknown => {}
     }

@@ -101,6 +101,10 @@ deeds! {
     Watch = "receive live updates": Outside, Member;
     /// Post in it.
     Say = "post": Outside, Member;
+    /// React to its messages.
+    React = "react to messages": Outside, Member;
+    /// Delete other users' messages.
+    DeleteMessages = "delete anyone's messages": Op, Op;
     /// Set its topic.
     SetTopic = "set the topic": Outside, Member;
     /// Pin messages.
@@ -194,7 +198,7 @@ pub(crate) fn check_permission(
         }
         return Err(denial_reason(rooms, (by, room), rules, footing(), least, out));
     }
-    if !matches!(deed, Permission::Say | Permission::SetTopic) {
+    if !matches!(deed, Permission::Say | Permission::React | Permission::SetTopic) {
         return Ok(());
     }
     // The user may have become the founder since.
@@ -203,6 +207,8 @@ pub(crate) fn check_permission(
         return Err(Denied::Quiet);
     }
     let writes = match rules.writers {
+        // Users who can't post in an announcement room can still react.
+        _ if deed == Permission::React => true,
         Writers::All => true,
         Writers::Members => footing() >= AccessLevel::Member,
         Writers::Registered => footing() >= AccessLevel::Op || rooms.has_registered(by),

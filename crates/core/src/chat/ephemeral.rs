@@ -2,6 +2,7 @@
 //!
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
+use crate::chat::features::timeline::typing;
 use crate::chat::{
     Chat, address_bans, away_status, listeners, login_cache, problems, read_markers,
 };
@@ -38,6 +39,7 @@ impl Chat {
                 }
             }
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
+            typing::TYPING_EVENT => typing::on_remote(self, node, &word),
             problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
             _ => {
                 // A kind from a newer server.

@@ -26,6 +26,7 @@ use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{Entry, LoadedState, Outcome, Query, Rows, is_before_cutoff};
+use crate::types::event::Identity;
 use crate::types::id::{AccountId, ReadToken, RoomId};
 use crate::types::text::HighlightIndex;
 use crate::types::time::{Key, Now};
@@ -185,7 +186,7 @@ impl HistoryCache {
             Outcome::New => said(None),
             Outcome::Moved { from } => said(Some(from)),
             Outcome::Alias { of } => Some(HistoryChange::Alias(of, line.key())),
-            Outcome::Expired | Outcome::NoMessage => None,
+            Outcome::Expired | Outcome::Deleted | Outcome::NoMessage => None,
         };
         let Some(news) = news else { return };
         if let Some(reading) = self.reading.get_mut(&room) {
@@ -216,6 +217,14 @@ impl HistoryCache {
             reading.is_stale = true;
         }
         self.forget(room);
+    }
+
+    /// Evicts a room if it may hold this message, which was edited or deleted.
+    pub(crate) fn invalidate_message(&mut self, message: &Identity) {
+        let holds = |tail: &RoomHistory| tail.lines.iter().any(|held| held.mid == message.mid);
+        if self.get(message.room).is_none_or(holds) {
+            self.invalidate(message.room);
+        }
     }
 
     /// Evicts a room, and caches more of its history from now on.

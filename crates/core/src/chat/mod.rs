@@ -19,6 +19,7 @@ mod problems;
 mod register_kinds;
 pub(crate) mod retention;
 pub mod rooms;
+pub(crate) mod salts;
 pub(crate) mod sessions;
 pub(crate) mod history_cache;
 mod withheld;
@@ -47,6 +48,7 @@ use problems::Problems;
 use read_markers::ReadMarkers;
 use retention::RetentionState;
 use rooms::Rooms;
+use salts::Salts;
 use sessions::Sessions;
 use withheld::Withheld;
 
@@ -68,6 +70,7 @@ pub(crate) struct Chat {
     pub(crate) invitations: InvitationUses,
     pub(crate) listeners: Listeners,
     pub(crate) problems: Problems,
+    pub(crate) salts: Salts,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     /// Ephemeral events to broadcast at the end of the tick.
@@ -95,6 +98,7 @@ impl Chat {
             addresses: Addresses::default(),
             listeners: Listeners::default(),
             problems: Problems::default(),
+            salts: Salts::default(),
             public_urls: Vec::new(),
             ephemeral_outbox: Vec::new(),
         }
@@ -131,6 +135,7 @@ impl Chat {
     ) {
         self.sessions.verify_written(batch, committed);
         self.withheld.begin_batch(batch);
+        self.refresh_annotated(node, &committed.annotated);
         for (room, sum) in &committed.sums {
             self.rooms.set_sum(*room, *sum);
         }
@@ -143,8 +148,10 @@ impl Chat {
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
             let read = self.merged_read_state(&entry.event);
             let applied = self.rooms.apply(entry.log, &entry.event);
-            self.on_durable(node, now, entry, *outcome);
-            self.follow_event(node, now, entry, *outcome);
+            // A thread's update goes first, because its reply advances the client's cursor.
+            self.show_updates(node, now, (entry, *outcome), &committed.annotated);
+            let current = self.on_durable(node, now, (entry, *outcome), &committed.annotated);
+            self.follow_event(node, now, current.as_ref().unwrap_or(entry), *outcome);
             if let Some(read) = read {
                 self.recover_lost_read_state(node, now, read);
             }

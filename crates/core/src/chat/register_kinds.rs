@@ -1,6 +1,7 @@
 //! The numbers under which features store registers, and the server version that each one needs.
 
 use crate::store::FeatureVersions;
+use crate::types::annotation;
 
 macro_rules! kept {
     ($($name:ident = $number:literal since $since:literal,)*) => {
@@ -37,7 +38,15 @@ kept! {
     RESET_LINK = 20 since 4,
     RESET_CLAIM = 21 since 4,
     RESET_RECORD = 22 since 4,
+    // Not a register: see `types/annotation.rs`.
+    ANNOTATION = 23 since 4,
+    ANNOTATIONS_USED = 24 since 4,
+    ERASED_ACCOUNT = 25 since 4,
 }
+
+// The store interprets these two.
+const _: () =
+    assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
 
 /// The number of a hypothetical feature of the next release, for tests.
 #[cfg(any(test, feature = "kit"))]

@@ -6,7 +6,8 @@
 //! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it is linked to
 //! a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
-//! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`).
+//! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
+//! and as soon as a deletion is replicated.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -17,8 +18,9 @@ use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, first_eight};
-use crate::types::id::{AccountId, Mid, ReadToken, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
+use crate::types::vector::Vector;
 
 /// How often to check whether pending cutoffs have reached a majority.
 const REPLICATION_CHECK: Duration = Duration::from_secs(1);
@@ -41,6 +43,8 @@ pub(crate) struct RetentionState {
     sweeping: bool,
     /// Whether superseded register writes are being erased.
     compacting: bool,
+    /// The newest deletion in each log whose messages are not erased yet.
+    deletions: Vector,
 }
 
 impl RetentionState {
@@ -54,6 +58,7 @@ impl RetentionState {
             floors: Arc::new(BTreeMap::new()),
             sweeping: false,
             compacting: false,
+            deletions: Vector::new(),
         }
     }
 
@@ -88,10 +93,28 @@ impl Chat {
         self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
     }
 
+    /// Schedules a compaction for when this deletion is replicated.
+    pub(crate) fn erase_when_replicated(&mut self, now: Now, deletion: EventId) {
+        self.retention.deletions.raise(deletion.log, deletion.seq);
+        self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
+    }
+
+    /// Starts a compaction if a deletion has reached a majority.
+    fn erase_deleted(&mut self, node: &mut Node) {
+        let RetentionState { deletions, compacting, .. } = &mut self.retention;
+        let waits = |(log, seq): &(_, u64)| node.broadcast.replicated_upto(*log) < *seq;
+        let waiting: Vector = deletions.iter().filter(waits).collect();
+        if waiting != *deletions && !std::mem::replace(compacting, true) {
+            *deletions = waiting;
+            node.broadcast.compact(None);
+        }
+    }
+
     /// Adopts the cutoffs that have reached a majority, and erases what precedes them.
     fn adopt_replicated_cutoffs(&mut self, node: &mut Node, now: Now) {
         let mut floors = (*self.retention.floors).clone();
-        let mut waiting = false;
+        self.erase_deleted(node);
+        let mut waiting = !self.retention.deletions.is_empty();
         for (room, ms, key) in self.rooms.cutoffs() {
             let event = key.event();
             if floors.get(&room).is_some_and(|held| *held >= ms) {

@@ -25,6 +25,9 @@
 //! is known to be withheld after a restart, so each entry read from disk is checked, and withheld
 //! from then on.
 //!
+//! Edits and reactions name access changes in the same way. While one is withheld, its message is
+//! shown without any of its annotations.
+//!
 //! A message counts as replicated only together with everything it names. Otherwise losing a few
 //! disks could leave it only on servers that cannot show it.
 
@@ -42,8 +45,9 @@ use crate::bugs::bug;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::store::{Batch, LoadedState};
-use crate::types::event::{ACCESS_MAX, Change, Direct, Event, Kick, Leave, Msg};
+use crate::types::event::{ACCESS_MAX, Change, Event, Identity, Kick, Leave};
 use crate::types::id::{EventId, Log, RoomId};
+use crate::types::message::{Annotations, MessageUpdate, SECOND_UPDATE};
 use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
@@ -64,8 +68,8 @@ const OWN_MAX: usize = 4096;
 /// The withheld entries, and the access changes that new messages must name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Withheld {
-    /// The withheld entries, by log and sequence number.
-    logs: BTreeMap<Log, BTreeMap<u64, WithheldEntry>>,
+    /// The withheld entries, by log and position.
+    logs: BTreeMap<Log, BTreeMap<Position, WithheldEntry>>,
     /// The total number of withheld entries.
     lines: usize,
     /// Rooms with withheld entries that did not fit, and the lowest key of those.
@@ -88,6 +92,21 @@ pub(crate) struct Withheld {
     own: VecDeque<(u64, Vec<EventId>)>,
 }
 
+/// An entry's sequence number, and whether it is the last with that number. A reply follows the
+/// update of its thread.
+type Position = (u64, bool);
+
+fn position_of(line: &Line) -> Position {
+    (line.event.seq, line.event.kind != SECOND_UPDATE)
+}
+
+/// The access changes that an entry and its annotations name.
+fn dependencies(line: &Line) -> Vec<EventId> {
+    let (annotations, mut access) = line.event.annotations_and_access();
+    access.extend(annotations.and_then(|state| state.access).into_iter().flat_map(|(_, all)| all));
+    access
+}
+
 /// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct WithheldEntry {
@@ -97,8 +116,8 @@ struct WithheldEntry {
 }
 
 /// Whether an event may revoke a user's read access to a room.
-const fn changes_access(event: &Event) -> bool {
-    matches!(event.kind, Change::KIND | Kick::KIND | Leave::KIND)
+fn changes_access(event: &Event) -> bool {
+    matches!(event.kind, Change::KIND | Kick::KIND | Leave::KIND) && event.annotation().is_none()
 }
 
 impl Withheld {
@@ -134,7 +153,7 @@ impl Withheld {
     /// Whether an entry is withheld, including one that did not fit.
     pub(crate) fn has(&self, node: &Node, line: &Line) -> bool {
         let event = line.key().event();
-        self.logs.get(&event.log).is_some_and(|lines| lines.contains_key(&event.seq))
+        self.logs.get(&event.log).is_some_and(|lines| lines.contains_key(&position_of(line)))
             || (!self.overflow.is_empty() && self.lacks(node, line))
     }
 
@@ -156,31 +175,70 @@ impl Withheld {
 
     /// Whether an entry names a change that is not in effect here yet.
     fn lacks(&self, node: &Node, line: &Line) -> bool {
-        if !matches!(line.event.kind, Msg::KIND | Direct::KIND) || bug!(WithheldShown) {
-            return false;
-        }
+        !self.has_all(node, &dependencies(line))
+    }
+
+    /// Whether these annotations can be shown.
+    pub(crate) fn allows(&self, node: &Node, annotations: &Annotations) -> bool {
+        annotations.access.as_ref().is_none_or(|(_, access)| self.has_all(node, access))
+    }
+
+    /// Whether these access changes are in effect here.
+    pub(crate) fn has_all(&self, node: &Node, access: &[EventId]) -> bool {
         let is_here = |event: &EventId| {
             let is_durable = node.broadcast.durable().covers(*event);
             (is_durable && (!self.applying.contains(event) || bug!(BanTakenInLate)))
                 || self.lost.covers(*event)
         };
-        !line.event.besides().access.iter().all(is_here)
+        access.iter().all(is_here) || bug!(WithheldShown)
     }
 
     /// The first withheld entry of a log.
     fn first(&self, log: Log) -> Option<u64> {
-        self.logs.get(&log)?.keys().next().copied()
+        self.logs.get(&log)?.keys().next().map(|(seq, _)| *seq)
     }
 
     /// Withholds an entry if it cannot be shown yet, and returns whether it did.
     pub(crate) fn withhold(&mut self, node: &Node, line: &Line, from: Option<Key>) -> bool {
         let event = line.key().event();
-        let is_behind = self.first(event.log).is_some_and(|first| first < event.seq);
+        let first = self.logs.get(&event.log).and_then(|lines| lines.keys().next());
+        let is_behind = first.is_some_and(|first| *first < position_of(line));
+        if line.event.is_update() && !is_behind && self.withhold_annotations(node, line) {
+            return true;
+        }
         let waits = self.lacks(node, line) || (is_behind && self.lines < LINES_MAX);
         if waits {
             self.put(line, from);
         }
         waits
+    }
+
+    /// If an entry lacks nothing itself but its annotations do, withholds those and returns true.
+    /// They wait in the log of the annotation that named the change, so that the entry's own log is
+    /// not held up.
+    fn withhold_annotations(&mut self, node: &Node, line: &Line) -> bool {
+        let (Some(annotations), own) = line.event.annotations_and_access() else { return false };
+        let (Some(message), Some((key, _))) = (line.event.subject(), &annotations.access) else {
+            return false;
+        };
+        if self.allows(node, &annotations) || !self.has_all(node, &own) {
+            return false;
+        }
+        let mut waiting =
+            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.line.event);
+        if !waiting.any(|event| event.is_update() && event.subject() == Some(message)) {
+            let key = *key;
+            let event = MessageUpdate::new(message, annotations).to_event(SECOND_UPDATE, key);
+            self.put(&Line { origin: key.origin, event }, None);
+        }
+        true
+    }
+
+    /// Applies the annotations that `current` has for the withheld entries.
+    pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
+        for entry in self.logs.values_mut().flat_map(BTreeMap::values_mut) {
+            entry.line.refresh(&current);
+        }
     }
 
     /// Stores a withheld entry, or only its position if it does not fit.
@@ -192,7 +250,7 @@ impl Withheld {
             return;
         }
         let log = self.logs.entry(key.event().log).or_default();
-        if let Entry::Vacant(vacant) = log.entry(key.seq) {
+        if let Entry::Vacant(vacant) = log.entry(position_of(line)) {
             vacant.insert(WithheldEntry { line: line.clone(), from });
             self.lines += 1;
             (self.converged_since, self.shown_cache) = (None, None);
@@ -201,7 +259,10 @@ impl Withheld {
 
     /// Filters entries read from disk down to those that can be shown, and withholds the rest.
     pub(crate) fn filter_visible(&mut self, node: &Node, mut lines: Vec<Line>) -> Vec<Line> {
-        lines.retain(|line| {
+        lines.retain_mut(|line| {
+            if self.withhold_annotations(node, line) {
+                line.event = Arc::new(line.event.with_annotations_withheld());
+            }
             let lacks = self.lacks(node, line) && !bug!(WithheldRead);
             if lacks {
                 self.put(line, None);
@@ -240,7 +301,7 @@ impl Withheld {
         let mut ready = Vec::new();
         for lines in self.logs.values_mut() {
             while let Some(first) = lines.first_entry() {
-                let mut missing = first.get().line.event.besides().access;
+                let mut missing = dependencies(&first.get().line);
                 missing.retain(|event| !durable.covers(*event) && !lost.covers(*event));
                 if !missing.is_empty() && !has_all {
                     break;
@@ -267,16 +328,28 @@ impl Withheld {
         node: &Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
+        // A server that has an event also has its predecessors in the same log.
+        self.newest_changes_except(rooms, node, room, Some(node.own_log()))
+    }
+
+    /// Like [`Self::newest_changes`], omitting the changes in the log `implied`.
+    pub(crate) fn newest_changes_except(
+        &mut self,
+        rooms: &Rooms,
+        node: &Node,
+        room: Option<RoomId>,
+        implied: Option<Log>,
+    ) -> Vec<EventId> {
         if room.is_some_and(|room| RoomRules::of(rooms, room).door == Door::Open)
             || bug!(AccessUnnamed)
         {
             return Vec::new();
         }
         let mut others =
-            room.map_or_else(Vec::new, |room| self.changes_elsewhere(rooms, node, room));
+            room.map_or_else(Vec::new, |room| self.changes_elsewhere(rooms, implied, room));
         let newest = others.iter().max().copied();
         if !bug!(SuspensionUnnamed) {
-            others.extend(self.changes_elsewhere(rooms, node, RoomId::cluster()));
+            others.extend(self.changes_elsewhere(rooms, implied, RoomId::cluster()));
         }
         others.retain(|key| Some(*key) == newest || !is_everywhere(node, key.event()));
         others.sort_unstable_by(|one, other| other.cmp(one));
@@ -284,7 +357,7 @@ impl Withheld {
         let is_needed = |key: &Key| {
             let event = key.event();
             let is_implied = |other: &Key| other.event().log == event.log && other.seq >= event.seq;
-            event.log != node.own_log()
+            Some(event.log) != implied
                 && !is_everywhere(node, event)
                 && !others.iter().any(is_implied)
         };
@@ -296,15 +369,13 @@ impl Withheld {
         others.into_iter().map(Key::event).collect()
     }
 
-    /// Each log's last access change in a room. This server's own log is omitted, because whoever
-    /// has an entry also has its predecessors.
-    fn changes_elsewhere(&mut self, rooms: &Rooms, node: &Node, room: RoomId) -> Vec<Key> {
+    /// Each log's last access change in a room, except for the log `implied`.
+    fn changes_elsewhere(&mut self, rooms: &Rooms, implied: Option<Log>, room: RoomId) -> Vec<Key> {
         if self.changes.len() >= ROOMS_MAX && !self.changes.contains_key(&room) {
             self.changes.pop_first();
         }
         let changes = self.changes.entry(room).or_insert_with(|| rooms.access_changes(room));
-        let own = node.own_log();
-        changes.iter().filter(|(log, _)| **log != own).map(|(_, key)| *key).collect()
+        changes.iter().filter(|(log, _)| Some(**log) != implied).map(|(_, key)| *key).collect()
     }
 
     /// Records the dependencies of a message in this server's log.
@@ -355,6 +426,7 @@ impl Chat {
         }
         for (line, from) in self.withheld.take_ready(node, now) {
             let room = line.event.room;
+            self.on_update_released(&line);
             self.show_released(node, now, (line, from));
             self.tails.invalidate(room);
             self.changed(now, room);
@@ -376,7 +448,7 @@ mod tests {
     use super::*;
     use crate::chat::features::{SINCE, room::policy};
     use crate::kit::{self, WALL_MS};
-    use crate::types::event::{Besides, Body, Merge};
+    use crate::types::event::{Besides, Body, Merge, Msg};
     use crate::types::id::{AccountId, Mid, Origin};
     use crate::types::rng::Rng;
     use crate::types::time::Hlc;
@@ -423,7 +495,10 @@ mod tests {
         let (ban, mut full) =
             (EventId { log: LOG, seq: 4 }, Withheld { lines: LINES_MAX, ..Withheld::default() });
         // An earlier entry of its log is withheld.
-        full.logs.insert(LOG, [(3, WithheldEntry { line: names(vec![ban]), from: None })].into());
+        full.logs.insert(
+            LOG,
+            [((3, true), WithheldEntry { line: names(vec![ban]), from: None })].into(),
+        );
         let mut waits = |line: Line| [full.withhold(&node, &line, None), full.has(&node, &line)];
         assert_eq!(waits(names(vec![ban])), [true; 2]);
         assert_eq!(waits(names(Vec::new())), [false; 2]);

@@ -5,24 +5,16 @@ use super::outbox::SendStep;
 use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::chat::features::Feature;
+use crate::chat::features::timeline::replies::SendReply;
+use crate::types::message::Reply;
 use crate::types::time::Time;
-use crate::wire::session::{Code, Request, Target, Why};
+use crate::wire::session::{ANNOTATIONS_SINCE, Code, Level, Refused, Request, Target, Why};
 
 impl Client {
     pub(super) fn on_command(&mut self, now: Time, command: Command) {
         match command {
-            Command::Send { ticket, mut to, text, level } => {
-                if matches!(self.phase, Phase::Ended) {
-                    return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
-                }
-                self.hold_reported &= self.outbox.len() > 0;
-                let room = match &mut to {
-                    Target::Room(name) => self.rooms.resolve(name),
-                    Target::Nick(_) | Target::Account(_) => None,
-                };
-                if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level) {
-                    return self.emit(ClientEvent::Failed { ticket, failure });
-                }
+            Command::Send { ticket, to, text, level } => {
+                self.submit(now, ticket, (to, text, level), None);
             }
             Command::Ask { ticket, mut ask } => {
                 if matches!(self.phase, Phase::Ended) {
@@ -46,6 +38,41 @@ impl Client {
         self.pump(now);
     }
 
+    /// Sends a reply. It is answered like [`Command::Send`], with the same guarantees.
+    pub fn send_reply(
+        &mut self,
+        now: Time,
+        ticket: Ticket,
+        to: Target,
+        text: String,
+        level: Level,
+        reply: Reply,
+    ) {
+        self.submit(now, ticket, (to, text, level), Some(reply));
+        self.pump(now);
+        self.flush_journal();
+    }
+
+    fn submit(
+        &mut self,
+        now: Time,
+        ticket: Ticket,
+        (mut to, text, level): (Target, String, Level),
+        reply: Option<Reply>,
+    ) {
+        if matches!(self.phase, Phase::Ended) {
+            return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
+        }
+        self.hold_reported &= self.outbox.len() > 0;
+        let room = match &mut to {
+            Target::Room(name) => self.rooms.resolve(name),
+            Target::Nick(_) | Target::Account(_) => None,
+        };
+        if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level, reply) {
+            self.emit(ClientEvent::Failed { ticket, failure });
+        }
+    }
+
     /// Sends a feature request. It is answered like [`Command::Ask`].
     pub fn ask<F: Feature>(&mut self, now: Time, ticket: Ticket, feature: &F) {
         if matches!(self.phase, Phase::Ended) {
@@ -56,6 +83,9 @@ impl Client {
         let deadline = now + self.config.timing.patience;
         if let Err(failure) = self.asks.submit(request, ticket, (wish, None), deadline) {
             return self.emit(ClientEvent::Failed { ticket, failure });
+        }
+        if F::FOLLOWS_MESSAGES {
+            self.asks.order_after_messages(request, self.outbox.last_submitted());
         }
         self.pump(now);
     }
@@ -97,7 +127,17 @@ impl Client {
                 SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
-                    self.send(conn, Request::Send(send));
+                    match self.outbox.reply_of(send.mid) {
+                        None => self.send(conn, Request::Send(send)),
+                        Some(reply) if minor >= ANNOTATIONS_SINCE => {
+                            self.send(conn, SendReply::request(send, reply));
+                        }
+                        Some(_) => {
+                            let reason = "this server is too old for replies; upgrade it".into();
+                            let code = Code::Unknown;
+                            self.on_refused(now, Refused { request, code, reason, retry_ms: 0 });
+                        }
+                    }
                 }
             }
         }

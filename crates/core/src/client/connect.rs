@@ -203,6 +203,7 @@ impl Client {
         let server = (welcome.server.clone(), welcome.minor);
         self.phase = Phase::Attached(Session::new(now, conn, addr.clone(), server));
         let outage = self.lost_at.take().map(|at| now.since(at));
+        let is_behind = !welcome.stale.is_empty();
         self.emit(ClientEvent::Attached(Attached {
             server: welcome.server,
             addr,
@@ -215,7 +216,11 @@ impl Client {
         for closed in welcome.closed {
             self.on_room_closed(closed);
         }
-        for (room, ask) in self.rooms.welcome(&welcome.rooms) {
+        let repairs = self.rooms.welcome(&welcome.rooms);
+        if welcome.minor >= crate::wire::session::ANNOTATIONS_SINCE {
+            self.check_for_missed_updates(is_behind, !repairs.is_empty());
+        }
+        for (room, ask) in repairs {
             // This server may not know a room yet and may have opened another room with the same
             // name. Close that one, except on an older server, which identifies rooms only by name
             // and would confuse the two.

@@ -59,7 +59,9 @@ impl Client {
     /// Delivers an entry unless it is a duplicate.
     pub(super) fn deliver(&mut self, now: Time, line: Line) {
         // A server that lacked the event when this client attached has now received it.
-        if self.rooms.was_delivered(line.event.room, line.key().event(), &self.attached_with) {
+        if self.rooms.was_delivered(line.event.room, line.key().event(), &self.attached_with)
+            || self.updates.is_deleted(&line)
+        {
             return;
         }
         let horizon = self.tip.clock_ms(now).saturating_add(SKEW_MAX_MS);

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::message::Reply;
+use crate::types::strings::hex;
 use crate::wire::session::{Level, Target, id_and_name};
 
 use super::room_ref::named;
@@ -103,14 +105,28 @@ pub struct Journal {
     messages: BTreeMap<u64, Waiting>,
     /// The rooms of the messages that are addressed by room id.
     rooms: BTreeMap<u64, RoomId>,
+    /// What the replies among them reply to.
+    replies: BTreeMap<u64, Reply>,
 }
 
+/// [`Note`] can't grow, so a reply is recorded as a message to a room whose name is this prefix,
+/// followed by the encoded recipient and reply. No real name contains a control character.
+const REPLY_PREFIX: &str = "\0reply ";
+
 /// The target as it is stored in the journal, bound to `room` if that is known.
-pub(super) fn journal_target(to: &Target, room: Option<RoomId>) -> Target {
-    match (to, room) {
+pub(super) fn journal_target(to: &Target, room: Option<RoomId>, reply: Option<Reply>) -> Target {
+    let to = match (to, room) {
         (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
         _ => to.clone(),
-    }
+    };
+    let Some(reply) = reply else { return to };
+    Target::Room(format!("{REPLY_PREFIX}{}", hex::encode(&crate::types::to_bytes(&(to, reply)))))
+}
+
+/// The recipient and the reply in a journal's target, if it is that of a reply.
+fn reply_in(to: &Target) -> Option<(Target, Reply)> {
+    let Target::Room(name) = to else { return None };
+    postcard::from_bytes(&hex::decode(name.strip_prefix(REPLY_PREFIX)?)?).ok()
 }
 
 impl Journal {
@@ -119,6 +135,10 @@ impl Journal {
         match note {
             Note::Account(account) => self.account = Some(account),
             Note::Said { nth, mut to, text, level } => {
+                if let Some((recipient, reply)) = reply_in(&to) {
+                    to = recipient;
+                    self.replies.insert(nth, reply);
+                }
                 if let Target::Room(said) = &mut to
                     && let (Some(room), name) = id_and_name(said)
                 {
@@ -140,6 +160,7 @@ impl Journal {
             Note::Done { nth } => {
                 self.messages.remove(&nth);
                 self.rooms.remove(&nth);
+                self.replies.remove(&nth);
             }
         }
     }
@@ -149,7 +170,7 @@ impl Journal {
         let mut notes: Vec<Note> = self.account.map(Note::Account).into_iter().collect();
         for (nth, message) in &self.messages {
             let Waiting { to, text, level, mid } = message.clone();
-            let to = journal_target(&to, self.room(*nth));
+            let to = journal_target(&to, self.room(*nth), self.reply(*nth));
             notes.push(Note::Said { nth: *nth, to, text, level });
             notes.extend(mid.map(|mid| Note::Named { nth: *nth, mid }));
         }
@@ -169,6 +190,11 @@ impl Journal {
     /// The room of a message that is addressed by room id.
     pub(super) fn room(&self, nth: u64) -> Option<RoomId> {
         self.rooms.get(&nth).copied()
+    }
+
+    /// What the message with this number replies to.
+    pub fn reply(&self, nth: u64) -> Option<Reply> {
+        self.replies.get(&nth).copied()
     }
 
     /// Whether no message is pending.

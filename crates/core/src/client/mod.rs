@@ -21,6 +21,7 @@ mod io;
 mod journal;
 mod delivery;
 mod login;
+mod message_updates;
 mod room_ref;
 mod nick;
 mod rejection;
@@ -54,6 +55,7 @@ pub use request::{Answer, Ask};
 pub use room_ref::named;
 
 use dial::Dialer;
+use message_updates::SeenUpdates;
 use outbox::Outbox;
 use pending::PendingRequests;
 use refetch::Refetches;
@@ -113,6 +115,7 @@ pub struct Client {
     outbox: Outbox,
     asks: PendingRequests,
     rereads: Refetches,
+    updates: SeenUpdates,
     /// The detailed reason for the next rejection.
     refused_for: Option<RefusalDetail>,
     refusals: Refusals,
@@ -156,6 +159,7 @@ impl Client {
             outbox,
             asks: PendingRequests::default(),
             rereads: Refetches::default(),
+            updates: SeenUpdates::default(),
             refused_for: None,
             refusals: Refusals::default(),
             tip,

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
+use crate::types::message::Reply;
 use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
@@ -46,6 +47,7 @@ struct OutboxMessage {
     /// message.
     room: Option<RoomId>,
     text: String,
+    reply: Option<Reply>,
     wanted: Level,
     at: Time,
     reached: Option<Level>,
@@ -64,6 +66,7 @@ impl OutboxMessage {
             to: Target::Room(String::new()),
             room: None,
             text: String::new(),
+            reply: None,
             wanted,
             at,
             reached: None,
@@ -148,6 +151,11 @@ impl Outbox {
         self.retained.get(&mid).map(|kept| kept.ticket)
     }
 
+    /// What a message replies to.
+    pub(super) fn reply_of(&self, mid: Mid) -> Option<Reply> {
+        self.retained.get(&mid)?.reply
+    }
+
     pub(super) fn len(&self) -> usize {
         self.drafts.len() + self.retained.len()
     }
@@ -166,10 +174,11 @@ impl Outbox {
         self.last_nth
     }
 
-    /// Whether this server has accepted all messages for `room` up to number `upto`, including
-    /// resent ones.
-    pub(super) fn is_flushed(&self, room: RoomRef<'_>, upto: u64) -> bool {
-        let is_it = |kept: &OutboxMessage| kept.nth <= upto && kept.is_for(room);
+    /// Whether this server has accepted all messages for `room`, or for any room, up to number
+    /// `upto`, including resent ones.
+    pub(super) fn is_flushed(&self, room: Option<RoomRef<'_>>, upto: u64) -> bool {
+        let is_it =
+            |kept: &OutboxMessage| kept.nth <= upto && room.is_none_or(|room| kept.is_for(room));
         let being_kept = self.notes.flushing.values().chain([&self.notes.waits]);
         let waits = being_kept.flat_map(|waits| &waits.named).chain(&self.unsent);
         let mut waits = waits.chain(self.in_flight.values()).chain(self.postponed.keys());
@@ -190,6 +199,7 @@ impl Outbox {
         (to, room): (Target, Option<RoomId>),
         text: String,
         wanted: Level,
+        reply: Option<Reply>,
     ) -> Result<(), Failure> {
         if self.drafts.len() >= DRAFTS_MAX {
             let reason = "too many unsent messages; wait until they are acknowledged".into();
@@ -198,7 +208,7 @@ impl Outbox {
         self.last_nth += 1;
         let nth = self.last_nth;
         if self.notes.wanted == Journaling::Yes {
-            let (to, text) = (journal_target(&to, room), text.clone());
+            let (to, text) = (journal_target(&to, room, reply), text.clone());
             self.notes.open.push(Note::Said { nth, to, text, level: wanted });
             self.notes.waits.submitted.push(ticket);
         }
@@ -206,6 +216,7 @@ impl Outbox {
             to,
             room,
             text,
+            reply,
             ..OutboxMessage::new(nth, ticket, at, wanted)
         });
         Ok(())

@@ -6,7 +6,7 @@
 //! overwrites later ones. Some later releases lack ids for joining and leaving.
 //!
 //! Requests are sent before messages, except that leaving a room waits for the messages submitted
-//! to it earlier.
+//! to it earlier, and a request about a message waits for all earlier messages.
 
 use std::collections::BTreeMap;
 
@@ -124,11 +124,11 @@ impl PendingRequests {
     }
 
     /// If the request leaves a room, makes it wait for that room's messages up to number `said`. A
-    /// rejoin made meanwhile is ordered after the leave.
+    /// rejoin made meanwhile is ordered after the leave. A feature request waits for all rooms.
     pub(super) fn order_after_messages(&mut self, request: RequestId, said: u64) {
-        let behind = self.open.get(&request).and_then(|asked| match asked.wish.ask()? {
-            Ask::Close { mode: CloseMode::Leave, .. } => Some(said),
-            Ask::Open { room, .. } => self.pending_leave_barrier(asked.room_ref(room)),
+        let behind = self.open.get(&request).and_then(|asked| match asked.wish.ask() {
+            None | Some(Ask::Close { mode: CloseMode::Leave, .. }) => Some(said),
+            Some(Ask::Open { room, .. }) => self.pending_leave_barrier(asked.room_ref(room)),
             _ => None,
         });
         if let Some(asked) = self.open.get_mut(&request) {
@@ -148,17 +148,20 @@ impl PendingRequests {
     }
 
     /// Releases the requests whose preceding messages the server has accepted.
-    pub(super) fn release_flushed(&mut self, is_said: impl Fn(RoomRef<'_>, u64) -> bool) {
+    pub(super) fn release_flushed(&mut self, is_said: impl Fn(Option<RoomRef<'_>>, u64) -> bool) {
         if self.waiting == 0 {
             return;
         }
         for asked in
             self.open.values_mut().filter(|asked| asked.stage == RequestStage::AfterMessages)
         {
-            if let (Some(Ask::Close { room, .. } | Ask::Open { room, .. }), Some(behind)) =
-                (asked.wish.ask(), asked.behind)
-                && is_said(asked.room_ref(room), behind)
-            {
+            let room = match asked.wish.ask() {
+                Some(Ask::Close { room, .. } | Ask::Open { room, .. }) => {
+                    Some(asked.room_ref(room))
+                }
+                _ => None,
+            };
+            if asked.behind.is_some_and(|behind| is_said(room, behind)) {
                 asked.stage = RequestStage::Unsent;
             }
         }

@@ -233,7 +233,7 @@ impl Client {
                 Some(told) => self.refused_for = Some(told),
                 None => {
                     self.rooms.on_update(&fact);
-                    self.outputs.push_back(Output::Tell(fact));
+                    self.outputs.push_back(Output::Tell(self.updates.deduplicate(fact)));
                 }
             },
             // Only requested without an account.

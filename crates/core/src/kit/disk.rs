@@ -6,10 +6,11 @@ use std::convert::Infallible;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use crate::store::annotations::AnnotationRecord;
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{
     Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, RoomChecksum, Row, Rows,
-    SavedTime, View, answer, plan,
+    SavedTime, Successor, View, answer, plan,
 };
 use crate::types::disk_health::Standing;
 use crate::types::event::{CHAIN_START, Event, Identity};
@@ -29,8 +30,10 @@ pub struct Disk {
     pub keys: BTreeMap<Identity, Vec<Key>>,
     /// The merged register values.
     pub registers: BTreeMap<RegisterKey, Register>,
-    /// Superseded register writes.
-    pub lost: BTreeMap<Key, RegisterKey>,
+    /// The records of annotated messages.
+    pub annotations: BTreeMap<Identity, AnnotationRecord>,
+    /// The events that are to be erased.
+    pub lost: BTreeMap<Key, Successor>,
     /// Each room's checksum.
     pub sums: BTreeMap<RoomId, RoomChecksum>,
     /// What other servers have announced to hold.
@@ -111,8 +114,14 @@ impl Disk {
             Row::Register(key, value) => {
                 self.registers.insert(key, value);
             }
-            Row::Superseded(key, register) => {
-                self.lost.insert(key, register);
+            Row::Annotations(message, record) => {
+                self.annotations.insert(message, record);
+            }
+            Row::ForgetAnnotations(message) => {
+                self.annotations.remove(&message);
+            }
+            Row::Superseded(key, successor) => {
+                self.lost.insert(key, successor);
             }
             Row::ForgetSuperseded(key) => {
                 self.lost.remove(&key);
@@ -231,14 +240,18 @@ impl View for Disk {
         Ok(self.registers.get(key).cloned())
     }
 
+    fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, Infallible> {
+        Ok(self.annotations.get(message).cloned())
+    }
+
     fn superseded(
         &self,
         after: Option<Key>,
         limit: usize,
-    ) -> Result<Vec<(Key, RegisterKey)>, Infallible> {
+    ) -> Result<Vec<(Key, Successor)>, Infallible> {
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
         let lost = self.lost.range((from, Bound::Unbounded));
-        Ok(lost.take(limit).map(|(key, register)| (*key, *register)).collect())
+        Ok(lost.take(limit).map(|(key, successor)| (*key, *successor)).collect())
     }
 
     fn sum(&self, room: RoomId) -> Result<RoomChecksum, Infallible> {
@@ -296,7 +309,11 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_,
         infallible(self.disk.register(key))
     }
 
-    fn superseded(&self, after: Option<Key>, limit: usize) -> Result<Vec<(Key, RegisterKey)>, E> {
+    fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, E> {
+        infallible(self.disk.annotations(message))
+    }
+
+    fn superseded(&self, after: Option<Key>, limit: usize) -> Result<Vec<(Key, Successor)>, E> {
         infallible(self.disk.superseded(after, limit))
     }
 

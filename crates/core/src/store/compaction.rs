@@ -1,15 +1,16 @@
-//! Compaction: erases superseded register writes.
+//! Compaction: erases superseded register writes, deleted messages and outdated annotations.
 //!
 //! Members come and go and topics change, but only a register's last write counts. The others are
-//! recorded when they are superseded ([`Row::Superseded`]) and turned into stubs in bounded steps.
+//! recorded when they are superseded ([`Row::Superseded`](super::Row::Superseded)) and turned into stubs in bounded steps.
 //! A write is erased only once its winner is on a majority of disks. Otherwise the winner's only
 //! disk could be lost, leaving the register empty on some servers and old on others. Winners are
-//! never erased. Timelines do not show register writes, so none changes.
+//! never erased. Timelines do not show register writes, so none changes. A deleted message waits
+//! for its tombstone in the same way.
 
-use super::plan::{Plan, void};
-use super::{Compacted, Compaction, Row, View};
+use super::plan::Plan;
+use super::{Compacted, Compaction, Successor, View};
 use crate::bugs::bug;
-use crate::types::event::VOID;
+use crate::types::time::Key;
 
 /// How many writes one step scans.
 const COMPACTION_STEP: usize = 256;
@@ -19,18 +20,31 @@ impl<V: View> Plan<'_, V> {
     pub(super) fn compact(&mut self, tidy: &Compaction) -> Result<Compacted, V::Error> {
         let found = self.view.superseded(tidy.after, COMPACTION_STEP)?;
         let last = found.last().map(|(key, _)| *key).filter(|_| found.len() == COMPACTION_STEP);
-        for (key, register) in found {
-            // The current winner may have superseded the write that superseded this one.
-            let winner = self.view.register(&register)?.and_then(|held| held.winner());
-            let beaten = winner.filter(|winner| *winner != key);
-            let safe = beaten.is_some_and(|winner| tidy.replicated.covers(winner.event()));
+        for (key, successor) in found {
+            if self.superseded.contains_key(&key) {
+                continue; // this batch has changed it
+            }
+            let winner = match successor {
+                // The current winner may have superseded the write that superseded this one.
+                Successor::Register(register) => {
+                    let winner = self.view.register(&register)?.and_then(|held| held.winner());
+                    winner.filter(|winner| *winner != key).map(Key::event)
+                }
+                Successor::Event(event) => Some(event),
+                Successor::Account(..) => Some(key.event()),
+            };
+            let safe = winner.is_some_and(|winner| tidy.replicated.covers(winner));
             if !safe && !bug!(LoserVoidedEarly) {
                 continue;
             }
-            self.rows.push(Row::ForgetSuperseded(key));
-            let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
-            let whole = entries.first().filter(|entry| entry.event.kind != VOID);
-            self.rows.extend(whole.map(|entry| Row::Void(void(entry))));
+            if let Successor::Account(account, after) = successor {
+                let next = self.erase_account(account, key, after)?;
+                self.superseded.insert(key, next.map(|_| Successor::Account(account, next)));
+                // What it has queued sorts anywhere, so start again.
+                return Ok(Compacted::Upto(Key::MIN));
+            }
+            self.superseded.insert(key, None);
+            self.erase(key)?;
         }
         Ok(last.map_or(Compacted::All, Compacted::Upto))
     }

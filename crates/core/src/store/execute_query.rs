@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::annotations::AnnotationReader;
+use super::selection::{lines_of, select};
 use super::{Query, Rows, View, count, cutoff_of, is_retained};
 use crate::bugs::bug;
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
-use crate::types::event::{Event, Identity};
+use crate::types::event::Event;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
@@ -26,10 +28,11 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         }
         Query::Page { room, before, limit, within } => {
             let (lines, more) =
-                page(view, *room, *before, *limit, |key| within.covers(key.event()))?;
+                page(view, (*room, *room), *before, *limit, |key| within.covers(key.event()))?;
             Rows::Page(lines, more)
         }
-        Query::Lines(messages) => Rows::Page(lines_of(view, messages)?, false),
+        Query::Lines(messages) => Rows::Page(lines_of(view, messages.iter().copied())?, false),
+        Query::Select { room, selection, within } => select(view, *room, selection, within)?,
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             since(view, cursor, within, rooms, (*scan_max, *bytes_max))?
         }
@@ -50,24 +53,13 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         }
         Query::Scrub { at, within, rooms } => Rows::Scrubbed(scrub::step(view, at, within, rooms)?),
         Query::Count { room, count } => Rows::Counted(count::advance(view, *room, count.clone())?),
-        Query::Message(identity) => Rows::Message(match view.keys(identity)?.first() {
-            Some(key) => line(view, *key)?,
-            None => None,
-        }),
+        Query::Message(identity) => Rows::Message(AnnotationReader::new(view).find(identity)?),
     })
 }
 
-/// The retained messages with these identities, sorted by key.
-fn lines_of<V: View>(view: &V, messages: &[Identity]) -> Result<Vec<Line>, V::Error> {
-    let mut lines = Vec::new();
-    for message in messages {
-        let Some(key) = view.keys(message)?.first().copied() else { continue };
-        let floor = view.register(&RegisterKey::Floor(message.room))?;
-        let floor_ms = cutoff_of(floor.as_ref());
-        lines.extend(line(view, key)?.filter(|line| is_retained(&line.event, floor_ms)));
-    }
-    lines.sort_by_key(Line::key);
-    Ok(lines)
+/// A room's retention cutoff in Unix milliseconds.
+pub(super) fn cutoff_ms<V: View>(view: &V, room: RoomId) -> Result<u64, V::Error> {
+    Ok(cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref()))
 }
 
 pub(super) fn line<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
@@ -77,22 +69,26 @@ pub(super) fn line<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error
 
 /// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
 /// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
-/// just moved to a key that does not fit yet is shown at its old key.
-fn page<V: View>(
+/// just moved to a key that does not fit yet is shown at its old key. `timeline` is the room or one
+/// of its threads.
+pub(super) fn page<V: View>(
     view: &V,
-    room: RoomId,
+    (room, timeline): (RoomId, RoomId),
     before: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
-    let floor_ms = cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref());
+    let (floor_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let is_shown = |line: &Line| {
+        line.event.room == room && !line.event.is_update() && is_retained(&line.event, floor_ms)
+    };
     let mut lines = Vec::new();
     let mut below = before;
     for _ in 0..10 {
         if lines.len() >= limit {
             break;
         }
-        let places = view.keys_before(room, below, limit)?;
+        let places = view.keys_before(timeline, below, limit)?;
         let end = places.len() < limit;
         for key in places {
             if lines.len() >= limit {
@@ -102,8 +98,10 @@ fn page<V: View>(
             }
             below = key;
             let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
-            if let Some(key) = here.filter(|key| *key < before) {
-                lines.extend(line(view, key)?.filter(|line| is_retained(&line.event, floor_ms)));
+            if let Some(key) = here.filter(|key| *key < before)
+                && let Some(line) = line(view, key)?
+            {
+                lines.extend(Some(annotations.current(line)?).filter(is_shown));
             }
         }
         if end {
@@ -111,7 +109,7 @@ fn page<V: View>(
             return Ok((lines, false));
         }
     }
-    let more = !view.keys_before(room, below, 1)?.is_empty();
+    let more = !view.keys_before(timeline, below, 1)?.is_empty();
     lines.sort_by_key(Line::key);
     Ok((lines, more))
 }
@@ -171,13 +169,14 @@ fn newest<V: View>(
         }
     }
     fitting.truncate(limit);
-    let mut bytes = 0;
+    let (mut bytes, mut annotations) = (0, AnnotationReader::new(view));
     for key in &fitting {
         if left.bytes == 0 || bytes >= share.bytes {
             found.cut_above = fitting.last().copied();
             break;
         }
         if let Some(line) = line(view, *key)? {
+            let line = annotations.current(line)?;
             bytes += line.event.cost();
             left.bytes = left.bytes.saturating_sub(line.event.cost());
             found.lines.push(line);
@@ -198,9 +197,10 @@ fn since<V: View>(
     }
     let mut floors: BTreeMap<RoomId, u64> = BTreeMap::new();
     for room in rooms {
-        floors.insert(*room, cutoff_of(view.register(&RegisterKey::Floor(*room))?.as_ref()));
+        floors.insert(*room, cutoff_ms(view, *room)?);
     }
     let kept = |event: &Event| floors.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
+    let mut annotations = AnnotationReader::new(view);
     let mut lines = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
@@ -215,7 +215,16 @@ fn since<V: View>(
                 if bug!(CursorAsPosition) && is_below(view, cursor, &line)? {
                     continue;
                 }
-                if !is_delivered_as_alias(view, cursor, within, &line)? {
+                if is_delivered_as_alias(view, cursor, within, &line)? {
+                    continue;
+                }
+                let mut events = line.event.updates(line.key());
+                events.retain(|update| kept(update) && !bug!(ReplaySkipsUpdates));
+                if line.event.annotation().is_none() {
+                    events.push(line.event);
+                }
+                for event in events {
+                    let line = annotations.current(Line { origin: log.origin, event })?;
                     bytes += line.event.cost();
                     lines.push(line);
                 }

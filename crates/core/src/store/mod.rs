@@ -6,12 +6,14 @@
 //! identity, the one with the smallest [`Key`] is the timeline entry. The others are aliases that
 //! no timeline shows.
 
+pub mod annotations;
 pub mod register;
 pub mod scrub;
 mod execute_query;
 mod count;
 mod plan;
 mod query;
+mod selection;
 mod feature_versions;
 mod compaction;
 mod chain;
@@ -23,10 +25,12 @@ use std::sync::Arc;
 use crate::bugs::bug;
 use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Identity, first_eight};
-use crate::types::id::{Generation, Log, Mid, RoomId, ServerId, Slot};
+use crate::types::id::{AccountId, EventId, Generation, Log, Mid, RoomId, ServerId, Slot};
+use crate::types::message::Annotations;
 use crate::types::roster::StoredRoster;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
+use annotations::AnnotationRecord;
 use register::{Register, RegisterKey};
 
 pub use chain::ChainVerifier;
@@ -35,6 +39,7 @@ pub use execute_query::answer;
 pub use feature_versions::FeatureVersions;
 pub use plan::plan;
 pub use query::{Query, Rows};
+pub use selection::Selection;
 
 /// An event of a log, with its hash chain value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -67,7 +72,7 @@ pub struct Batch {
     pub floors: RetentionCutoffs,
     /// Continue erasing expired messages after this identity.
     pub sweep: Option<SweepAfter>,
-    /// Continue erasing superseded register writes.
+    /// Continue erasing superseded and deleted events.
     pub compact: Option<Compaction>,
 }
 
@@ -90,7 +95,19 @@ impl SavedTime {
     }
 }
 
-/// One step of erasing superseded register writes.
+/// What made an event obsolete. The event is erased once that is replicated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub enum Successor {
+    /// The current winner of this register.
+    Register(RegisterKey),
+    /// A tombstone, a newer edit or reaction, or a retention cutoff.
+    Event(EventId),
+    /// Nothing: the event itself stays, but has deleted this account's messages and reactions. Those
+    /// after this identity are not queued yet.
+    Account(AccountId, SweepAfter),
+}
+
+/// One step of erasing superseded and deleted events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Compaction {
     /// Where to resume. `None` starts at the first.
@@ -149,6 +166,8 @@ pub enum Outcome {
     },
     /// A message before its room's retention cutoff, which has already expired.
     Expired,
+    /// A message that was deleted before it arrived.
+    Deleted,
 }
 
 /// The results of a committed batch.
@@ -162,6 +181,8 @@ pub struct Committed {
     pub swept: Option<Swept>,
     /// The progress of the compaction, if it ran one.
     pub compacted: Option<Compacted>,
+    /// The state after the batch of every annotated message that its events concern.
+    pub annotated: BTreeMap<Identity, Annotations>,
 }
 
 /// The progress of an incremental erase.
@@ -238,12 +259,12 @@ pub(crate) fn indexes_change_id(name: Mid, stamp: Hlc) -> bool {
     (1..=stamp.ms().saturating_add(AHEAD_MS)).contains(&name.unix_ms())
 }
 
-/// Whether an event is still shown: it is not a message, or it is after the retention cutoff.
+/// Whether an event is still shown: it is about no message, or one after the retention cutoff.
 pub(crate) fn is_retained(event: &Event, floor_ms: u64) -> bool {
     if bug!(FloorOnStamp) {
         return event.identity().is_none() || event.hlc.ms() > floor_ms;
     }
-    event.identity().is_none_or(|identity| !is_before_cutoff(identity.mid, floor_ms))
+    event.subject().is_none_or(|identity| !is_before_cutoff(identity.mid, floor_ms))
 }
 
 /// One row to write. The store decides the key layout.
@@ -263,9 +284,13 @@ pub enum Row {
     ForgetKey(Identity),
     /// A register's merged value.
     Register(RegisterKey, Register),
-    /// A write of this register was superseded by another.
-    Superseded(Key, RegisterKey),
-    /// Remove the record of a superseded write.
+    /// The record of an annotated message.
+    Annotations(Identity, AnnotationRecord),
+    /// Remove that record.
+    ForgetAnnotations(Identity),
+    /// Queue an event to be erased.
+    Superseded(Key, Successor),
+    /// Remove an event from that queue.
     ForgetSuperseded(Key),
     /// A room's checksum.
     RoomChecksum(RoomId, RoomChecksum),
@@ -335,8 +360,14 @@ pub trait View {
     /// The read failed.
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, Self::Error>;
 
-    /// Up to `limit` superseded register writes that are not erased yet, in key order, starting
-    /// after `after`.
+    /// The record of a message, if it is annotated.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, Self::Error>;
+
+    /// Up to `limit` superseded events that are not erased yet, in key order, starting after
+    /// `after`.
     ///
     /// # Errors
     /// The read failed.
@@ -344,7 +375,7 @@ pub trait View {
         &self,
         after: Option<Key>,
         limit: usize,
-    ) -> Result<Vec<(Key, RegisterKey)>, Self::Error>;
+    ) -> Result<Vec<(Key, Successor)>, Self::Error>;
 
     /// A room's checksum.
     ///

@@ -1,17 +1,19 @@
 //! Plans the rows that a batch writes: its events, everything derived from them, and the erasure of
 //! expired data.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 
+use super::annotations::AnnotationReader;
 use super::{
-    Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, SweepAfter, Swept, View,
-    cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
+    Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, Successor, SweepAfter,
+    Swept, View, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
 };
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey, write_of};
-use crate::types::event::{Event, Identity};
-use crate::types::id::{Mid, RoomId};
+use crate::types::annotation::ERASED_ACCOUNT;
+use crate::types::event::{Event, Identity, VOID};
+use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::Key;
 
 /// The maximum number of keys recorded per message. A sender resends a message only when a server
@@ -33,6 +35,10 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         first: BTreeMap::new(),
         sums: BTreeMap::new(),
         registers: BTreeMap::new(),
+        keyless: BTreeSet::new(),
+        superseded: BTreeMap::new(),
+        annotations: AnnotationReader::new(view),
+        annotated: BTreeSet::new(),
     };
     let mut outcomes = Vec::with_capacity(batch.entries.len());
     for entry in &batch.entries {
@@ -46,16 +52,15 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
                 planned.erase_later(entry)?;
             }
         }
-        if bug!(UnknownErased)
-            && entry.event.kind != crate::types::event::VOID
-            && entry.event.body().is_none()
-        {
+        if bug!(UnknownErased) && entry.event.kind != VOID && entry.event.body().is_none() {
             kept = void(entry);
         }
         planned.rows.push(Row::Event(kept));
         planned.change(entry)?;
         planned.write(entry)?;
+        planned.annotate(entry)?;
     }
+    let annotated = planned.annotated_messages()?;
     let swept = match batch.sweep {
         Some(after) => Some(planned.sweep(after, &batch.floors)?),
         None => None,
@@ -64,7 +69,14 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         Some(tidy) => Some(planned.compact(tidy)?),
         None => None,
     };
-    let Plan { mut rows, first, sums, registers, .. } = planned;
+    planned.write_annotations();
+    let Plan { mut rows, first, sums, registers, mut keyless, superseded, .. } = planned;
+    keyless.retain(|identity| !first.contains_key(&(identity.mid, *identity)));
+    rows.extend(keyless.into_iter().map(|identity| Row::Keys(identity, Vec::new())));
+    rows.extend(superseded.into_iter().map(|(key, successor)| match successor {
+        Some(successor) => Row::Superseded(key, successor),
+        None => Row::ForgetSuperseded(key),
+    }));
     rows.extend(first.into_iter().map(|((_, identity), (keys, _))| Row::Keys(identity, keys)));
     rows.extend(sums.iter().map(|(room, sum)| Row::RoomChecksum(*room, *sum)));
     let written = registers.into_iter().filter_map(|(key, value)| Some((key, value?)));
@@ -80,7 +92,8 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     }
     rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
-    Ok((rows, Committed { outcomes, sums: sums.into_iter().collect(), swept, compacted: tidied }))
+    let sums = sums.into_iter().collect();
+    Ok((rows, Committed { outcomes, sums, swept, compacted: tidied, annotated }))
 }
 
 /// How many message identities one batch of a sweep scans.
@@ -98,6 +111,9 @@ pub(super) fn void(entry: &Entry) -> Entry {
 /// An identity, sorted by its id first: that begins with its time, so a new one goes to the end.
 type ByMid = (Mid, Identity);
 
+/// The keys of a message, and the event at the first.
+type HeldKeys = (Vec<Key>, Option<Arc<Event>>);
+
 /// A batch being planned. Its later events see the changes of earlier ones.
 pub(super) struct Plan<'a, V> {
     pub(super) view: &'a V,
@@ -107,10 +123,18 @@ pub(super) struct Plan<'a, V> {
     sums: BTreeMap<RoomId, RoomChecksum>,
     /// The registers including this batch. `None` means that the register does not exist.
     registers: BTreeMap<RegisterKey, Option<Register>>,
+    /// Messages that are deleted or have not arrived. They are indexed without keys, so that the
+    /// retention sweep finds their annotations.
+    keyless: BTreeSet<Identity>,
+    /// Changes to the queue of events to erase. `None` removes an entry.
+    pub(super) superseded: BTreeMap<Key, Option<Successor>>,
+    pub(super) annotations: AnnotationReader<'a, V>,
+    /// The annotated messages that the batch's events concern.
+    pub(super) annotated: BTreeSet<Identity>,
 }
 
 impl<V: View> Plan<'_, V> {
-    fn register(&mut self, key: RegisterKey) -> Result<&mut Option<Register>, V::Error> {
+    pub(super) fn register(&mut self, key: RegisterKey) -> Result<&mut Option<Register>, V::Error> {
         let held = match self.registers.entry(key) {
             btree_map::Entry::Occupied(held) => held.into_mut(),
             btree_map::Entry::Vacant(none) => none.insert(self.view.register(&key)?),
@@ -131,7 +155,13 @@ impl<V: View> Plan<'_, V> {
                 None
             }
         };
-        self.rows.extend(lost.map(|key| Row::Superseded(key, name)));
+        self.superseded.extend(lost.map(|key| (key, Some(Successor::Register(name)))));
+        let key = entry.event.key(entry.log.origin);
+        if let RegisterKey::Feature(ERASED_ACCOUNT, _, account) = name
+            && lost != Some(key)
+        {
+            self.on_account_erased(AccountId::new(account), key);
+        }
         Ok(())
     }
 
@@ -153,17 +183,59 @@ impl<V: View> Plan<'_, V> {
                 continue;
             }
             self.rows.push(Row::ForgetKey(identity));
+            self.sweep_annotations(identity)?;
             for key in keys {
                 let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
                 let Some(entry) = entries.first() else { continue };
                 if self.is_in_timeline(room, key)? {
-                    self.rows.push(Row::RemoveFromTimeline(room, key));
-                    self.sum(room)?.remove(entry_hash(key, &entry.event));
+                    self.leave_timeline(key, &entry.event)?;
                 }
                 self.rows.push(Row::Void(void(entry)));
             }
         }
         Ok(last.filter(|_| !end).map_or(Swept::All, Swept::Upto))
+    }
+
+    /// Replaces an event of an earlier batch with its stub.
+    pub(super) fn erase(&mut self, key: Key) -> Result<(), V::Error> {
+        let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
+        let whole = entries.first().filter(|entry| entry.event.kind != VOID);
+        self.rows.extend(whole.map(|entry| Row::Void(void(entry))));
+        Ok(())
+    }
+
+    /// Removes a message from its room's timeline and its thread.
+    pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), V::Error> {
+        self.rows.push(Row::RemoveFromTimeline(event.room, key));
+        self.sum(event.room)?.remove(entry_hash(key, event));
+        self.update_thread(key, event, false)
+    }
+
+    /// Makes sure that the retention sweep visits a message, even if it never arrives.
+    pub(super) fn index_for_sweep(&mut self, message: Identity) -> Result<(), V::Error> {
+        if self.view.keys(&message)?.is_empty() {
+            self.keyless.insert(message);
+        }
+        Ok(())
+    }
+
+    /// Removes a message's keys. Returns them, and the event at the first.
+    pub(super) fn take_keys(&mut self, message: Identity) -> Result<HeldKeys, V::Error> {
+        let held = self.held_keys(message)?;
+        self.first.remove(&(message.mid, message));
+        self.keyless.insert(message);
+        Ok(held)
+    }
+
+    /// A message's keys including this batch, and the event at the first.
+    fn held_keys(&self, message: Identity) -> Result<HeldKeys, V::Error> {
+        if let Some((keys, event)) = self.first.get(&(message.mid, message)) {
+            return Ok((keys.clone(), Some(Arc::clone(event))));
+        }
+        let keys =
+            if self.keyless.contains(&message) { Vec::new() } else { self.view.keys(&message)? };
+        let event = keys.first().map(|first| self.event(*first)).transpose()?.flatten();
+        Ok(if event.is_some() { (keys, event) } else { (Vec::new(), None) })
     }
 
     /// Whether a key is in its room's timeline.
@@ -212,24 +284,12 @@ impl<V: View> Plan<'_, V> {
         if is_before_cutoff(identity.mid, floor_ms) && !by_stamp {
             return Ok(Outcome::Expired);
         }
+        if self.discard_if_deleted(identity, key)? {
+            return Ok(Outcome::Deleted);
+        }
         let by_mid = (identity.mid, identity);
-        let held = match self.first.get(&by_mid) {
-            Some(held) => Some(held.clone()),
-            None => {
-                let keys = self.view.keys(&identity)?;
-                match keys.first() {
-                    Some(first) => self.event(*first)?.map(|event| (keys, event)),
-                    None => None,
-                }
-            }
-        };
-        let (mut keys, first) = match held {
-            Some((keys, event)) => {
-                let first = keys.first().map(|first| (*first, event));
-                (keys, first)
-            }
-            None => (Vec::new(), None),
-        };
+        let (mut keys, first) = self.held_keys(identity)?;
+        let first = keys.first().copied().zip(first);
         let at = keys.partition_point(|held| *held < key || bug!(AliasByArrival));
         keys.insert(at, key);
         keys.truncate(ALIASES_MAX);
@@ -239,14 +299,14 @@ impl<V: View> Plan<'_, V> {
                 return Ok(Outcome::Alias { of: first });
             }
             Some((first, event)) => {
-                self.rows.push(Row::RemoveFromTimeline(room, first));
-                self.sum(room)?.remove(entry_hash(first, &event));
+                self.leave_timeline(first, &event)?;
                 Outcome::Moved { from: first }
             }
             None => Outcome::New,
         };
         self.rows.push(Row::AddToTimeline(room, key));
         self.sum(room)?.add(entry_hash(key, &entry.event));
+        self.update_thread(key, &entry.event, true)?;
         self.first.insert(by_mid, (keys, entry.event.clone()));
         Ok(outcome)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Entry, RetentionCount, scrub};
+use super::{Entry, RetentionCount, Selection, scrub};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
@@ -49,8 +49,18 @@ pub enum Query {
         /// [`Event::cost`](crate::types::event::Event::cost)).
         bytes_max: usize,
     },
-    /// These messages, if they are still retained. The result is a page.
+    /// These messages, if they are still retained. The result is a page, in which a deleted message
+    /// is an entry without an identity.
     Lines(Vec<Identity>),
+    /// Some of a room's messages. The result is a page.
+    Select {
+        /// The room.
+        room: RoomId,
+        /// Which messages.
+        selection: Selection,
+        /// The durable events.
+        within: Arc<Vector>,
+    },
     /// Direct messages that an account has not seen.
     Waiting {
         /// The recipient. Their own messages are excluded.
@@ -67,7 +77,7 @@ pub enum Query {
         /// The maximum number of timeline keys to scan, across all rooms.
         scan_max: usize,
     },
-    /// A message or a change, by its identity.
+    /// A message as it was sent or a change, by its identity.
     Message(Identity),
     /// One step of counting a room's newest messages.
     Count {

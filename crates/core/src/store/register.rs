@@ -12,6 +12,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::annotation::ANNOTATION;
 use crate::types::event::{Body, Change, Event, Merge, Msg, Rank, Retention};
 use crate::types::id::{AccountId, Generation, Log, Origin, RoomId, ServerId, Slot};
 use crate::types::time::Key;
@@ -220,6 +221,11 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     let key = event.key(log.origin);
     let (room, actor) = (event.room, event.actor);
     if event.kind == Change::KIND {
+        if Change::feature_of(&event.body) == ANNOTATION {
+            let peer = event.annotation()?.2.peer?;
+            let (low, high) = (actor.min(peer), actor.max(peer));
+            return Some((RegisterKey::Direct(room), Register::Direct { low, high }));
+        }
         let Change { feature, about, merge, value, .. } = event.change()?;
         let value = Register::Feature { key, merge, value, by: actor };
         return Some((RegisterKey::Feature(feature, room, about), value));

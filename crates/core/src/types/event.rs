@@ -107,22 +107,6 @@ impl Event {
         Body::decode(self.kind, &self.body)
     }
 
-    /// The optional trailing fields of a message. Empty for other kinds.
-    pub fn besides(&self) -> Besides {
-        let rest = match self.kind {
-            Msg::KIND => {
-                postcard::take_from_bytes::<(&str, &str)>(&self.body).map(|(_, rest)| rest)
-            }
-            Direct::KIND => postcard::take_from_bytes::<Direct>(&self.body).map(|(_, rest)| rest),
-            _ => return Besides::default(),
-        };
-        match rest {
-            // Most messages have no trailing fields.
-            Ok([]) | Err(_) => Besides::default(),
-            Ok(rest) => Besides::decode(rest),
-        }
-    }
-
     /// Decodes a feature's change. Returns `None` for other kinds or malformed bytes.
     pub fn change(&self) -> Option<Change> {
         if self.kind != Change::KIND {
@@ -161,6 +145,14 @@ pub struct Identity {
 
 /// The pseudo-room under which all changes are indexed. No real room has this id.
 const CHANGES: RoomId = RoomId::new(u128::MAX);
+
+impl RoomId {
+    /// The pseudo-room whose timeline holds the replies in the thread of this message.
+    pub(crate) fn thread(root: &Identity) -> Self {
+        let hash = blake3::derive_key("chatty thread", &crate::types::to_bytes(root));
+        Self::new(crate::types::first_sixteen(&hash.into()))
+    }
+}
 
 impl Identity {
     /// The identity of a change. A message may have the same `mid`.

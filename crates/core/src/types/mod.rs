@@ -1,9 +1,11 @@
 //! The plain data that everything else uses: ids, keys, times, events.
 
+pub mod annotation;
 pub mod strings;
 pub mod event;
 pub mod id;
 pub mod secret_link;
+pub mod message;
 pub mod message_style;
 pub mod password;
 pub mod problem;

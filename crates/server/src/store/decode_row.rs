@@ -4,13 +4,17 @@
 use chatty_core::event::Identity;
 use chatty_core::id::{Log, Origin, RoomId, ServerId};
 use chatty_core::io::Standing;
+use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError};
+use chatty_core::store::{
+    Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError, Successor,
+};
 use chatty_core::time::Key;
 
 use super::encoding::{
-    event_seq, log_of_event_key, read_chunk, read_disk, read_health, read_identity, read_key,
-    read_log, read_position, read_register, read_register_key, read_slot, read_sum, read_time, tag,
+    event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_health,
+    read_identity, read_key, read_log, read_position, read_register, read_register_key, read_slot,
+    read_successor, read_sum, read_time, tag,
 };
 use super::view::read_keys;
 use super::{RunRow, read_run};
@@ -26,16 +30,25 @@ pub enum Table {
     Messages,
     /// Registers.
     Registers,
-    /// Superseded register writes.
+    /// Superseded and deleted events.
     Lost,
     /// Everything else.
     Meta,
+    /// Edits, tombstones, reactions and reply counts by message.
+    Annotations,
 }
 
 impl Table {
     /// All tables.
-    pub const ALL: [Self; 6] =
-        [Self::Log, Self::Timelines, Self::Messages, Self::Registers, Self::Meta, Self::Lost];
+    pub const ALL: [Self; 7] = [
+        Self::Log,
+        Self::Timelines,
+        Self::Messages,
+        Self::Registers,
+        Self::Meta,
+        Self::Lost,
+        Self::Annotations,
+    ];
 
     /// The name of its keyspace.
     pub const fn name(self) -> &'static str {
@@ -46,6 +59,7 @@ impl Table {
             Self::Registers => "reg",
             Self::Lost => "lost",
             Self::Meta => "meta",
+            Self::Annotations => "annotations",
         }
     }
 }
@@ -61,8 +75,10 @@ pub enum DecodedRow {
     Keys(Identity, Vec<Key>),
     /// A register.
     Register(RegisterKey, Register),
-    /// A superseded register write.
-    Lost(Key, RegisterKey),
+    /// A superseded or deleted event.
+    Lost(Key, Successor),
+    /// The record of an annotated message.
+    Annotations(Identity, AnnotationRecord),
     /// How far a log goes.
     Head(LoadedLog),
     /// What another disk holds of a log.
@@ -101,10 +117,12 @@ pub fn read_row(table: Table, key: &[u8], value: &[u8]) -> Result<DecodedRow, St
             let key = read_register_key(key)?;
             Ok(DecodedRow::Register(key, read_register(&key, value)?))
         }
-        Table::Lost => {
-            Ok(DecodedRow::Lost(read_key(key).ok_or_else(bad)?, read_register_key(value)?))
-        }
+        Table::Lost => Ok(DecodedRow::Lost(read_key(key).ok_or_else(bad)?, read_successor(value)?)),
         Table::Meta => read_meta(key, value),
+        Table::Annotations => {
+            let message = read_identity(key)?;
+            Ok(DecodedRow::Annotations(message, read_annotations(&message, value)?))
+        }
     }
 }
 

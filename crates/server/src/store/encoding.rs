@@ -9,8 +9,11 @@ use chatty_core::chat::features::SINCE;
 use chatty_core::event::{Event, Identity};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId, SEQ_MAX, ServerId, Slot};
 use chatty_core::io::Standing;
+use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError};
+use chatty_core::store::{
+    Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError, Successor,
+};
 use chatty_core::time::{Hlc, Key};
 
 /// The format of a database without changes of features.
@@ -200,6 +203,34 @@ pub(super) fn read_register(key: &RegisterKey, value: &[u8]) -> Result<Register,
     let read = postcard::from_bytes(value).ok();
     read.filter(|value: &Register| value.is_of(key))
         .ok_or_else(|| StoreError::Corrupt(format!("the register {key:?} does not parse")))
+}
+
+/// Starts a value of `lost` that is not a register's key. No such key starts with it.
+const OTHER_SUCCESSOR: u8 = 0x7f;
+
+/// `lost`: what superseded the event. Released programs only wrote registers.
+pub(super) fn successor_value(successor: &Successor) -> Vec<u8> {
+    match successor {
+        Successor::Register(register) => register_key(register),
+        other => chatty_core::types::to_bytes(&(OTHER_SUCCESSOR, other)),
+    }
+}
+
+pub(super) fn read_successor(value: &[u8]) -> Result<Successor, StoreError> {
+    let Some((&OTHER_SUCCESSOR, other)) = value.split_first() else {
+        return read_register_key(value).map(Successor::Register);
+    };
+    postcard::from_bytes(other)
+        .map_err(|_| StoreError::Corrupt("the row of a deleted event does not parse".into()))
+}
+
+pub(super) fn read_annotations(
+    message: &Identity,
+    value: &[u8],
+) -> Result<AnnotationRecord, StoreError> {
+    postcard::from_bytes(value).map_err(|_| {
+        StoreError::Corrupt(format!("the annotations of message {} do not parse", message.mid))
+    })
 }
 
 pub(super) fn log_key(log: Log) -> Vec<u8> {

@@ -1,4 +1,4 @@
-//! The database: six keyspaces, their memory bounds, and the mapping of its errors.
+//! The database: seven keyspaces, their memory bounds, and the mapping of its errors.
 
 use std::panic::resume_unwind;
 use std::path::Path;
@@ -49,10 +49,12 @@ pub(crate) struct Tables {
     pub(super) mid: Keyspace,
     /// Registers.
     pub(super) reg: Keyspace,
-    /// key → register: superseded writes that are not erased yet.
+    /// key → successor: superseded and deleted events that are not erased yet.
     pub(super) lost: Keyspace,
     /// Log heads, room sums, other servers' progress, the identities of server names, and runs.
     pub(super) meta: Keyspace,
+    /// (mid, account, room) → the edit, tombstone, reactions and reply counts of that message.
+    pub(super) annotations: Keyspace,
 }
 
 impl Tables {
@@ -77,7 +79,8 @@ impl Tables {
         };
         let (log, tl, mid) = (open("log", 8)?, open("tl", 4)?, open("mid", 4)?);
         let (reg, lost, meta) = (open("reg", 2)?, open("lost", 1)?, open("meta", 2)?);
-        let tables = Self { db, log, tl, mid, reg, lost, meta };
+        let annotations = open("annotations", 2)?;
+        let tables = Self { db, log, tl, mid, reg, lost, meta, annotations };
         tables.check_format()?;
         Ok(tables)
     }

@@ -519,7 +519,7 @@ fn compaction_runs_at_a_lower_priority() {
 
 /// An empty failed write.
 fn pending_write() -> PendingWrite {
-    let done = Committed { outcomes: Vec::new(), sums: Vec::new(), swept: None, compacted: None };
+    let done = Committed::default();
     PendingWrite { heads: BTreeMap::new(), rows: Vec::new(), done }
 }
 

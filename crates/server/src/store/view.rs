@@ -7,15 +7,16 @@ use std::ops::Bound;
 
 use chatty_core::event::Identity;
 use chatty_core::id::{Log, RoomId, Slot};
+use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, View};
+use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, Successor, View};
 use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
 use super::encoding::{
     CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
-    read_chunk, read_identity, read_key, read_position, read_register, read_register_key,
-    read_slot, read_sum, register_key, slot_key, sum_key,
+    read_annotations, read_chunk, read_identity, read_key, read_position, read_register, read_slot,
+    read_successor, read_sum, register_key, slot_key, sum_key,
 };
 use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
@@ -165,17 +166,22 @@ impl View for SnapshotView<'_> {
         value.map(|value| read_register(key, &value)).transpose()
     }
 
+    fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, StoreError> {
+        let value = self.get(&self.tables.annotations, identity_key(message))?;
+        value.map(|value| read_annotations(message, &value)).transpose()
+    }
+
     fn superseded(
         &self,
         after: Option<Key>,
         limit: usize,
-    ) -> Result<Vec<(Key, RegisterKey)>, StoreError> {
+    ) -> Result<Vec<(Key, Successor)>, StoreError> {
         let bad = || StoreError::Corrupt("the key of a superseded write is damaged".into());
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(key_bytes(after)));
         let rows = self.at.range(&self.tables.lost, (from, Bound::Unbounded)).take(limit);
         rows.map(|row| {
-            let (key, register) = row.into_inner().map_err(store_error)?;
-            Ok((read_key(&key).ok_or_else(bad)?, read_register_key(&register)?))
+            let (key, successor) = row.into_inner().map_err(store_error)?;
+            Ok((read_key(&key).ok_or_else(bad)?, read_successor(&successor)?))
         })
         .collect()
     }

@@ -9,12 +9,14 @@ use std::collections::BTreeMap;
 use chatty_core::id::{Log, ServerId};
 use chatty_core::store::register::RegisterKey;
 use chatty_core::store::{Entry, LoadedLog, Row, StoreError};
+use chatty_core::types::annotation::ANNOTATION;
+use chatty_core::types::to_bytes;
 use fjall::{Keyspace, OwnedWriteBatch, PersistMode, Readable};
 
 use super::encoding::{
     Chunk, disk_key, disk_prefix, event_key, format_with, health_value, identity_key, key_bytes,
-    log_key, log_value, position_key, register_key, register_value, slot_key, slot_value, sum_key,
-    sum_value, tag, time_value,
+    log_key, log_value, position_key, register_key, register_value, slot_key, slot_value,
+    successor_value, sum_key, sum_value, tag, time_value,
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
@@ -81,8 +83,15 @@ impl<'a> Writes<'a> {
                     self.raise_format(format_with(*feature))?;
                 }
             }
-            Row::Superseded(key, register) => {
-                self.once.insert(&tables.lost, key_bytes(*key), register_key(register));
+            Row::Annotations(message, record) => {
+                self.once.insert(&tables.annotations, identity_key(message), to_bytes(record));
+                self.raise_format(format_with(ANNOTATION))?;
+            }
+            Row::ForgetAnnotations(message) => {
+                self.once.remove(&tables.annotations, identity_key(message));
+            }
+            Row::Superseded(key, successor) => {
+                self.once.insert(&tables.lost, key_bytes(*key), successor_value(successor));
             }
             Row::ForgetSuperseded(key) => self.once.remove(&tables.lost, key_bytes(*key)),
             Row::RoomChecksum(room, sum) => {

@@ -13,7 +13,7 @@
 //! on a server's disk, `changed` in the feature's file applies its effects there, only through its
 //! `CommitContext`.
 //!
-//! To add a feature, copy `pins.rs` if it is about a message, `quiet.rs` if about a user,
+//! To add a feature, copy `annotations.rs` if it is about a message, `quiet.rs` if about a user,
 //! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
 //! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!`, in
 //! `chat/register_kinds.rs`. `docs/adding-a-feature.md` lists the other files to change.
@@ -68,6 +68,7 @@ pub use timeline::mark_read::Mark;
 
 use crate::types::event;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
+use crate::types::message::MessageUpdate;
 use crate::types::to_bytes;
 use crate::wire::session::{Asked, Fact, NICK_CHARS_MAX, ROOM_CHARS_MAX, Request};
 use crate::wire::{DecodeError, Raw, Wire};
@@ -186,6 +187,13 @@ features! {
     42 => account::check_name::CheckName,
     43 => moderation::quiet::GetReadOnly,
     44 => admin::health::GetHealth,
+    45 => timeline::annotations::EditMessage,
+    46 => timeline::annotations::DeleteMessage,
+    47 => timeline::annotations::React,
+    48 => timeline::replies::SendReply,
+    49 => timeline::read_messages::ReadMessages,
+    50 => timeline::typing::StartTyping,
+    51 => timeline::search::Search,
 }
 
 macro_rules! told {
@@ -218,6 +226,10 @@ told! {
     27 => moderation::removed::Removed,
     28 => moderation::quiet::ReadOnlyStatus,
     29 => admin::health::HealthReport,
+    30 => MessageUpdate,
+    31 => timeline::annotations::MessagesStale,
+    32 => timeline::typing::Typing,
+    33 => timeline::search::SearchResults,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -235,6 +247,7 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::USED => invite::used(after),
         kept::SUSPENDED => admin::suspend::changed(after),
         kept::CHAT_NAME => admin::chat_name::changed(after),
+        kept::ERASED_ACCOUNT => after.hide_messages_of(after.subject()),
         _ => {}
     }
 }
@@ -345,6 +358,8 @@ pub trait Feature: Numbered + Serialize + DeserializeOwned {
     const NUMBER: u16 = Self::WIRE_NUMBER;
     /// Whether it reads or changes state.
     const EFFECT: Effect;
+    /// Whether a client sends it only after its earlier messages, because it may refer to one.
+    const FOLLOWS_MESSAGES: bool = false;
 }
 
 /// A request that first-release servers also know, as its own wire kind and without a change ID.

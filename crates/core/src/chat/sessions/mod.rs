@@ -9,9 +9,9 @@
 //! - `auth`: logins, passwords and their throttle, resets, nickname claims and guest expiry
 //! - `request`: a request's path through the inbox, size and rate limits, dispatch, disk reads and
 //!   writes to its response, and the contexts that features use
-//! - `messages`: sending, mentions, deduplication, acknowledgements and marking as shown
+//! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as shown
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
-//! - `delivery`: fan-out, history pages, subscriptions, unread counts, long lists and send queues
+//! - `delivery`: fan-out, message updates, history pages, subscriptions, unread counts, long lists and send queues
 
 pub(crate) mod auth;
 pub(crate) mod request;
@@ -81,6 +81,8 @@ struct ClientInfo {
     addressing: RoomAddressing,
     /// Whether it receives direct messages.
     direct: bool,
+    /// Whether it receives edits, deletions, reactions and typing indicators.
+    message_updates: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
     unattended: bool,
 }
@@ -297,6 +299,7 @@ impl Session {
                 admission: ClientAdmission::default(),
                 addressing: RoomAddressing::Ids,
                 direct: false,
+                message_updates: false,
                 unattended: false,
             },
             follows: false,

@@ -201,7 +201,8 @@ impl super::Event {
 }
 
 /// Optional fields that follow those of a [`Msg`] or a [`Direct`]. Programs of the first release
-/// ignore trailing bytes, so messages grow at the end. Add new fields last.
+/// ignore trailing bytes, so messages grow at the end. Newer fields follow these, in
+/// [`MessageDetails`](crate::types::message::MessageDetails).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Besides {
     /// The mentioned accounts, up to [`MENTIONS_MAX`], as resolved by the accepting server.
@@ -229,7 +230,7 @@ impl Besides {
     }
 
     /// Decodes the fields. The input may end after any field or continue past the last.
-    pub(super) fn decode(bytes: &[u8]) -> Self {
+    pub(crate) fn decode(bytes: &[u8]) -> Self {
         let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
             return Self::default();
         };

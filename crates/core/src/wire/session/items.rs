@@ -9,6 +9,7 @@ use super::requests::{Level, Plain};
 use super::status::{Status, Verified};
 use crate::types::event::{Event, Identity, Rank, Retention};
 use crate::types::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use crate::types::message::Annotations;
 use crate::types::server::ServerAddr;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
@@ -300,6 +301,23 @@ impl Line {
     /// The message's identity, if it is a message.
     pub fn identity(&self) -> Option<Identity> {
         self.event.identity()
+    }
+
+    /// A message or an update with these annotations. A deleted message becomes an update.
+    pub(crate) fn refreshed(&self, annotations: &Annotations) -> Self {
+        Self { origin: self.origin, event: self.event.refreshed(self.key(), annotations) }
+    }
+
+    /// Applies the annotations that `current` has for its message, and returns whether it has any.
+    pub(crate) fn refresh<'a>(
+        &mut self,
+        current: impl FnOnce(&Identity) -> Option<&'a Annotations>,
+    ) -> bool {
+        let Some(annotations) = self.event.subject().and_then(|of| current(&of)) else {
+            return false;
+        };
+        *self = self.refreshed(annotations);
+        true
     }
 }
 

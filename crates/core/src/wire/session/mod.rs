@@ -38,3 +38,5 @@ pub const IDS_SINCE: u16 = 2;
 pub const JOINS_SINCE: u16 = 3;
 /// The first minor version of clients that are told about their bans and removals before the `Welcome`.
 pub const REMOVALS_SINCE: u16 = 4;
+/// The first minor version with replies, and with updates about edits, deletions, reactions and typing.
+pub const ANNOTATIONS_SINCE: u16 = 4;

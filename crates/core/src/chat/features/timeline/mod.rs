@@ -1,7 +1,13 @@
-//! Features for reading conversations: history, pins, read markers and unread counts.
+//! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread
+//! counts.
 
+pub mod annotations;
 pub mod conversations;
 pub(crate) mod history;
 pub(crate) mod mark_read;
 pub mod pins;
+pub mod read_messages;
 pub(crate) mod read_state;
+pub mod replies;
+pub mod search;
+pub mod typing;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::PINS;
+use crate::chat::features::kept::{ERASED_ACCOUNT, PINS};
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
@@ -13,6 +13,7 @@ use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::is_before_cutoff;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::time::Hlc;
 use crate::wire::session::Why;
 
 /// The maximum number of messages pinned in a room at once. All of them fit in the one page that
@@ -109,8 +110,10 @@ impl FeatureHandler for Pin {
             turn.require_capacity(FEATURE_ID, self.room, about, PINS_STORED_MAX, full)?;
             if self.place == Place::Up {
                 match turn.find_message(line) {
-                    MessageLookup::Found => {}
-                    MessageLookup::Missing => return Err(missing(&name, turn)),
+                    MessageLookup::Found(_) => {}
+                    MessageLookup::Missing | MessageLookup::Deleted => {
+                        return Err(missing(&name, turn));
+                    }
                     MessageLookup::Unknown => return Ok(()),
                 }
             }
@@ -120,6 +123,19 @@ impl FeatureHandler for Pin {
         turn.done();
         Ok(())
     }
+}
+
+/// Unpins a message that is being deleted.
+pub(super) fn unpin_deleted(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+) -> Result<(), Refusal> {
+    if !pinned(context.rooms(), message.room).any(|held| held == message) {
+        return Ok(());
+    }
+    let by = (context.account(), None, Hlc::default());
+    let register = (FEATURE_ID, message.room, message.mid.bits());
+    context.change_as(by, register, Merge::Last, &(message.account, Place::Down)).map(drop)
 }
 
 /// Sends the new pin count to the room's subscribers.
@@ -166,6 +182,7 @@ fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
     rooms.features(FEATURE_ID, room).filter_map(move |(line, value, _)| {
         let (account, place): (AccountId, Place) = postcard::from_bytes(value).ok()?;
         let line = Identity { room, account, mid: Mid::new(line) };
-        (place == Place::Up && !is_before_cutoff(line.mid, floor_ms)).then_some(line)
+        let is_erased = rooms.feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits()).is_some();
+        (place == Place::Up && !is_erased && !is_before_cutoff(line.mid, floor_ms)).then_some(line)
     })
 }

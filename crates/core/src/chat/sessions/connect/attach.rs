@@ -100,6 +100,8 @@ impl Chat {
     pub(crate) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.client.addressing = RoomAddressing::of(attach.minor);
+            session.client.message_updates =
+                attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
         }
         if let Err(no) = self.check_admission(node, now, id, &attach) {
             return self.reject_session(node, id, no);

@@ -149,6 +149,7 @@ impl Chat {
             let period = node.config.timing.token_period;
             self.sessions.schedule.schedule_token(id, now.time, period);
         }
+        self.send_erased_accounts(node, id, cursor);
         let unsafe_yet = node.broadcast.not_everywhere();
         self.send_token(node, id, &unsafe_yet);
         self.pump(node, now, id);

@@ -10,6 +10,7 @@
 use std::collections::BTreeSet;
 
 use super::change_dedup::{DedupOutcome, register_of};
+use super::message_updates::{Annotated, update_item};
 use super::pending::PendingResponse;
 use super::send_queue::Recipients;
 use crate::bugs::bug;
@@ -47,6 +48,7 @@ impl AddressedEntry {
     /// Like `of`, with the body already decoded.
     fn with(line: Line, body: Option<&Body>) -> Self {
         let audience = match body {
+            _ if line.event.is_update() => Some(Audience::Updates),
             Some(
                 Body::Msg(_)
                 | Body::Join(_)
@@ -79,16 +81,17 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Delivers and caches an event that has reached the disk.
+    /// Delivers and caches an event that has reached the disk. If it is a message that is already
+    /// annotated, returns it in that state.
     pub(crate) fn on_durable(
         &mut self,
         node: &mut Node,
         now: Now,
-        entry: &Entry,
-        outcome: Outcome,
-    ) {
+        (entry, outcome): (&Entry, Outcome),
+        annotated: &Annotated,
+    ) -> Option<Entry> {
         let event = &entry.event;
-        let line = Line { origin: entry.log.origin, event: event.clone() };
+        let mut line = Line { origin: entry.log.origin, event: event.clone() };
         let body = event.body();
         if let Some(identity) = event.identity() {
             let content = || body.as_ref().map_or(0, content_hash);
@@ -97,15 +100,18 @@ impl Chat {
         if let Some(change) = event.asked_as() {
             self.sessions.recent.mids.record(change, line.key(), || 0);
         }
+        let is_annotated = line.refresh(|message| annotated.get(message));
+        let current = is_annotated.then(|| Entry { event: line.event.clone(), ..*entry });
         let from = match outcome {
             Outcome::Alias { of } => {
                 // The message is already in the timeline.
                 self.sessions.recent.lines.alias(of, line.key());
-                return;
+                return current;
             }
-            Outcome::Expired => return, // it is gone already
+            Outcome::Expired => return None, // it is gone already
             Outcome::Moved { from } => Some(from),
-            Outcome::New | Outcome::NoMessage => None,
+            // Its sender may have resent it, and gets an update that it is deleted.
+            Outcome::New | Outcome::Deleted | Outcome::NoMessage => None,
         };
         let shown = AddressedEntry { from, ..AddressedEntry::with(line, body.as_ref()) };
         let news = self.deduplicate(&shown.line, body.as_ref());
@@ -113,12 +119,13 @@ impl Chat {
             // A client that got this duplicate from another server does not need the original from
             // this one.
             self.sessions.recent.lines.alias(of, shown.line.key());
-            return;
+            return None;
         }
         self.show_to_all(node, now, &shown);
         if let DedupOutcome::Superseded { by } = news {
             self.show_to_all(node, now, &AddressedEntry::of(by));
         }
+        current
     }
 
     /// Decides what to show for an event, given those already shown.
@@ -131,7 +138,7 @@ impl Chat {
 
     /// Delivers an entry to its audience and caches it for clients that attach later, unless it
     /// must be withheld for now.
-    fn show_to_all(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
+    pub(super) fn show_to_all(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
         if shown.audience.is_some() && !self.withheld.withhold(node, &shown.line, shown.from) {
             self.show_now(node, now, shown);
         }
@@ -158,6 +165,7 @@ impl Chat {
                 }
                 ids
             }
+            Audience::Updates => self.sessions_in(shown.line.event.room).into_iter().collect(),
         };
         self.show(node, now, ids, shown);
         self.sessions.recent.lines.push(shown.line.clone(), audience, shown.from);
@@ -232,6 +240,10 @@ impl Chat {
         if !is_retained(&shown.line.event, self.rooms.cutoff_ms(room)) {
             return;
         }
+        let is_update = shown.line.event.is_update();
+        if is_update {
+            ids.retain(|id| self.sessions.takes_message_updates(*id));
+        }
         let limit = node.config.limits.session_queue_bytes;
         let cost = shown.line.event.cost();
         let (to, told) = (Recipients::of(&ids), self.sessions.traffic);
@@ -252,8 +264,11 @@ impl Chat {
                 return false;
             }
             session.pending.queue.add(told, cost, to);
-            let is_late =
-                session.rooms.get_mut(&room).is_some_and(|view| track_lateness(view, key, horizon));
+            let is_late = !is_update
+                && session
+                    .rooms
+                    .get_mut(&room)
+                    .is_some_and(|view| track_lateness(view, key, horizon));
             if is_late {
                 late.push(*id);
             }
@@ -270,6 +285,7 @@ impl Chat {
             if !sessions.is_empty() {
                 let told = Shown { line: shown.line.clone(), late };
                 let item = match shown.from {
+                    _ if is_update => update_item(&told.line),
                     Some(from) => Item::Moved(Moved { shown: told, from }),
                     None => Item::Event(told),
                 };
@@ -292,6 +308,10 @@ impl Chat {
             Some(Audience::Room) => session.rooms.contains_key(&room),
             Some(Audience::Direct(from, to)) => {
                 session.client.direct && [from, to].contains(&session.account)
+            }
+            Some(Audience::Updates) => {
+                let is_direct = self.rooms.direct_with(room, session.account).is_some();
+                session.rooms.contains_key(&room) || (session.client.direct && is_direct)
             }
             None => false,
         };
@@ -357,6 +377,7 @@ impl Chat {
         };
         let with = self.rooms.direct_with(room, account);
         self.deliver_answer(node, vec![id], Item::Gap(Gap { room, since, with }));
+        self.send_updates_missed(node, id, room);
     }
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod change_dedup;
 pub(crate) mod fanout;
 pub(crate) mod follow;
 pub(crate) mod lists;
+pub(crate) mod message_updates;
 pub(crate) mod pages;
 pub(crate) mod pending;
 pub(crate) mod schedule;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::message_updates::update_item;
 use crate::chat::Chat;
 use crate::node::Node;
 use crate::store::Entry;
@@ -46,7 +47,12 @@ impl Chat {
         lines: Vec<Line>,
         more: bool,
     ) {
-        let (lines, cut) = newest_lines(self.withheld.filter_visible(node, lines));
+        let mut lines = self.withheld.filter_visible(node, lines);
+        let deleted: Vec<Line> = lines.extract_if(.., |line| line.event.is_update()).collect();
+        if self.sessions.takes_message_updates(id) {
+            deleted.iter().for_each(|update| self.answer(node, id, update_item(update)));
+        }
+        let (lines, cut) = newest_lines(lines);
         self.cover_with_token(node, id, &lines);
         let unreachable = node.unreachable();
         let page = Page { request, lines, more: more || cut, complete, unreachable };

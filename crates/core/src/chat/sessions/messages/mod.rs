@@ -1,6 +1,7 @@
 //! Sending messages: deduplication, mentions and acknowledgements.
 
 pub(crate) mod acks;
+mod annotate;
 pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;

@@ -10,6 +10,7 @@ use crate::config::Limits;
 use crate::store::indexes_change_id;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::message::Annotations;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
@@ -47,6 +48,8 @@ pub(crate) enum Audience {
     Room,
     /// The two parties of a direct conversation.
     Direct(AccountId, AccountId),
+    /// The sessions that receive the conversation's messages, if their clients know updates.
+    Updates,
 }
 
 /// An entry that was delivered.
@@ -78,22 +81,57 @@ pub(crate) struct RecentEntries {
     max: usize,
     /// What a cursor must cover for the cache to hold everything that it misses.
     min_cursor: Vector,
+    /// The position after the newest update.
+    updates_end: u64,
 }
 
 impl RecentEntries {
     pub(crate) const fn new(max: usize, durable: Vector) -> Self {
-        Self { lines: VecDeque::new(), base: 0, max, min_cursor: durable }
+        Self { lines: VecDeque::new(), base: 0, max, min_cursor: durable, updates_end: 0 }
     }
 
     pub(crate) fn push(&mut self, line: Line, audience: Audience, from: Option<Key>) {
         self.lines.push_back(CachedEntry { line, audience, from, aliases: Vec::new() });
-        if self.lines.len() > self.max
+        if audience == Audience::Updates {
+            self.updates_end = self.end();
+        }
+        self.evict_beyond(self.max);
+    }
+
+    fn evict_beyond(&mut self, most: usize) {
+        while self.lines.len() > most
             && let Some(dropped) = self.lines.pop_front()
         {
             self.base += 1;
             let event = dropped.line.key().event();
             self.min_cursor.raise(event.log, event.seq);
         }
+    }
+
+    /// Evicts everything, and makes the reads in progress start again.
+    pub(crate) fn clear(&mut self) {
+        self.evict_beyond(0);
+        self.base += 1;
+        self.updates_end = self.base;
+    }
+
+    /// Applies the annotations that `current` has for the cached entries.
+    pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
+        for entry in &mut self.lines {
+            if entry.line.refresh(&current) && entry.line.event.is_update() {
+                entry.audience = Audience::Updates;
+            }
+        }
+    }
+
+    /// The state of the messages that were updated from a position on, or `None` if some of those
+    /// updates were evicted.
+    pub(crate) fn updated_since(&self, place: u64) -> Option<BTreeMap<Identity, Annotations>> {
+        if self.updates_end <= place {
+            return Some(BTreeMap::new());
+        }
+        let updates = self.from(place)?.filter_map(|entry| entry.line.event.update());
+        Some(updates.map(|update| (update.message, update.annotations)).collect())
     }
 
     /// Records a duplicate of a message under a larger key. The search starts at the newest entry,
@@ -153,6 +191,11 @@ pub(crate) struct KnownMessage {
     pub(crate) content: u64,
 }
 
+impl KnownMessage {
+    /// The content of a deleted message.
+    const DELETED: u64 = u64::MAX;
+}
+
 /// The result of looking up a message identity in the cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MidLookup {
@@ -182,9 +225,18 @@ impl RecentMids {
             ms < self.floor_ms
         };
         match self.known.get(&by_mid(identity)) {
+            Some(known) if known.content == KnownMessage::DELETED => MidLookup::TooOld,
             Some(known) => MidLookup::KnownMessage(*known),
             None if may_be_on_disk => MidLookup::TooOld,
             None => MidLookup::New,
+        }
+    }
+
+    /// Records that a message is deleted, so that a retry is looked up on disk.
+    pub(crate) fn record_deleted(&mut self, identity: Identity, tombstone: Key) {
+        self.record(identity, tombstone, || KnownMessage::DELETED);
+        if let Some(known) = self.known.get_mut(&by_mid(&identity)) {
+            known.content = KnownMessage::DELETED;
         }
     }
 
@@ -193,7 +245,7 @@ impl RecentMids {
     pub(crate) fn record(&mut self, identity: Identity, key: Key, content: impl FnOnce() -> u64) {
         match self.known.entry(by_mid(&identity)) {
             btree_map::Entry::Occupied(mut held) => {
-                if key < held.get().key {
+                if key < held.get().key && held.get().content != KnownMessage::DELETED {
                     held.insert(KnownMessage { key, content: content() });
                 }
                 return;

@@ -16,6 +16,7 @@ use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::rooms::Naming;
+use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::inbox::RequestState;
 use crate::chat::sessions::request::rate_limit::NEW_CONVERSATION;
@@ -25,6 +26,7 @@ use crate::node::Node;
 use crate::store::is_before_cutoff;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
 use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::message::{MessageDetails, Reply};
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{
@@ -61,8 +63,15 @@ impl RequestState {
 
 impl Chat {
     /// Handles a message. All checks come first, so a refused one changes nothing.
-    pub(crate) fn send_request(&mut self, node: &mut Node, now: Now, id: SessionId, send: Send) {
-        if let Err(no) = self.accept(node, now, id, &send) {
+    pub(crate) fn send_request(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: Send,
+        reply: Option<Reply>,
+    ) {
+        if let Err(no) = self.accept(node, now, id, (&send, reply)) {
             self.refuse_message(node, now, id, send.mid, no);
         }
     }
@@ -88,7 +97,7 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        send: &Send,
+        (send, reply): (&Send, Option<Reply>),
     ) -> Result<(), RequestRejection> {
         let request = send.request;
         let invalid = |why: String| refusal(request, Why::Invalid, why);
@@ -114,10 +123,12 @@ impl Chat {
             MidLookup::KnownMessage(known) => {
                 self.answer_known(node, now, id, send, (room, &body), known)
             }
-            MidLookup::New => self.append_message(node, now, id, send, (room, &body)),
+            MidLookup::New => self.append_message(node, now, id, (send, reply), (room, &body)),
             MidLookup::TooOld => {
-                let (why, query) =
-                    (ReadPurpose::Message(send.clone()), self.message_query(identity, &send.to));
+                let (why, query) = (
+                    ReadPurpose::Message(send.clone(), reply),
+                    self.message_query(identity, &send.to),
+                );
                 self.sessions.read(node, id, why, query);
                 Ok(())
             }
@@ -130,15 +141,21 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        send: &Send,
+        (send, reply): (&Send, Option<Reply>),
         found: Option<Line>,
     ) {
         let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
-        let found = found.map(|line| {
-            let content = line.event.body().map_or(0, |body| content_hash(&body));
-            (line.event.room, KnownMessage { key: line.key(), content })
-        });
         let result = self.address(node, now, id, send).and_then(|(room, body)| {
+            let found = found.map(|line| {
+                if line.event.is_update() && self.sessions.takes_message_updates(id) {
+                    self.deliver_answer(node, vec![id], update_item(&line));
+                }
+                // The original text of an edited or deleted message cannot be compared.
+                let is_edited = line.event.details().annotations.is_some_and(|a| a.edit.is_some());
+                let original = line.event.body().filter(|_| !is_edited);
+                let content = content_hash(original.as_ref().unwrap_or(&body));
+                (line.event.room, KnownMessage { key: line.key(), content })
+            });
             // Another session of the account may have sent it during the read.
             let identity = Identity { room, account, mid: send.mid };
             let known = found.or_else(|| match self.sessions.recent.mids.lookup(&identity) {
@@ -150,7 +167,7 @@ impl Chat {
                 None => {
                     // The state of the disk and the clock may also have changed.
                     Self::check_writable(node, send.request)?;
-                    self.append_message(node, now, id, send, (room, &body))
+                    self.append_message(node, now, id, (send, reply), (room, &body))
                 }
             }
         });
@@ -209,7 +226,7 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        send: &Send,
+        (send, reply): (&Send, Option<Reply>),
         (room, body): (RoomId, &Body),
     ) -> Result<(), RequestRejection> {
         let request = send.request;
@@ -217,6 +234,13 @@ impl Chat {
         if send.mid.unix_ms() > node.latest_id_ms(now) {
             let why = "the message id's time is in the future: use the server's clock";
             return Err(refusal(request, Why::BadMid, why));
+        }
+        if reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
+            return Err(refusal(
+                request,
+                Why::Invalid,
+                "the replied-to message's id is in the future",
+            ));
         }
         if let Target::Room(said) = &send.to {
             let (by_id, name) = id_and_name(said);
@@ -244,17 +268,17 @@ impl Chat {
         let rate = self.sessions.rates.room(now.time, room, room_rate);
         rate.take(now.time, 1)
             .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
+        if reply.is_some() {
+            self.begin_using_annotations(node, now, account).map_err(refused)?;
+        }
         if let Some(name) = send.to.room_name() {
             self.create_room(node, now, id, (room, name), None).map_err(refused)?;
         }
-        let mut bytes = body.encode();
         let mentions = self.mentioned(room, account, body);
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.rooms, node, in_room);
         let besides = Besides { mentions, access, manner: manner_of(body) };
-        if besides != Besides::default() {
-            bytes.extend(besides.encode());
-        }
+        let bytes = MessageDetails::new(self.salts.next(), reply).encode_after(body, &besides);
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
             .map_err(|why| refusal(request, Why::Invalid, why))?;

@@ -179,6 +179,11 @@ impl<What> CommitContext<'_, What> {
         self.chat.credentials_changed(self.node, self.event);
     }
 
+    /// Hides an account's messages and reactions, which the event has deleted.
+    pub(crate) fn hide_messages_of(&mut self, account: AccountId) {
+        self.chat.on_account_erased(self.node, self.now, account);
+    }
+
     /// Records that the author used an invitation.
     pub(crate) fn record_invitation_use(&mut self, invitation: u128) {
         self.chat.invitations.record(invitation, self.event.actor);

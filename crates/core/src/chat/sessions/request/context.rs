@@ -2,6 +2,8 @@
 //! feature. Methods on a single topic are defined with that topic, such as claiming a name in
 //! `nick_claims.rs` and creating a room in `create.rs`.
 
+use std::sync::Arc;
+
 use serde::Serialize;
 
 use super::disk_reads::ReadPurpose;
@@ -16,9 +18,9 @@ use crate::chat::rooms::bans::AddressBan;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::node::Node;
-use crate::store::Query;
 use crate::store::register::RegisterKey;
-use crate::types::event::{Body, EncodedBody, Identity, Join, Kick, Merge};
+use crate::store::{Query, Selection};
+use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick, Merge};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
@@ -44,12 +46,14 @@ pub(crate) struct RequestContext<'a> {
 }
 
 /// Whether the message that a request refers to exists and is retained.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum MessageLookup {
     /// Only the disk knows.
     Unknown,
-    /// It exists.
-    Found,
+    /// It exists, in this state.
+    Found(Arc<Event>),
+    /// It was deleted.
+    Deleted,
     /// It does not exist.
     Missing,
 }
@@ -340,6 +344,12 @@ impl RequestContext<'_> {
         self.read(room, Query::Lines(messages));
     }
 
+    /// Responds with some of a room's messages, read from disk.
+    pub(crate) fn read_selection(&mut self, room: RoomId, selection: Selection) {
+        let within = self.node.broadcast.durable().clone();
+        self.read(room, Query::Select { room, selection, within });
+    }
+
     /// Responds with a page holding the event with this key, read from disk.
     pub(crate) fn read_event(&mut self, room: RoomId, at: Key) {
         let EventId { log, seq } = at.event();
@@ -353,7 +363,7 @@ impl RequestContext<'_> {
             let why = ReadPurpose::Line(Box::new(self.raw_request.clone()));
             self.chat.sessions.read(self.node, self.id, why, Query::Lines(vec![line]));
         }
-        self.lookup
+        self.lookup.clone()
     }
 
     fn read(&mut self, room: RoomId, query: Query) {

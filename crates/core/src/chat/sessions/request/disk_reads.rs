@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::context::MessageLookup;
 use super::dispatch::request_id;
-use super::refuse::refusal;
+use super::refuse::{BUSY_MS, busy, refusal};
 use super::verify::Verifying;
 use crate::chat::Chat;
 use crate::chat::features::{Open, feature};
@@ -16,8 +16,9 @@ use crate::io::{Output, PasswordWork};
 use crate::node::Node;
 use crate::store::{Query, Rows};
 use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
-use crate::types::time::Now;
-use crate::wire::session::{self, Request, Why};
+use crate::types::message::Reply;
+use crate::types::time::{Key, Now};
+use crate::wire::session::{self, Line, Request, Why};
 
 /// Why a session reads the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -35,7 +36,7 @@ pub(crate) enum ReadPurpose {
         complete: bool,
     },
     /// To check whether a message is a duplicate.
-    Message(session::Send),
+    Message(session::Send, Option<Reply>),
     /// To check whether a requested change was already applied.
     Change(Box<Request>),
     /// To check that the message a feature request refers to exists.
@@ -50,7 +51,8 @@ pub(crate) enum ReadPurpose {
 /// The reads in progress, by token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PendingReads {
-    of: BTreeMap<ReadToken, SessionId>,
+    /// Each read's session, and the position in the cache of recent entries when it began.
+    of: BTreeMap<ReadToken, (SessionId, u64)>,
     pub(crate) verifying: Option<Verifying>,
     last: u64,
 }
@@ -93,7 +95,7 @@ impl Sessions {
 
     fn start_read(&mut self, id: SessionId, why: ReadPurpose) -> ReadToken {
         let token = self.reads.next_token();
-        self.reads.of.insert(token, id);
+        self.reads.of.insert(token, (id, self.recent.lines.end()));
         if let Some(session) = self.all.get_mut(&id) {
             session.requests.reading = Some((token, why));
         }
@@ -102,7 +104,7 @@ impl Sessions {
 
     /// Completes a read, and returns its session and purpose.
     pub(crate) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, ReadPurpose)> {
-        let id = self.reads.of.remove(&token)?;
+        let (id, _) = self.reads.of.remove(&token)?;
         let reading = &mut self.all.get_mut(&id)?.requests.reading;
         let (_, why) = reading.take_if(|(asked, _)| *asked == token)?;
         Some((id, why))
@@ -119,7 +121,11 @@ impl Sessions {
     pub(crate) fn assert_reads(&self) {
         for (id, session) in &self.all {
             if let Some((token, _)) = &session.requests.reading {
-                assert_eq!(self.reads.of.get(token), Some(id), "a read knows its session");
+                assert_eq!(
+                    self.reads.of.get(token).map(|(of, _)| of),
+                    Some(id),
+                    "a read knows its session"
+                );
             }
         }
     }
@@ -132,15 +138,20 @@ impl Chat {
         node: &mut Node,
         now: Now,
         token: ReadToken,
-        rows: Rows,
+        mut rows: Rows,
     ) {
         if self.verify_read(node, now, token, &rows) {
             return;
         }
+        let began = self.sessions.reads.of.get(&token).map_or(0, |(_, place)| *place);
         let Some((id, reading)) = self.sessions.end_read(token) else { return };
+        let is_current = self.sessions.refresh_rows(began, &mut rows);
         let rows = match (&reading, rows) {
             (ReadPurpose::Page { room, .. }, Rows::Events(entries)) => {
                 Rows::Page(lines_in(*room, entries), false)
+            }
+            (ReadPurpose::Missed, Rows::Since(lines) | Rows::Waiting(lines, _)) if !is_current => {
+                Rows::TooFar(lines.first().map_or(Key::MIN, Line::key))
             }
             (_, rows) => rows,
         };
@@ -148,6 +159,10 @@ impl Chat {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
             (ReadPurpose::Open(open, room, place), Rows::Page(lines, more)) => {
                 self.finish_open(node, now, id, &open, (room, place), (lines, more));
+            }
+            (ReadPurpose::Page { request, .. }, Rows::Page(..)) if !is_current => {
+                let why = "messages changed while they were read; try again";
+                self.refuse(node, id, busy(request, why, BUSY_MS));
             }
             (ReadPurpose::Page { request, room, complete }, Rows::Page(lines, more)) => {
                 let complete = complete && self.is_complete(node, now);
@@ -158,11 +173,11 @@ impl Chat {
                     Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),
                 }
             }
-            (ReadPurpose::Message(send), Rows::Message(found)) => {
-                self.send_looked_up(node, now, id, &send, found);
+            (ReadPurpose::Message(send, reply), Rows::Message(found)) => {
+                self.send_looked_up(node, now, id, (&send, reply), found);
             }
-            (ReadPurpose::Message(send), Rows::Page(lines, _)) => {
-                self.send_looked_up(node, now, id, &send, lines.into_iter().next());
+            (ReadPurpose::Message(send, reply), Rows::Page(lines, _)) => {
+                self.send_looked_up(node, now, id, (&send, reply), lines.into_iter().next());
             }
             (ReadPurpose::Change(request), Rows::Message(found)) => {
                 let found = found.map(|line| line.key());
@@ -170,10 +185,10 @@ impl Chat {
             }
             (ReadPurpose::Line(request), Rows::Page(lines, _)) => {
                 if let Some(ask) = feature(&request) {
-                    let sought = if lines.is_empty() {
-                        MessageLookup::Missing
-                    } else {
-                        MessageLookup::Found
+                    let sought = match lines.into_iter().next() {
+                        Some(line) if line.event.is_update() => MessageLookup::Deleted,
+                        Some(line) => MessageLookup::Found(line.event),
+                        None => MessageLookup::Missing,
                     };
                     self.run_feature(node, now, id, (*request, &*ask), sought);
                 }
@@ -188,7 +203,7 @@ impl Chat {
             ReadPurpose::Missed => RequestId(0),
             ReadPurpose::Open(open, ..) => open.request,
             ReadPurpose::Page { request, .. } => *request,
-            ReadPurpose::Message(send) => send.request,
+            ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)
             | ReadPurpose::Line(request)
             | ReadPurpose::Password(request, _) => request_id(request),

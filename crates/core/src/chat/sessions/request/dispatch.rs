@@ -14,6 +14,7 @@ use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
+use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::messages::recent::MidLookup;
@@ -22,7 +23,7 @@ use crate::io::Output;
 use crate::node::Node;
 use crate::store::Query;
 use crate::types::event::Identity;
-use crate::types::id::{RequestId, SessionId};
+use crate::types::id::{Mid, RequestId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain, Pong, Request, Why};
 
@@ -107,8 +108,8 @@ impl Chat {
                 let (bytes, cost) = (size::bytes(&request), rate_limit::cost(&request));
                 if !session.requests.fits(&node.config.limits, bytes, left) {
                     let no = busy(request_id(&request), "too many pending requests", BUSY_MS);
-                    if let Request::Send(send) = &request {
-                        session.requests.await_retry(now.time, send.mid, &no);
+                    if let Some(mid) = message_id(&request) {
+                        session.requests.await_retry(now.time, mid, &no);
                     }
                     return self.refuse_at_once(node, id, no);
                 }
@@ -159,9 +160,9 @@ impl Chat {
         if cost > 0
             && let Err(no) = self.sessions.pay(now, id, asked, cost)
         {
-            match request {
-                Request::Send(send) => self.refuse_message(node, now, id, send.mid, no),
-                _ => self.refuse(node, id, no),
+            match message_id(&request) {
+                Some(mid) => self.refuse_message(node, now, id, mid, no),
+                None => self.refuse(node, id, no),
             }
             return;
         }
@@ -169,7 +170,7 @@ impl Chat {
             return self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
         }
         match request {
-            Request::Send(send) => self.send_request(node, now, id, send),
+            Request::Send(send) => self.send_request(node, now, id, send, None),
             Request::Ping(Plain { request }) => self.pong(node, now, id, request),
             Request::Verify(Plain { request }) => self.verify(node, now, id, request),
             Request::Status(Plain { request }) => self.status(node, now, id, request),
@@ -272,7 +273,16 @@ fn precedes_attach(request: &Request) -> bool {
 
 /// Requests that need not wait for the session's own writes: they read no shared state.
 const fn is_pipelined(request: &Request) -> bool {
-    matches!(request, Request::Send(_) | Request::Ping(_))
+    message_id(request).is_some() || matches!(request, Request::Ping(_))
+}
+
+/// The ID of the message that a request sends.
+const fn message_id(request: &Request) -> Option<Mid> {
+    match request {
+        Request::Send(send) => Some(send.mid),
+        Request::Feature(asked) if asked.number == SendReply::NUMBER => Some(asked.mid),
+        _ => None,
+    }
 }
 
 /// Requests whose responses may be long. They wait until the client has read earlier ones.

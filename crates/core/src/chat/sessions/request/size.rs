@@ -26,8 +26,10 @@ pub(crate) fn too_long(request: &Request) -> Option<String> {
         let TextField { what, text, max } = texts.iter().find(|text| text.text.len() > text.max)?;
         Some(format!("the {what} is {} bytes long; the limit is {max}", text.len()))
     });
+    let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
     text.or_else(|| match request {
-        Request::Feature(asked) if asked.what.len() > FEATURE_BYTES_MAX => {
+        // The other fields of a reply or an edit have fixed sizes.
+        Request::Feature(asked) if asked.what.len() > FEATURE_BYTES_MAX && !has_message() => {
             let bytes = asked.what.len();
             Some(format!("the request is {bytes} bytes long; the limit is {FEATURE_BYTES_MAX}"))
         }

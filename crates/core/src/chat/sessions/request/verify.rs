@@ -71,8 +71,10 @@ impl Verifying {
     /// Records a batch's changes to the room being counted.
     fn written(&mut self, batch: &Batch, committed: &Committed) {
         let Some(counting) = &mut self.counting else { return };
-        let swept = batch.sweep.is_some();
-        counting.changed |= swept && committed.sums.iter().any(|(of, _)| *of == counting.room);
+        let removes = batch.sweep.is_some()
+            || batch.compact.is_some()
+            || committed.annotated.values().any(|state| state.is_deleted);
+        counting.changed |= removes && committed.sums.iter().any(|(of, _)| *of == counting.room);
         let room = counting.room;
         let lines = batch.entries.iter().zip(&committed.outcomes);
         for (entry, outcome) in lines.filter(|(entry, _)| entry.event.room == room) {
@@ -80,7 +82,10 @@ impl Verifying {
             match outcome {
                 Outcome::New => counting.change(key),
                 Outcome::Moved { from } => counting.change(key.min(*from)),
-                Outcome::NoMessage | Outcome::Alias { .. } | Outcome::Expired => {}
+                Outcome::NoMessage
+                | Outcome::Alias { .. }
+                | Outcome::Expired
+                | Outcome::Deleted => {}
             }
         }
     }

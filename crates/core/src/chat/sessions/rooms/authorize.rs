@@ -31,7 +31,11 @@ impl Chat {
         access::check_permission(&self.rooms, now_ms, (account, room), coming, deed)?;
         let comes = matches!(
             deed,
-            Permission::Join | Permission::Watch | Permission::Say | Permission::SetTopic
+            Permission::Join
+                | Permission::Watch
+                | Permission::Say
+                | Permission::React
+                | Permission::SetTopic
         );
         if comes && self.is_address_banned(now_ms, room, account) {
             return Err(Denied::AddressBanned);

@@ -119,7 +119,7 @@ impl Chat {
             return;
         };
         let floor = self.rooms.cutoff_ms(room);
-        lines.retain(|line| is_retained(&line.event, floor));
+        lines.retain(|line| !line.event.is_update() && is_retained(&line.event, floor));
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
         let watched = self.authorize(node, now, id, (room, name), Permission::Watch);

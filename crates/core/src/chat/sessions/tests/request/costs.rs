@@ -34,9 +34,14 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
     ];
     let expected = [
-        (1, BTreeSet::from([26, 27, 33, 43, 102])),
+        (1, BTreeSet::from([26, 27, 33, 43, 48, 102])),
         (5, BTreeSet::from([109])),
-        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 105, 106, 108])),
+        (
+            10,
+            BTreeSet::from([
+                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 105, 106, 108,
+            ]),
+        ),
         (20, BTreeSet::from(changes)),
         (40, BTreeSet::from([7, 10, 15])),
         (80, BTreeSet::from([13, 22, 41])),
@@ -47,7 +52,10 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
 #[test]
 fn long_responses_are_declared() {
     let long = by(&all_tries(), |ask| ask.has_long_response());
-    assert_eq!(long[&true], BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 105, 106, 108]));
+    assert_eq!(
+        long[&true],
+        BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 105, 106, 108])
+    );
 }
 
 /// These two have no number, so the lists above leave them out.
@@ -72,6 +80,10 @@ fn every_text_field_has_a_length_limit() {
     });
     texts.remove("");
     let expected = [
+        ("emoji", BTreeSet::from([47])),
+        ("name, text", BTreeSet::from([48])),
+        ("query", BTreeSet::from([51])),
+        ("text", BTreeSet::from([45])),
         ("link", BTreeSet::from([18, 20, 31])),
         ("link, password, device name", BTreeSet::from([41])),
         (

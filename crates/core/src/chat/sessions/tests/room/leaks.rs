@@ -26,23 +26,30 @@ use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
+use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
+use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
+use crate::chat::features::timeline::replies::SendReply;
+use crate::chat::features::timeline::search::Search;
+use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, NUMBERS, Nick, Open, Role,
-    Topic, TopicLine, Who,
+    Tell as _, Topic, TopicLine, Who,
 };
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::types::event::{Rank, Retention};
-use crate::types::id::{DeviceId, Mid, RequestId, RoomId, SessionId};
+use crate::types::id::{AccountId, DeviceId, Mid, RequestId, RoomId, SessionId};
+use crate::types::message::{MessageRef, MessageUpdate, Reply};
 use crate::types::secret::Secret;
 use crate::types::time::{Hlc, Key};
 use crate::wire::Wire as _;
 use crate::wire::session::{
-    Attach, CloseMode, Level, Mode, Opened, Plain, Request, Send, Target, Welcome,
+    Attach, CLIENT_MINOR, CloseMode, Item, Level, Mode, Opened, Plain, Request, Send, Target,
+    Welcome,
 };
 
 /// The founder's spelling. Eve types lowercase, so seeing this spelling is a leak.
@@ -60,7 +67,7 @@ fn both<A: LegacyRequest>(n: u64, ask: A) -> [Request; 2] {
 }
 
 /// Every request that can be made about a guessed room name. A new request must be added here.
-fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
+fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> {
     let (request, room) = (RequestId(n), RoomId::public(name));
     let (plain, name, ann) = (Plain { request }, || name.to_string(), || "ann".to_string());
     let (line, whom) = (Mid::at(WALL_MS, 1), || UserRef::Nick("ann".into()));
@@ -68,6 +75,17 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
     let (to, text, level) = (Target::Room(name()), "hello".to_string(), Level::Stored);
     let banned = BanAction::Banned { for_ms: 0, reason: String::new() };
     let (hidden, password) = (Some(Listing::Hidden), || Secret::new("correct horse"));
+    let (message, own) = (secret.in_room(room), MessageRef::new(eve.account, line).in_room(room));
+    let reply = |to: &str| {
+        let (to, text) = (Target::Room(to.into()), "what?".into());
+        asked(n, &SendReply { to, text, level, reply: Reply::to(secret, None) })
+    };
+    let selections = [
+        Selection::These(vec![secret]),
+        Selection::WithId(secret.mid),
+        Selection::After { key: Key::MIN, limit: 50 },
+        Selection::Thread { root: secret, before: None, limit: 50 },
+    ];
     let mut tries = vec![
         Request::Attach(Attach {
             token: eve.token.clone(),
@@ -122,7 +140,25 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
         asked(n, &MakeResetLink { account: eve.account }),
         asked(n, &ResetPassword { secret: password(), password: password(), device: name() }),
         asked(n, &CheckName { name: name() }),
+        asked(n, &EditMessage::new(message, "mine".into())),
+        asked(n, &EditMessage::new(own, "mine".into())),
+        asked(n, &DeleteMessage::new(message)),
+        asked(n, &DeleteMessage::new(own)),
+        asked(n, &React::new(message, "👍".into(), true)),
+        asked(n, &StartTyping::new(room)),
+        asked(n, &Search::new("words".into())),
+        asked(n, &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) }),
+        reply(&name()),
+        reply("lobby"),
     ];
+    // Quotes, links and threads, in the room and from eve's own room.
+    for (selection, room) in
+        selections.iter().flat_map(|s| [(s, room), (s, RoomId::public("lobby"))])
+    {
+        tries.push(asked(n, &ReadMessages::new(room, selection.clone())));
+    }
+    let thread = crate::wire::session::by_id(RoomId::thread(&message), "thread");
+    tries.push(History { request, of: Target::Room(thread), before: None, limit: 50 }.into());
     tries.extend(both(n, Open { request, room: name(), last: 50, mode: Mode::Join }));
     tries.extend(both(n, Close { request, room: name(), mode: CloseMode::Leave }));
     tries.extend(both(n, Nick { request, nick: "eva".into() }));
@@ -139,7 +175,10 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
 /// A server with a private room in which ann mentions eve, who was never a member.
 fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, of_ann), eve) = (world.guest("ann"), world.guest("eve"));
+    let [(ann, of_ann), eve] = ["ann", "eve"].map(|nick| {
+        let session = world.attach(Attach { minor: CLIENT_MINOR, ..guest(nick) });
+        (session, world.welcome(session))
+    });
     world.open(ann, DEN, Mode::Join);
     let room = RoomId::public(DEN);
     let author = of_ann.account;
@@ -158,20 +197,41 @@ fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     (world, ann, eve)
 }
 
+/// Ann's first message in the private room.
+fn secret_message(world: &World) -> MessageRef {
+    let author: AccountId = world.replica.chat.rooms.account("ann").unwrap();
+    MessageRef::new(author, Mid::at(WALL_MS, 1))
+}
+
 /// What eve receives for the `nth` request about a room of this name and for ann's next message, as
 /// text and as bytes.
 fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     let (mut world, ann, (eve, welcome)) = den(None);
-    let request = world.request();
-    let ask = tries(request.0, name, &welcome).swap_remove(nth);
+    world.open(eve, "lobby", Mode::Join);
+    let (request, secret) = (world.request(), secret_message(&world));
+    let ask = tries(request.0, name, &welcome, secret).swap_remove(nth);
     let eve = match ask {
         Request::Attach(_) | Request::Unattended(_) => world.session(),
         _ => eve,
     };
     world.ask(eve, ask);
     world.say(ann, Target::Room(DEN.into()), 50, "Secret words, too");
+    let (room, to) = (RoomId::public(DEN), Target::Room(DEN.into()));
+    let (text, reply) = ("Secret reply".into(), Reply::to(secret, None));
+    world.asks(ann, |n| asked(n, &SendReply { to, text, level: Level::Stored, reply }));
+    world.asks(ann, |n| asked(n, &EditMessage::new(secret.in_room(room), "Secret edit".into())));
+    world.asks(ann, |n| asked(n, &React::new(secret.in_room(room), "👍".into(), true)));
+    world.asks(ann, |n| asked(n, &StartTyping::new(room)));
     world.pass_ms(1500);
     let items = world.take(eve);
+    let is_activity = |item: &Item| match item {
+        Item::Fact(fact) => {
+            Typing::read(fact).is_some()
+                || MessageUpdate::read(fact).is_some_and(|update| update.message.room == room)
+        }
+        _ => false,
+    };
+    assert!(!items.iter().any(|item| is_activity(item)), "request {nth}: {items:?}");
     let mut bytes = Vec::new();
     items.iter().for_each(|item| item.encode_body(&mut bytes));
     (items.iter().map(show).collect(), bytes)
@@ -182,15 +242,16 @@ fn makes_room(ask: &Request) -> bool {
     match ask {
         Request::Open(_) | Request::Send(_) => true,
         Request::Feature(asked) => {
-            [CreateGroup::NUMBER, MakeRoom::NUMBER, Open::NUMBER].contains(&asked.number)
+            [CreateGroup::NUMBER, MakeRoom::NUMBER, Open::NUMBER, SendReply::NUMBER]
+                .contains(&asked.number)
         }
         _ => false,
     }
 }
 
 pub(crate) fn all_tries() -> Vec<Request> {
-    let (_, _, (_, eve)) = den(None);
-    tries(1, "secret-den", &eve)
+    let (world, _, (_, eve)) = den(None);
+    tries(1, "secret-den", &eve, secret_message(&world))
 }
 
 #[test]

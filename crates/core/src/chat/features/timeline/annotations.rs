@@ -1,0 +1,221 @@
+//! Editing, deleting and reacting to messages, in rooms and direct conversations.
+//!
+//! Each request writes one annotation. It is answered once the linked servers have it too, so
+//! that it survives the loss of this one.
+
+use serde::{Deserialize, Serialize};
+
+use super::pins;
+use crate::chat::access::Permission;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::types::annotation::{AnnotationKind, EMOJI_BYTES_MAX, check_emoji};
+use crate::types::event::{Identity, TEXT_BYTES_MAX};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, MessageUpdate, Reaction};
+use crate::wire::session::{Why, check_text};
+
+/// The maximum number of reactions to one message.
+pub const REACTIONS_MAX: usize = 10_000;
+
+/// Replaces the text of one's own message. It mentions and notifies nobody.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EditMessage {
+    /// The message.
+    pub message: Identity,
+    /// Its new text.
+    pub text: String,
+}
+
+impl EditMessage {
+    /// Creates the request.
+    pub const fn new(message: Identity, text: String) -> Self {
+        Self { message, text }
+    }
+}
+
+/// Deletes one's own message, or anyone's as a moderator. Succeeds if it is already deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DeleteMessage {
+    /// The message.
+    pub message: Identity,
+}
+
+impl DeleteMessage {
+    /// Creates the request.
+    pub const fn new(message: Identity) -> Self {
+        Self { message }
+    }
+}
+
+/// Adds or removes one's reaction to a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct React {
+    /// The message.
+    pub message: Identity,
+    /// The emoji, in its fully qualified form.
+    pub emoji: String,
+    /// Whether to add it.
+    pub add: bool,
+}
+
+impl React {
+    /// Creates the request.
+    pub const fn new(message: Identity, emoji: String, add: bool) -> Self {
+        Self { message, emoji, add }
+    }
+}
+
+impl Tell for MessageUpdate {}
+
+/// Updates may have been missed, so the client should read the messages that it shows again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessagesStale {
+    /// The affected conversation, or `None` for all.
+    pub room: Option<RoomId>,
+    /// An account whose messages and reactions were all deleted, if that is the reason.
+    pub erased: Option<AccountId>,
+}
+
+impl MessagesStale {
+    /// Updates of this conversation, or of any, were missed.
+    pub const fn missed(room: Option<RoomId>) -> Self {
+        Self { room, erased: None }
+    }
+
+    /// An account was deleted with its messages.
+    pub const fn erased(account: AccountId) -> Self {
+        Self { room: None, erased: Some(account) }
+    }
+}
+
+impl Tell for MessagesStale {}
+
+impl Feature for EditMessage {
+    const EFFECT: Effect = Effect::Changes;
+    const FOLLOWS_MESSAGES: bool = true;
+}
+
+impl Feature for DeleteMessage {
+    const EFFECT: Effect = Effect::Changes;
+    const FOLLOWS_MESSAGES: bool = true;
+}
+
+impl Feature for React {
+    const EFFECT: Effect = Effect::Changes;
+    const FOLLOWS_MESSAGES: bool = true;
+}
+
+impl FeatureHandler for EditMessage {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_text(&self.text).map_err(|why| (Why::Invalid, why))?;
+        context.authorize_conversation(self.message.room, Permission::Say).map_err(
+            // `CannotWrite` tells a client to give up on a message, which this is not.
+            |(why, reason)| (if why == Why::CannotWrite { Why::Forbidden } else { why }, reason),
+        )?;
+        if self.message.account != context.account() {
+            return Err((Why::Forbidden, "you can only edit your own messages".into()));
+        }
+        if find(context, self.message)?.is_none() {
+            return Ok(());
+        }
+        let salt = context.chat.salts.next();
+        context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })
+    }
+}
+
+impl FeatureHandler for DeleteMessage {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (room, account) = (self.message.room, context.account());
+        let is_own = self.message.account == account;
+        let permission = if is_own { Permission::Read } else { Permission::DeleteMessages };
+        context.authorize_conversation(room, permission)?;
+        if !is_own && context.rooms().direct_with(room, account).is_some() {
+            let why = "in a direct conversation, you can only delete your own messages";
+            return Err((Why::Forbidden, why.into()));
+        }
+        if context.lookup == MessageLookup::Deleted {
+            context.done();
+            return Ok(());
+        }
+        let Some(details) = find(context, self.message)? else { return Ok(()) };
+        context.check_annotation(room)?;
+        pins::unpin_deleted(context, self.message)?;
+        let root = details.reply.map(|reply| reply.root);
+        context.annotate(self.message, AnnotationKind::Tombstone { root })
+    }
+}
+
+impl FeatureHandler for React {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "emoji", text: &self.emoji, max: EMOJI_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_emoji(&self.emoji).map_err(|why| (Why::Invalid, why))?;
+        context.authorize_conversation(self.message.room, Permission::React)?;
+        let Some(details) = find(context, self.message)? else { return Ok(()) };
+        let reactions = details.annotations.unwrap_or_default().reactions;
+        let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
+        let has_reacted = same.is_some_and(|reaction| reaction.includes(context.account()));
+        if has_reacted == self.add && context.is_caught_up() {
+            context.done();
+            return Ok(());
+        }
+        if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
+            let why = format!(
+                "this message has reached the limit of {EMOJI_PER_MESSAGE_MAX} different emoji; \
+                 use one of those"
+            );
+            return Err((Why::Full, why));
+        }
+        if self.add && reactions.iter().map(Reaction::count).sum::<usize>() >= REACTIONS_MAX {
+            let why = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
+            return Err((Why::Full, why));
+        }
+        let (emoji, added) = (self.emoji.clone(), self.add);
+        context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
+    }
+}
+
+/// Looks up the message that a request refers to. `None` means that the request runs again after a
+/// disk read.
+fn find(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+) -> Result<Option<MessageDetails>, Refusal> {
+    match context.find_message(message) {
+        MessageLookup::Unknown => Ok(None),
+        MessageLookup::Found(event) => Ok(Some(event.details())),
+        MessageLookup::Deleted => Err((Why::Unknown, "that message was deleted".into())),
+        MessageLookup::Missing if context.is_caught_up() => {
+            Err((Why::Unknown, "that message does not exist, or has expired".into()))
+        }
+        // The requester may have seen it on another server.
+        MessageLookup::Missing => {
+            Err((Why::Busy, "this server is still syncing recent messages; try again".into()))
+        }
+    }
+}

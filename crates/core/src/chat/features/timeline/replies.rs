@@ -1,0 +1,62 @@
+//! Replies. A reply is an ordinary message in its room's timeline that also names its parent and its
+//! thread's root. Quotes are looked up, never copied, so they follow edits and deletions.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField};
+use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::message::Reply;
+use crate::wire::session::{Level, Request, Send, Target};
+
+/// Sends a reply. It is ordered, retried and acknowledged like [`Send`], and the request's ID for
+/// the change is the message's ID. The parent need not exist, so a reply is not lost if its parent
+/// is deleted meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SendReply {
+    /// The recipient.
+    pub to: Target,
+    /// The text.
+    pub text: String,
+    /// The durability level required before the acknowledgement.
+    pub level: Level,
+    /// What it replies to.
+    pub reply: Reply,
+}
+
+impl SendReply {
+    /// The request that sends this message as a reply.
+    pub fn request(send: Send, reply: Reply) -> Request {
+        let Send { request, to, mid, text, level } = send;
+        let what = crate::types::to_bytes(&Self { to, text, level, reply });
+        Request::Feature(crate::wire::session::Asked { request, mid, number: Self::NUMBER, what })
+    }
+}
+
+impl Feature for SendReply {
+    // Messages are deduplicated by their identity, not as changes.
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for SendReply {
+    fn cost(&self) -> u64 {
+        1
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let text = TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX };
+        match &self.to {
+            Target::Room(name) | Target::Nick(name) => vec![TextField::name(name), text],
+            Target::Account(_) => vec![text],
+        }
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if let Request::Feature(asked) = context.raw_request {
+            let Self { to, text, level, reply } = self.clone();
+            let send = Send { request: asked.request, to, mid: asked.mid, text, level };
+            context.chat.send_request(context.node, context.now, context.id, send, Some(reply));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,99 @@
+//! Typing indicators. They are ephemeral: servers pass them on and store nothing, and each client
+//! hides one after [`TYPING_LASTS`].
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::node::Node;
+use crate::types::id::{AccountId, EventId, RoomId};
+use crate::wire::frame::RawEphemeral;
+
+/// How long an indicator is shown.
+pub const TYPING_LASTS: Duration = Duration::from_secs(5);
+/// How often a client repeats [`StartTyping`] while its user types.
+pub const TYPING_REPEAT: Duration = Duration::from_secs(3);
+
+/// The number of its ephemeral event, whose payload is the access changes that it depends on.
+pub(crate) const TYPING_EVENT: u16 = 7;
+
+/// Announces that the user is typing in a room or an existing direct conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StartTyping {
+    /// The conversation.
+    pub room: RoomId,
+}
+
+impl StartTyping {
+    /// Creates the request.
+    pub const fn new(room: RoomId) -> Self {
+        Self { room }
+    }
+}
+
+/// Another user is typing. Sent to the sessions that receive the conversation's messages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Typing {
+    /// The conversation.
+    pub room: RoomId,
+    /// The user.
+    pub account: AccountId,
+    /// Their name.
+    pub nick: String,
+}
+
+impl Typing {
+    /// Creates the update.
+    pub const fn new(room: RoomId, account: AccountId, nick: String) -> Self {
+        Self { room, account, nick }
+    }
+}
+
+impl Tell for Typing {}
+
+impl Feature for StartTyping {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for StartTyping {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (room, account) = (self.room, context.account());
+        context.authorize_conversation(room, Permission::Say)?;
+        let RequestContext { chat, node, .. } = context;
+        let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
+        // It does not travel in this server's log, so it must name that log's changes too.
+        let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
+        let what = crate::types::to_bytes(&access);
+        chat.ephemeral_outbox.push(RawEphemeral { account, room, number: TYPING_EVENT, what });
+        show(chat, node, room, account);
+        context.done();
+        Ok(())
+    }
+}
+
+/// Shows another server's indicator, unless this one may not know yet who was removed.
+pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) {
+    let access = postcard::from_bytes::<Vec<EventId>>(&event.what);
+    if access.is_ok_and(|access| chat.withheld.has_all(node, &access)) {
+        show(chat, node, event.room, event.account);
+    }
+}
+
+fn show(chat: &mut Chat, node: &mut Node, room: RoomId, account: AccountId) {
+    let mut sessions = Vec::from_iter(chat.sessions_in(room));
+    sessions
+        .retain(|id| chat.sessions.takes_typing_of(*id, account) && !chat.is_backlogged(node, *id));
+    if !sessions.is_empty() {
+        let typing = Typing { room, account, nick: chat.nick_of(account) };
+        chat.send_update(node, sessions, &typing);
+    }
+}

@@ -1,0 +1,168 @@
+//! Keeps clients and caches current when messages are edited, deleted or reacted to.
+//!
+//! An annotation is delivered as an update with its message's whole state. It takes the same path
+//! as a message: in log order, withheld if necessary, cached for clients that reattach, and dropped
+//! for slow ones. Every copy of the message in memory is refreshed, so no replay shows an old text.
+
+use std::collections::BTreeMap;
+
+use super::fanout::AddressedEntry;
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::timeline::annotations::MessagesStale;
+use crate::chat::features::{Numbered as _, Tell as _};
+use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::sessions::Sessions;
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::store::{Entry, Outcome, Rows};
+use crate::types::annotation::AnnotationKind;
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::message::{Annotations, MessageUpdate};
+use crate::types::time::Now;
+use crate::types::vector::Vector;
+use crate::wire::session::{Fact, Item, Line};
+
+/// The current state of some messages.
+pub(crate) type Annotated = BTreeMap<Identity, Annotations>;
+
+/// The item that delivers an update.
+pub(crate) fn update_item(update: &Line) -> Item {
+    Item::Fact(Fact { number: MessageUpdate::WIRE_NUMBER, what: update.event.body.clone() })
+}
+
+impl Sessions {
+    /// Whether a session's client knows message updates.
+    pub(crate) fn takes_message_updates(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(|session| session.client.message_updates)
+    }
+
+    /// Whether a session is shown that this user is typing.
+    pub(crate) fn takes_typing_of(&self, id: SessionId, account: AccountId) -> bool {
+        let session = self.all.get(&id);
+        session.is_some_and(|s| s.client.message_updates && s.is_live() && s.account != account)
+    }
+
+    /// Applies the updates that were delivered during a disk read, from the cache's position
+    /// `place` on. The client ignored those for messages that it did not have yet. Returns `false`
+    /// if they are no longer cached.
+    pub(crate) fn refresh_rows(&self, place: u64, rows: &mut Rows) -> bool {
+        let (Rows::Page(lines, _) | Rows::Since(lines) | Rows::Waiting(lines, _)) = rows else {
+            return true;
+        };
+        let Some(updated) = self.recent.lines.updated_since(place) else { return lines.is_empty() };
+        if !bug!(ReadRacesUpdate) {
+            lines.iter_mut().for_each(|line| _ = line.refresh(|message| updated.get(message)));
+        }
+        true
+    }
+}
+
+impl Chat {
+    /// Refreshes what is in memory of the messages that a batch has annotated.
+    pub(crate) fn refresh_annotated(&mut self, node: &Node, annotated: &Annotated) {
+        if annotated.is_empty() {
+            return;
+        }
+        self.withheld.refresh(|message| annotated.get(message));
+        if !bug!(CacheKeepsDeleted) {
+            let is_shown = |state: &&Annotations| self.withheld.allows(node, state);
+            self.sessions.recent.lines.refresh(|message| annotated.get(message).filter(is_shown));
+        }
+    }
+
+    /// Delivers the updates that a persisted annotation or reply causes.
+    pub(crate) fn show_updates(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        (entry, outcome): (&Entry, Outcome),
+        annotated: &Annotated,
+    ) {
+        let (event, origin) = (&entry.event, entry.log.origin);
+        if let Some((message, _, annotation)) = event.annotation() {
+            if matches!(annotation.kind, AnnotationKind::Tombstone { .. }) {
+                self.sessions.recent.mids.record_deleted(message, event.key(origin));
+                self.erase_when_replicated(now, event.id(entry.log));
+            }
+            // Previews and unread counts depend on a message's text.
+            if !matches!(annotation.kind, AnnotationKind::Reaction { .. }) {
+                self.tails.invalidate_message(&message);
+                self.changed(now, message.room);
+            }
+            // The conversation may be new here, if its messages have been erased.
+            for account in annotation.peer.into_iter().flat_map(|peer| [peer, event.actor]) {
+                self.changed_for(now, account, message.room);
+            }
+        } else if outcome == Outcome::Deleted {
+            self.erase_when_replicated(now, event.id(entry.log));
+        }
+        if annotated.is_empty() || !matches!(outcome, Outcome::New | Outcome::NoMessage) {
+            return;
+        }
+        for event in event.updates(event.key(origin)) {
+            let mut line = Line { origin, event };
+            if line.refresh(|message| annotated.get(message)) {
+                self.show_to_all(node, now, &AddressedEntry::of(line));
+            }
+        }
+    }
+
+    /// Refreshes the cache with an update that is no longer withheld.
+    pub(crate) fn on_update_released(&mut self, line: &Line) {
+        if let Some(MessageUpdate { message, annotations, .. }) = line.event.update() {
+            self.sessions.recent.lines.refresh(|of| (*of == message).then_some(&annotations));
+        }
+    }
+
+    /// Hides an account's messages and reactions, which a persisted event has deleted.
+    pub(crate) fn on_account_erased(&mut self, node: &mut Node, now: Now, account: AccountId) {
+        let deleted = Annotations::deleted();
+        self.withheld.refresh(|message| (message.account == account).then_some(&deleted));
+        self.sessions.recent.lines.clear();
+        for room in Vec::from_iter(self.rooms.sums().map(|(room, _)| room)) {
+            self.tails.invalidate(room);
+            self.changed(now, room);
+            self.sessions.subscriptions.room_changed(room);
+        }
+        if let Some(key) = self.rooms.written_by(&erasure_of(account)) {
+            self.erase_when_replicated(now, key.event());
+        }
+        let live =
+            self.sessions.all.iter().filter(|(_, s)| s.is_live() && s.client.message_updates);
+        let live: Vec<SessionId> = live.map(|(id, _)| *id).collect();
+        self.send_update(node, live, &MessagesStale::erased(account));
+    }
+
+    /// Tells a reattached client of the accounts that were erased since its cursor.
+    pub(crate) fn send_erased_accounts(&mut self, node: &mut Node, id: SessionId, cursor: &Vector) {
+        if cursor.is_empty() || !self.sessions.takes_message_updates(id) {
+            return;
+        }
+        let erased = self.rooms.features(ERASED_ACCOUNT, RoomId::cluster());
+        let is_missed = |account: &AccountId| {
+            let key = self.rooms.written_by(&erasure_of(*account));
+            key.is_some_and(|key| !cursor.covers(key.event()))
+        };
+        let missed = erased.map(|(account, ..)| AccountId::new(account)).filter(is_missed);
+        for account in Vec::from_iter(missed) {
+            self.send_update(node, vec![id], &MessagesStale::erased(account));
+        }
+    }
+
+    /// Tells a client that updates of a room may be among the entries that it missed.
+    pub(crate) fn send_updates_missed(&mut self, node: &mut Node, id: SessionId, room: RoomId) {
+        if self.uses_annotations()
+            && self.sessions.takes_message_updates(id)
+            && !bug!(GapHidesEdits)
+        {
+            let stale = MessagesStale::missed(Some(room)).to_fact();
+            self.deliver_answer(node, vec![id], Item::Fact(stale));
+        }
+    }
+}
+
+const fn erasure_of(account: AccountId) -> RegisterKey {
+    RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits())
+}

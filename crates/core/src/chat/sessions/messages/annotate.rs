@@ -1,0 +1,96 @@
+//! Writes annotations for the features that edit, delete and react to messages.
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::Refusal;
+use crate::chat::register_kinds::{ANNOTATION, ANNOTATIONS_USED};
+use crate::chat::sessions::request::context::RequestContext;
+use crate::node::Node;
+use crate::types::annotation::{Annotation, AnnotationKind};
+use crate::types::event::{Identity, Merge};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::{Hlc, Now};
+use crate::wire::session::Why;
+
+impl Chat {
+    /// Whether any message has been edited, deleted, reacted to or replied to.
+    pub(crate) fn uses_annotations(&self) -> bool {
+        self.rooms.feature(ANNOTATIONS_USED, RoomId::cluster(), 0).is_some()
+    }
+
+    /// Prepares to write an annotation or a reply. Neither is a register, so the first one writes a
+    /// marker that keeps older servers away from the cluster and its data.
+    pub(crate) fn begin_using_annotations(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        account: AccountId,
+    ) -> Result<(), Refusal> {
+        if self.uses_annotations() {
+            return Ok(());
+        }
+        let marker = (ANNOTATIONS_USED, RoomId::cluster(), 0);
+        let by = (account, None, Hlc::default());
+        self.write_change(node, now, by, marker, Merge::First, &()).map(drop)
+    }
+}
+
+impl RequestContext<'_> {
+    /// Checks the requester's permission in a room. In their direct conversations they have all.
+    pub(crate) fn authorize_conversation(
+        &self,
+        room: RoomId,
+        permission: Permission,
+    ) -> Result<(), Refusal> {
+        if self.rooms().direct_with(room, self.account()).is_some() {
+            return Ok(());
+        }
+        self.authorize(room, permission)
+    }
+
+    /// Checks that [`Self::annotate`] would succeed, before other writes that belong to it.
+    pub(crate) fn check_annotation(&mut self, room: RoomId) -> Result<(), Refusal> {
+        Chat::check_writable(self.node, self.request)?;
+        self.node.check_feature(ANNOTATION).map_err(|why| (Why::Forbidden, why))?;
+        // The greatest ID wins, so one in the future would block later changes.
+        if self.mid.is_none_or(|mid| mid.unix_ms() > self.node.latest_id_ms(self.now)) {
+            let why = "the request's time is in the future: use the server's clock";
+            return Err((Why::BadMid, why.into()));
+        }
+        let (now, rate) = (self.now.time, self.node.config.limits.room_rate);
+        let busy = |_| (Why::Busy, "this room is receiving too many messages".into());
+        self.chat.sessions.rates.room(now, room, rate).check(now, 1).map_err(busy)
+    }
+
+    /// Writes an annotation, and responds once the linked servers have it.
+    pub(crate) fn annotate(
+        &mut self,
+        message: Identity,
+        kind: AnnotationKind,
+    ) -> Result<(), Refusal> {
+        let (room, account) = (message.room, self.account());
+        self.check_annotation(room)?;
+        let Self { chat, node, now, id, mid: Some(mid), .. } = self else { return Ok(()) };
+        chat.begin_using_annotations(node, *now, account)?;
+        // It is delivered like a message, so it counts as one.
+        let rate = node.config.limits.room_rate;
+        chat.sessions.rates.room(now.time, room, rate).force_take(now.time, 1);
+        let peer = chat.rooms.direct_with(room, account);
+        let mut access =
+            chat.withheld.newest_changes(&chat.rooms, node, peer.is_none().then_some(room));
+        if bug!(EditUnguarded) {
+            access.clear();
+        }
+        let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
+        let annotation = Annotation { author: message.account, peer, access, kind };
+        let change = annotation.to_change(chat.nick_of(account), message.mid);
+        let key = node
+            .append_change(*now, chat.sessions.seen(*id), (room, account, *mid), &change)
+            .map_err(|why| (Why::Invalid, why))?;
+        chat.sessions.recent.mids.record(Identity::of_change(account, *mid), key, || 0);
+        chat.sessions.await_own(*id, key);
+        self.rerun_when_settled();
+        Ok(())
+    }
+}

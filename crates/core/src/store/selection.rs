@@ -1,0 +1,121 @@
+//! Reads messages by identity, by ID, by thread, or forwards from a position.
+
+use serde::{Deserialize, Serialize};
+
+use super::annotations::AnnotationReader;
+use super::execute_query::{cutoff_ms, line, page};
+use super::{Rows, View, is_retained};
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::message::MessageRef;
+use crate::types::time::Key;
+use crate::types::vector::Vector;
+use crate::wire::session::{Line, PAGE_LINES_MAX};
+
+/// How many identities are scanned for the messages that share an ID.
+const SAME_ID_MAX: usize = 256;
+/// A forward page ends after this many bytes, so that it is never cut at its start.
+const FORWARD_BYTES: usize = 256 * 1024;
+
+/// Which of a room's messages to read.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Selection {
+    /// These messages. For each deleted one, an update precedes the page.
+    These(Vec<MessageRef>),
+    /// The messages with this ID, by any author.
+    WithId(Mid),
+    /// The messages that follow a position. The page's `more` says whether there are newer ones.
+    After {
+        /// The position.
+        key: Key,
+        /// The maximum number of messages.
+        limit: u32,
+    },
+    /// The newest replies in a thread. The page's `more` says whether there are older ones.
+    Thread {
+        /// The thread's first message, which is not included.
+        root: MessageRef,
+        /// Only replies before this position.
+        before: Option<Key>,
+        /// The maximum number of replies.
+        limit: u32,
+    },
+}
+
+pub(super) fn select<V: View>(
+    view: &V,
+    room: RoomId,
+    selection: &Selection,
+    within: &Vector,
+) -> Result<Rows, V::Error> {
+    let fits = |key: Key| within.covers(key.event());
+    let bounded = |limit: &u32| (*limit).clamp(1, PAGE_LINES_MAX) as usize;
+    let (lines, more) = match selection {
+        Selection::These(messages) => {
+            (lines_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
+        }
+        Selection::WithId(mid) => {
+            let (last_room, account) = (RoomId::new(u128::MAX), AccountId::new(u128::MAX));
+            let before = mid.bits().checked_sub(1).map(Mid::new);
+            let before = before.map(|mid| Identity { room: last_room, account, mid });
+            let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
+            let found = found.into_iter().map(|(identity, _)| identity);
+            (lines_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
+        }
+        Selection::After { key, limit } => forward_page(view, room, *key, bounded(limit), fits)?,
+        Selection::Thread { root, before, limit } => {
+            let thread = RoomId::thread(&root.in_room(room));
+            page(view, (room, thread), before.unwrap_or(Key::MAX), bounded(limit), fits)?
+        }
+    };
+    Ok(Rows::Page(lines, more))
+}
+
+/// The retained messages with these identities, sorted by key. Deleted ones are updates.
+pub(super) fn lines_of<V: View>(
+    view: &V,
+    messages: impl IntoIterator<Item = Identity>,
+) -> Result<Vec<Line>, V::Error> {
+    let mut annotations = AnnotationReader::new(view);
+    let mut lines = Vec::new();
+    for message in messages {
+        if let Some(line) = annotations.find(&message)?
+            && is_retained(&line.event, cutoff_ms(view, message.room)?)
+        {
+            lines.push(annotations.current(line)?);
+        }
+    }
+    lines.sort_by_key(Line::key);
+    Ok(lines)
+}
+
+/// Up to `limit` messages after `above`, oldest first, and whether there may be more. It scans at
+/// most ten times `limit` keys.
+fn forward_page<V: View>(
+    view: &V,
+    room: RoomId,
+    above: Key,
+    limit: usize,
+    fits: impl Fn(Key) -> bool,
+) -> Result<(Vec<Line>, bool), V::Error> {
+    let (cutoff_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let keys = view.keys_after(room, above, 10 * limit)?;
+    let is_cut = keys.len() == 10 * limit;
+    let (mut lines, mut bytes) = (Vec::new(), 0);
+    for key in keys.into_iter().filter(|key| fits(*key)) {
+        if lines.len() >= limit || bytes >= FORWARD_BYTES {
+            return Ok((lines, true));
+        }
+        let Some(line) = line(view, key)? else { continue };
+        let line = annotations.current(line)?;
+        if line.event.room == room
+            && line.identity().is_some()
+            && is_retained(&line.event, cutoff_ms)
+        {
+            bytes += line.event.cost();
+            lines.push(line);
+        }
+    }
+    Ok((lines, is_cut))
+}

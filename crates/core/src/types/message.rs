@@ -1,0 +1,402 @@
+//! What clients see of a message besides its text: what it replies to, and its edit, deletion,
+//! reactions and replies.
+//!
+//! A server sends each message with its current text and [`Annotations`], so clients that know
+//! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
+//! carries the message's whole current state, so a client never has to merge changes.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::message_style::Manner;
+use crate::types::time::Key;
+use crate::types::to_bytes;
+
+/// The maximum number of different emoji on a message.
+pub const EMOJI_PER_MESSAGE_MAX: usize = 20;
+/// How many users are named for each emoji.
+pub const REACTORS_NAMED: usize = 10;
+
+/// The kind of an event that carries a [`MessageUpdate`] through a server's delivery queues. Such an
+/// event has the key of its cause and the identity of its message. It is never stored.
+pub(crate) const UPDATE: u16 = u16::MAX;
+/// Like [`UPDATE`], for a second update with the same key, such as that of a thread's root.
+pub(crate) const SECOND_UPDATE: u16 = u16::MAX - 1;
+
+/// The text of a message whose edit is withheld.
+const WITHHELD_TEXT: &str = "…";
+
+/// Identifies a message within its room or direct conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageRef {
+    /// The ID that its sender gave it.
+    pub mid: Mid,
+    /// Its sender.
+    pub author: AccountId,
+}
+
+impl MessageRef {
+    /// The message that `author` sent with this ID.
+    pub const fn new(author: AccountId, mid: Mid) -> Self {
+        Self { mid, author }
+    }
+
+    /// Its identity, given its room.
+    pub const fn in_room(self, room: RoomId) -> Identity {
+        Identity { room, account: self.author, mid: self.mid }
+    }
+}
+
+impl From<Identity> for MessageRef {
+    fn from(identity: Identity) -> Self {
+        Self::new(identity.account, identity.mid)
+    }
+}
+
+/// What a message replies to, in the same room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reply {
+    /// The quoted message.
+    pub parent: MessageRef,
+    /// The first message of the thread.
+    pub root: MessageRef,
+}
+
+impl Reply {
+    /// A reply to `parent`, which itself replies to `parents_reply`, if to anything.
+    pub fn to(parent: MessageRef, parents_reply: Option<Self>) -> Self {
+        Self { parent, root: parents_reply.map_or(parent, |reply| reply.root) }
+    }
+}
+
+/// The latest edit of a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Edit {
+    /// The edit's ID. Of two edits, the one with the greater ID wins.
+    pub mid: Mid,
+    /// When it was made, in Unix milliseconds.
+    pub time_ms: u64,
+    /// The new text.
+    pub text: String,
+}
+
+/// The users who reacted to a message with one emoji.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reaction {
+    /// The emoji.
+    pub emoji: String,
+    /// The first [`REACTORS_NAMED`] users, with their names at the time.
+    pub users: Vec<(AccountId, String)>,
+    /// Short hashes of the other users, by which each can recognize their own reaction.
+    others: Vec<[u8; 4]>,
+}
+
+impl Reaction {
+    /// The reaction of these users, earliest first.
+    pub fn new<'a>(emoji: &str, users: impl IntoIterator<Item = (AccountId, &'a str)>) -> Self {
+        let mut users = users.into_iter();
+        let named = users.by_ref().take(REACTORS_NAMED);
+        let named = named.map(|(account, nick)| (account, nick.to_owned())).collect();
+        let others = users.map(|(account, _)| short_hash(account)).collect();
+        Self { emoji: emoji.to_owned(), users: named, others }
+    }
+
+    /// How many users reacted.
+    pub const fn count(&self) -> usize {
+        self.users.len() + self.others.len()
+    }
+
+    /// Whether this user reacted.
+    pub fn includes(&self, account: AccountId) -> bool {
+        self.users.iter().any(|(user, _)| *user == account)
+            || self.others.contains(&short_hash(account))
+    }
+}
+
+fn short_hash(account: AccountId) -> [u8; 4] {
+    blake3::hash(&account.to_bytes()).as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+/// Everything that has happened to a message since it was sent.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Annotations {
+    /// Whether it was deleted. If so, all other fields are empty.
+    pub is_deleted: bool,
+    /// Its latest edit.
+    pub edit: Option<Edit>,
+    /// Its reactions, earliest first.
+    pub reactions: Vec<Reaction>,
+    /// The number of replies in the thread that it starts.
+    pub replies: u32,
+    /// The access changes that a server must know before it shows these, and the event that last
+    /// added one.
+    pub(crate) access: Option<(Key, Vec<EventId>)>,
+}
+
+impl Annotations {
+    /// The state of a deleted message.
+    pub fn deleted() -> Self {
+        Self { is_deleted: true, ..Self::default() }
+    }
+}
+
+/// The fields that follow [`Besides`] in a message. Add new ones last.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageDetails {
+    /// Random bytes, so that the hash of an erased message doesn't reveal a short text.
+    pub(crate) salt: [u8; 16],
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Its current state. The server adds it when it sends the message, and never stores it here.
+    pub annotations: Option<Annotations>,
+}
+
+impl MessageDetails {
+    /// The details of a new message.
+    pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
+        Self { salt, reply, annotations: None }
+    }
+
+    /// The bytes of a whole message: its body, followed by `besides` and these details.
+    pub fn encode_after(&self, body: &Body, besides: &Besides) -> Vec<u8> {
+        let Besides { mentions, access, manner } = besides;
+        // Serializing plain data into a vector cannot fail.
+        postcard::to_extend(&(mentions, access, manner, self), body.encode()).unwrap_or_default()
+    }
+}
+
+/// What a user did to a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum MessageAction {
+    /// They edited it.
+    Edited,
+    /// They deleted it.
+    Deleted,
+    /// They added or removed a reaction.
+    Reacted {
+        /// The emoji.
+        emoji: String,
+        /// Whether it was added.
+        added: bool,
+    },
+}
+
+/// The action that caused an update.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UpdateCause {
+    /// Who acted.
+    pub account: AccountId,
+    /// Their name at the time.
+    pub nick: String,
+    /// The action's ID.
+    pub mid: Mid,
+    /// When they acted, in Unix milliseconds.
+    pub time_ms: u64,
+    /// What they did.
+    pub action: MessageAction,
+}
+
+/// A message's new state. The client may not have the message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageUpdate {
+    /// The message.
+    pub message: Identity,
+    /// Its whole state, which replaces the one that the client has. A deletion is final, and an edit
+    /// never replaces one with a greater ID.
+    pub annotations: Annotations,
+    /// The action to report. `None` if it was reported before or is outdated, or if only the number
+    /// of replies changed.
+    pub cause: Option<UpdateCause>,
+    /// The access changes that a server must know before it sends this.
+    pub(crate) access: Vec<EventId>,
+}
+
+impl MessageUpdate {
+    /// An update without a cause.
+    pub const fn new(message: Identity, annotations: Annotations) -> Self {
+        Self { message, annotations, cause: None, access: Vec::new() }
+    }
+
+    /// Wraps it in an event of kind [`UPDATE`] or [`SECOND_UPDATE`] with this key.
+    pub(crate) fn to_event(&self, kind: u16, key: Key) -> Arc<Event> {
+        let Identity { room, account: actor, mid } = self.message;
+        let (seq, hlc, body) = (key.seq, key.hlc, to_bytes(self));
+        Arc::new(Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body })
+    }
+
+    fn set_annotations(&mut self, annotations: &Annotations) {
+        self.annotations.clone_from(annotations);
+        self.cause.take_if(|cause| match cause.action {
+            MessageAction::Edited => annotations.edit.as_ref().is_none_or(|e| e.mid != cause.mid),
+            MessageAction::Deleted => false,
+            MessageAction::Reacted { .. } => annotations.is_deleted,
+        });
+    }
+}
+
+impl Event {
+    /// A message's text and the bytes that follow its body.
+    fn text_and_rest(&self) -> Option<(&str, &[u8])> {
+        match self.kind {
+            Msg::KIND => postcard::take_from_bytes::<(&str, &str)>(&self.body)
+                .map(|((_, text), rest)| (text, rest))
+                .ok(),
+            Direct::KIND => postcard::take_from_bytes::<(&str, AccountId, &str, &str)>(&self.body)
+                .map(|((.., text), rest)| (text, rest))
+                .ok(),
+            _ => None,
+        }
+    }
+
+    /// A message's text. `None` for other kinds.
+    pub fn text(&self) -> Option<&str> {
+        self.text_and_rest().map(|(text, _)| text)
+    }
+
+    /// The optional trailing fields of a message. Empty for other kinds.
+    pub fn besides(&self) -> Besides {
+        self.text_and_rest().map_or_else(Besides::default, |(_, rest)| Besides::decode(rest))
+    }
+
+    /// What a message replies to, and its current state. Empty for other kinds.
+    pub fn details(&self) -> MessageDetails {
+        type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
+        let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
+        let mut details = postcard::from_bytes::<Trailing>(rest).unwrap_or_default().3;
+        if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
+            text.clone_into(&mut edit.text);
+        }
+        details
+    }
+
+    /// The message as it is after these annotations, which must not be a deletion. Other kinds are
+    /// returned unchanged.
+    #[must_use]
+    pub fn with_annotations(&self, annotations: &Annotations) -> Self {
+        let mut annotations = annotations.clone();
+        let held = self.details().annotations.and_then(|held| held.edit);
+        annotations.edit = annotations.edit.into_iter().chain(held).max_by_key(|edit| edit.mid);
+        // The body has the text, so it is not sent twice.
+        let text = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.text));
+        self.rewritten(text, Some(annotations))
+    }
+
+    /// The message without anything that its annotations reveal.
+    pub(crate) fn with_annotations_withheld(&self) -> Self {
+        let edit = self.details().annotations.and_then(|held| held.edit);
+        self.rewritten(edit.map(|_| WITHHELD_TEXT.to_owned()), None)
+    }
+
+    fn rewritten(&self, new_text: Option<String>, annotations: Option<Annotations>) -> Self {
+        let Some(mut body) = self.body() else { return self.clone() };
+        let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
+            return self.clone();
+        };
+        let mut besides = self.besides();
+        if let Some(new_text) = new_text {
+            besides.manner = Manner::of(&new_text).0;
+            *text = new_text;
+        }
+        let details = MessageDetails { annotations, ..self.details() };
+        Self { body: details.encode_after(&body, &besides), ..*self }
+    }
+
+    /// Whether it carries a [`MessageUpdate`].
+    pub(crate) const fn is_update(&self) -> bool {
+        matches!(self.kind, UPDATE | SECOND_UPDATE)
+    }
+
+    /// The update that it carries.
+    pub(crate) fn update(&self) -> Option<MessageUpdate> {
+        self.is_update().then(|| postcard::from_bytes(&self.body).ok()).flatten()
+    }
+
+    /// The message that it is, or that it updates.
+    pub(crate) fn subject(&self) -> Option<Identity> {
+        let updated = Identity { room: self.room, account: self.actor, mid: self.mid };
+        self.identity().or(self.is_update().then_some(updated))
+    }
+
+    /// The annotations in a message or an update, and the access changes that it names itself.
+    pub(crate) fn annotations_and_access(&self) -> (Option<Annotations>, Vec<EventId>) {
+        match self.update() {
+            Some(update) => (Some(update.annotations), update.access),
+            None => (self.details().annotations, self.besides().access),
+        }
+    }
+
+    /// A message or an update with these annotations. A deleted message becomes an update.
+    pub(crate) fn refreshed(&self, key: Key, annotations: &Annotations) -> Arc<Self> {
+        if let Some(mut update) = self.update() {
+            update.set_annotations(annotations);
+            return update.to_event(self.kind, key);
+        }
+        match self.identity().filter(|_| annotations.is_deleted) {
+            Some(message) => {
+                let update = MessageUpdate::new(message, Annotations::deleted());
+                MessageUpdate { access: self.besides().access, ..update }.to_event(UPDATE, key)
+            }
+            None => Arc::new(self.with_annotations(annotations)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::time::Hlc;
+
+    fn message(text: &str, reply: Option<Reply>) -> Event {
+        let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
+        let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
+        let body = MessageDetails::new([9; 16], reply).encode_after(&body, &besides);
+        let (room, actor, mid) = (RoomId::new(1), AccountId::new(2), Mid::new(3));
+        Event { seq: 1, hlc: Hlc::at_ms(5), wall_ms: 5, room, actor, mid, kind: Msg::KIND, body }
+    }
+
+    fn edited(mid: u128, text: &str) -> Annotations {
+        let edit = Edit { mid: Mid::new(mid), time_ms: 6, text: text.into() };
+        Annotations { edit: Some(edit), ..Annotations::default() }
+    }
+
+    #[test]
+    fn edited_message_has_only_its_current_text() {
+        let reply = Some(Reply::to(MessageRef::new(AccountId::new(4), Mid::new(1)), None));
+        let event = message("secret", reply).with_annotations(&edited(2, "/me waves"));
+        assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
+        let body = Body::Msg(Msg { nick: "ann".into(), text: "/me waves".into() });
+        assert_eq!(event.body(), Some(body));
+        let besides = event.besides();
+        assert_eq!((besides.manner, besides.mentions), (Manner::Done, vec![AccountId::new(7)]));
+        let details = event.details();
+        assert_eq!((details.reply, details.annotations), (reply, Some(edited(2, "/me waves"))));
+    }
+
+    #[test]
+    fn older_edit_does_not_replace_a_newer_one() {
+        let event = message("a", None).with_annotations(&edited(3, "c"));
+        for older in [edited(2, "b"), Annotations::default()] {
+            assert_eq!(event.with_annotations(&older), event);
+        }
+    }
+
+    #[test]
+    fn users_beyond_the_named_ones_recognize_their_reaction() {
+        let reaction = Reaction::new("👍", (1..=30).map(|n| (AccountId::new(n), "name")));
+        assert_eq!((reaction.count(), reaction.users.len()), (30, REACTORS_NAMED));
+        let included = [1, 30, 31].map(|n| reaction.includes(AccountId::new(n)));
+        assert_eq!(included, [true, true, false]);
+    }
+}
