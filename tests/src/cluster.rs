@@ -229,6 +229,17 @@ impl TestCluster {
         if done.status.success() { Ok(text(&done.stdout)) } else { Err(text(&done.stderr)) }
     }
 
+    /// Runs `chatty-server purge` on this cluster and returns its standard output.
+    ///
+    /// # Panics
+    /// If it fails.
+    #[track_caller]
+    pub fn purge(&self) -> String {
+        let dir = self.dir();
+        let arguments = ["purge", "--dir", dir.to_str().expect("a readable path")];
+        succeeded("chatty-server", &arguments, &self.run_server_command(&arguments))
+    }
+
     /// A started server's log so far.
     ///
     /// # Panics

@@ -9,6 +9,7 @@
 
 #[cfg(any(test, feature = "models"))]
 mod inspect;
+mod erasure;
 mod monitoring;
 
 use std::sync::Arc;

@@ -42,6 +42,8 @@ pub const SERVERS_MAX: usize = MEMBERS_MAX;
 
 /// The default interval between checks for expired messages.
 const CHECK_SECONDS: u64 = 3600;
+/// The default of `purge_seconds`: 20 hours, which leaves time to finish within a day.
+const PURGE_SECONDS: u64 = 72_000;
 
 /// The default free space to keep on the volume, in MiB: enough for the database to flush its
 /// memtables and compact its largest tables.
@@ -134,6 +136,8 @@ pub struct Config {
     pub retention: Retention,
     /// How often rooms are checked for expired messages.
     pub retention_period: Duration,
+    /// How long erased text may stay in the files before a purge starts.
+    pub purge_delay: Duration,
     /// How long a client must be connected before it can be asked to move to a less loaded server.
     /// Zero disables this.
     pub settled: Duration,
@@ -338,12 +342,14 @@ fn parse_with(
     let watchdog = seconds(&mut given, "watchdog_seconds", 1, WATCHDOG)?;
     let settled = seconds(&mut given, "settled_seconds", 0, Timing::default().settled)?;
 
-    let mut given = top.section("retention", &["days", "messages", "check_seconds"])?;
+    let mut given =
+        top.section("retention", &["days", "messages", "check_seconds", "purge_seconds"])?;
     let retention = Retention {
         age_ms: given.number("days", 0, 0_u64)?.saturating_mul(86_400_000),
         messages: given.number("messages", 0, 0_u64)?,
     };
     let floor_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
+    let purge_delay = Duration::from_secs(given.number("purge_seconds", 1, PURGE_SECONDS)?);
     let log = log(&mut top)?;
     Ok(Config {
         file: file.to_owned(),
@@ -362,6 +368,7 @@ fn parse_with(
         address_sessions,
         retention,
         retention_period: floor_period,
+        purge_delay,
         settled,
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
         watchdog,

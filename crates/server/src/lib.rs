@@ -23,6 +23,7 @@ mod gateway;
 mod monitoring;
 pub mod control;
 mod operator;
+mod purge;
 pub mod identity;
 pub mod backup;
 mod transport;

@@ -32,6 +32,7 @@ use crate::links::{Gates, GreetError, Greeter, Links, dial_all};
 use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
 use crate::operator::{self, OperatorContext};
+use crate::purge::{self, LocalPurge, PurgeBoard, PurgeCommand};
 use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
@@ -262,6 +263,9 @@ impl RunningServer {
             cluster.clone(),
             doors.clone(),
         ));
+        let purges = PurgeBoard::new(config.name.clone(), links.announcements());
+        let local = LocalPurge { inbox: doors.clone(), store: store.purger() };
+        sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
         let links = (links, state);
         let store = data.with_rosters(disk(store));
         let driver = Driver::start(
@@ -291,6 +295,7 @@ impl RunningServer {
             source,
             web: page,
             ownership,
+            purge: PurgeCommand::new(purges, cluster.clone()),
         };
         let enrolments = Enrolments::new(renewer.clone(), doors.clone());
         sources.spawn(renewer.clone().run());

@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::disk::Disk;
 use super::fixture::SingleServerFixture;
 use super::trace::{self, Step, strace};
+use crate::marker::Marker;
 use crate::system::{pid_of, succeed, wrap_command};
 
 /// A user or operator activity, during which the power may be cut at any moment.
@@ -25,6 +26,8 @@ pub enum Scenario {
     Tables,
     /// A server repairs its database.
     Repair,
+    /// A server purges a deleted room while messages arrive.
+    Purge,
     /// A backup replaces an older one.
     Backup,
     /// A backup is restored.
@@ -37,10 +40,11 @@ pub enum Scenario {
 
 impl Scenario {
     /// All scenarios.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Talk,
         Self::Tables,
         Self::Repair,
+        Self::Purge,
         Self::Backup,
         Self::Restore,
         Self::Renew,
@@ -53,6 +57,7 @@ impl Scenario {
             Self::Talk => "talk",
             Self::Tables => "tables",
             Self::Repair => "mend",
+            Self::Purge => "purge",
             Self::Backup => "backup",
             Self::Restore => "restore",
             Self::Renew => "renew",
@@ -60,6 +65,9 @@ impl Scenario {
         }
     }
 }
+
+/// The text that [`Scenario::Purge`] deletes.
+const DELETED_TEXT: &str = "purgemepurgeme";
 
 /// The texts that were sent, each with the time from which it must survive.
 pub type SentMessages = BTreeMap<String, Option<f64>>;
@@ -162,6 +170,7 @@ pub fn record(scene: Scenario, folder: &Path, port: u16, seed: u64) -> Result<Re
         Scenario::Talk => recorder.talk(),
         Scenario::Tables => recorder.tables(),
         Scenario::Repair => recorder.repair(),
+        Scenario::Purge => recorder.purge(),
         Scenario::Backup => recorder.backup(),
         Scenario::Restore => recorder.restore(),
         Scenario::Renew => recorder.renew(),
@@ -271,6 +280,40 @@ impl Recorder {
         Ok(self.finish(before, steps, lines, None))
     }
 
+    fn purge(mut self) -> Result<Recording, String> {
+        let mut lines = self.used("old")?;
+        let mut server = self.fixture.start(None)?;
+        for command in [&["send", "plans", DELETED_TEXT][..], &["delete", "plans"]] {
+            succeed(self.fixture.client_command("writer", &self.state).args(command))?;
+        }
+        server.stop()?;
+        if check_purged(&self.fixture).is_ok() {
+            return Err("the deleted text is gone before the purge".into());
+        }
+        let before = self.begin()?;
+        let mut done = None;
+        let (steps, said) = self.serve(Signal::SIGKILL, |this| {
+            let mut command = purge_command(&this.fixture);
+            std::thread::scope(|scope| {
+                let purging = scope.spawn(move || succeed(&mut command).map(|()| now()));
+                let mut said = BTreeMap::new();
+                // The last messages follow the purge.
+                for burst in 0.. {
+                    let is_last = purging.is_finished();
+                    let texts = texts(&mut this.rng, &format!("p{burst}."), 3, 9000);
+                    said.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
+                    if is_last {
+                        break;
+                    }
+                }
+                done = Some(purging.join().map_err(|_| "the purge panicked")??);
+                Ok(said)
+            })
+        })?;
+        lines.extend(said);
+        Ok(self.finish(before, steps, lines, done))
+    }
+
     /// Records a command that runs to its end.
     fn command(&self, command: &Command) -> Result<(Vec<Step>, f64), String> {
         succeed(&mut wrap_command(strace(&self.log), command))?;
@@ -362,6 +405,17 @@ fn outbox_command(place: &SingleServerFixture) -> Command {
     command
 }
 
+fn purge_command(place: &SingleServerFixture) -> Command {
+    let mut command = place.server_command(&["purge", "--config"]);
+    command.arg(place.server().config());
+    command
+}
+
+fn check_purged(place: &SingleServerFixture) -> Result<(), String> {
+    let found = Marker::of(DELETED_TEXT).find_in(&place.server().data());
+    if found.is_empty() { Ok(()) } else { Err(format!("deleted text is left in {found:?}")) }
+}
+
 fn restore_command(place: &SingleServerFixture) -> Command {
     let mut command = place.server_command(&["restore", "--config"]);
     command.arg(place.server().config()).arg("--from").arg(place.root.join("backup"));
@@ -383,6 +437,7 @@ pub fn recover(
         Scenario::Talk
         | Scenario::Tables
         | Scenario::Repair
+        | Scenario::Purge
         | Scenario::Renew
         | Scenario::Outbox => {}
         // Discard the server's disk too, so that only the backup is left.
@@ -405,6 +460,12 @@ pub fn recover(
     let took = begun.elapsed();
     if scene == Scenario::Outbox {
         succeed(&mut outbox_command(place))?;
+    }
+    if scene == Scenario::Purge {
+        if !reported {
+            succeed(&mut purge_command(place))?;
+        }
+        check_purged(place)?;
     }
     let lines = place.lobby()?;
     drop(server);

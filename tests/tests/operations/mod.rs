@@ -11,6 +11,7 @@ mod local_cluster;
 mod maintenance;
 mod membership;
 mod metrics;
+mod purge;
 mod rebalancing;
 mod recovery;
 mod stalled_log;

@@ -34,6 +34,11 @@ fn repair_survives_power_loss() {
 }
 
 #[test]
+fn purge_survives_power_loss() {
+    keeps_everything(Scenario::Purge, 15);
+}
+
+#[test]
 fn backup_and_restore_survive_power_loss() {
     keeps_everything(Scenario::Backup, 15);
     keeps_everything(Scenario::Restore, 15);

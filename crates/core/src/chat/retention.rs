@@ -7,7 +7,8 @@
 //! a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
 //! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
-//! and as soon as a deletion is replicated.
+//! and as soon as a deletion is replicated. A deleted room's topic is replaced by an empty one, so
+//! that it is compacted too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,9 +17,10 @@ use std::time::Duration;
 use crate::chat::Chat;
 use crate::io::{Output, Severity};
 use crate::node::Node;
+use crate::store::register::RegisterKey;
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
-use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, first_eight};
-use crate::types::id::{AccountId, EventId, Mid, ReadToken, RoomId, Slot};
+use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, Topic, first_eight};
+use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::vector::Vector;
 
@@ -43,6 +45,8 @@ pub(crate) struct RetentionState {
     sweeping: bool,
     /// Whether superseded register writes are being erased.
     compacting: bool,
+    /// Whether another compaction follows the current one, which may have passed newer deletions.
+    compact_again: bool,
     /// The newest deletion in each log whose messages are not erased yet.
     deletions: Vector,
 }
@@ -58,6 +62,7 @@ impl RetentionState {
             floors: Arc::new(BTreeMap::new()),
             sweeping: false,
             compacting: false,
+            compact_again: false,
             deletions: Vector::new(),
         }
     }
@@ -65,6 +70,19 @@ impl RetentionState {
     /// Whether a disk query belongs to a count.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.reading.is_some_and(|(asked, _)| asked == token)
+    }
+
+    /// Makes the periodic check due.
+    pub(crate) const fn check_now(&mut self, now: Now) {
+        self.check_at = now.time;
+    }
+
+    pub(crate) fn is_checking(&self) -> bool {
+        self.reading.is_some() || !self.rooms.is_empty()
+    }
+
+    pub(crate) const fn is_erasing(&self) -> bool {
+        self.sweeping || self.compacting
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
@@ -82,6 +100,7 @@ impl Chat {
             self.retention.rooms = self.rooms.sums().map(|(room, _)| room).collect();
             self.check_rooms(node, now);
             self.free_names(node, now);
+            clear_deleted_topics(self, node, now);
             if !std::mem::replace(&mut self.retention.compacting, true) {
                 node.broadcast.compact(None);
             }
@@ -150,6 +169,10 @@ impl Chat {
     pub(crate) fn on_compacted(&mut self, node: &mut Node, tidied: Compacted) {
         match tidied {
             Compacted::Upto(last) => node.broadcast.compact(Some(last)),
+            Compacted::All if self.retention.compact_again => {
+                self.retention.compact_again = false;
+                node.broadcast.compact(None);
+            }
             Compacted::All => self.retention.compacting = false,
         }
     }
@@ -257,6 +280,41 @@ impl Chat {
         }
         if let Err(why) = write_cutoff(node, now, room, ms) {
             node.log(Severity::Error, why);
+        }
+    }
+}
+
+/// Starts a sweep and a compaction for everything that is replicated now.
+pub(crate) fn erase_now(chat: &mut Chat, node: &mut Node, now: Now) {
+    if std::mem::replace(&mut chat.retention.compacting, true) {
+        chat.retention.compact_again = true;
+    } else {
+        node.broadcast.compact(None);
+    }
+    chat.adopt_replicated_cutoffs(node, now);
+}
+
+/// The events of the cutoffs for which no sweep has started.
+pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
+    let is_pending = |(room, ms, _): &(RoomId, u64, Key)| {
+        chat.retention.floors.get(room).is_none_or(|adopted| adopted < ms)
+    };
+    chat.rooms.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
+}
+
+/// Replaces the topics of deleted rooms by empty ones, as events with no author.
+fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
+    // Deleting a room sets its cutoff.
+    let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
+        .filter(|room| chat.rooms.is_deleted(*room) && !chat.rooms.topic(*room).is_empty())
+        .filter(|room| chat.is_cutoff_setter(node, now, *room))
+        .collect();
+    let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
+    for room in rooms {
+        let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) else { continue };
+        match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
+            Ok(key) => chat.erase_when_replicated(now, key.event()),
+            Err(why) => node.log(Severity::Error, why),
         }
     }
 }

@@ -195,6 +195,15 @@ enum Command {
         #[arg(long)]
         out: PathBuf,
     },
+    /// Remove the text of deleted and expired messages from the files of all running servers now.
+    ///
+    /// Servers also do this by themselves within a day. Run it on any server: all servers that it can reach rewrite
+    /// their database, one after another, while users keep chatting. Each needs free space for a copy of its database.
+    /// It names the servers that it cannot reach, and fails if deleted text may remain on one that it did reach.
+    Purge {
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Restore a backup into the empty data folder of a new server.
     Restore {
         /// The file that `backup` wrote.
@@ -357,6 +366,7 @@ fn execute(command: Command) -> CommandResult {
             drain(&server.config()?, Duration::from_secs(limit.into()), otherwise)
         }
         Command::Backup { server, out } => backup(&server.config()?, &out),
+        Command::Purge { server } => purge(&server),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
         Command::ResetClock { server } => reset_clock(&server.config()?),
         Command::Check { server } => check(&server.config()?),
@@ -503,6 +513,14 @@ fn backup(config: &Path, out: &Path) -> CommandResult {
         return Ok(());
     }
     Ok(print_out(summary)?)
+}
+
+fn purge(server: &AnyServer) -> CommandResult {
+    let config = server.first().map_err(|why| {
+        format!("{why}\nOnly a running server can purge its files. Start it, then run this again.")
+    })?;
+    // The purge continues if progress cannot be printed; the exit code reports the outcome.
+    Ok(print_out(control::purge(&config, |line| drop(print_out(line)))?)?)
 }
 
 fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> CommandResult {

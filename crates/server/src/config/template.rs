@@ -7,7 +7,7 @@ use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
 use toml::Table;
 
-use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, WATCHDOG};
+use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, PURGE_SECONDS, WATCHDOG};
 
 /// The keys that a new configuration sets, by section.
 #[derive(Default)]
@@ -174,6 +174,8 @@ token_key = "{keys}token.key"
 # messages = 0
 # Seconds between checks for expired messages.
 # check_seconds = {CHECK_SECONDS}
+# Seconds from a deletion until the server rewrites its files to remove the text (`chatty-server purge`).
+# purge_seconds = {PURGE_SECONDS}
 
 [monitoring]
 # A separate TCP address for /health and /metrics over plain HTTP (docs/monitoring.md), and the

@@ -53,6 +53,7 @@ fn every_commented_key_of_the_template_is_its_default() {
         "days = ",
         "messages = ",
         "check_seconds = ",
+        "purge_seconds = ",
         "level = ",
         "format = ",
     ];

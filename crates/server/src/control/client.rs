@@ -128,6 +128,14 @@ pub fn confirm_date(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::ConfirmDate)?.finish(|_| {})
 }
 
+/// Has a running server and those linked to it purge their files. `tell` receives a line for each.
+///
+/// # Errors
+/// See [`ControlError`]. Deleted text may then remain on some servers.
+pub fn purge(config: &Config, tell: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Purge)?.finish(tell)
+}
+
 /// Asks a running server for a link to the `/live` dashboard, valid for an hour.
 ///
 /// # Errors

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
 pub use client::{
-    ControlError, backup, confirm_date, drain, live_link, owner_link, reload, reset_link,
+    ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
 pub(crate) use client::{listen_address, roster};
 pub(crate) use socket::Socket;
@@ -42,6 +42,8 @@ pub(crate) enum Command {
     ConfirmDate,
     /// Send a backup of everything on disk.
     Backup,
+    /// Remove deleted text from the files of all linked servers.
+    Purge,
     /// Create a link to the `/live` dashboard.
     Live,
     /// Make a link for a new owner of the cluster.

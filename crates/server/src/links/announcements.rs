@@ -24,10 +24,11 @@ use crate::transport::send_queue::{EncodedFrame, SendQueue};
 pub(crate) enum Topic {
     WebOrigins = 128,
     WebCertificate = 129,
+    Purge = 130,
 }
 
 impl Topic {
-    const ALL: [Self; 2] = [Self::WebOrigins, Self::WebCertificate];
+    const ALL: [Self; 3] = [Self::WebOrigins, Self::WebCertificate, Self::Purge];
 }
 
 /// The documents of this server and of the linked ones. Clones share them.

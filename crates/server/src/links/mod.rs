@@ -28,7 +28,7 @@ use chatty_core::wire::frame::Class;
 use chatty_net::endpoint::canonical;
 use chatty_net::{Connection, Identity};
 
-pub(crate) use announcements::{Announced, Announcements, Topic};
+pub(crate) use announcements::{Announced, AnnouncementWatch, Announcements, Topic};
 pub(crate) use dial::dial_all;
 pub(crate) use duplicate_run::{DuplicateChecks, duplicate_message};
 pub(crate) use handshake::{Gates, GreetError, Greeter};

@@ -19,6 +19,7 @@ use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::owner_link::{self, OwnerLinks};
+use crate::purge::PurgeCommand;
 use crate::runtime::inbox::{DiskSnapshot, InboxSender};
 use crate::runtime::reload::reload_all;
 use crate::store::FjallReader;
@@ -39,6 +40,7 @@ pub(crate) struct OperatorContext {
     pub(crate) source: backup::Source,
     pub(crate) web: web::WebGateway,
     pub(crate) ownership: OwnerLinks,
+    pub(crate) purge: PurgeCommand,
 }
 
 /// Takes commands until the task is aborted.
@@ -112,6 +114,10 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
             link.reply(&outcome.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Backup => send_backup(link, door).await,
+        Command::Purge => {
+            let done = door.purge.execute(&mut link.stream).await;
+            link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
+        }
         Command::Live => {
             link.reply(&door.web.live_link().map_or_else(Reply::Error, Reply::Done)).await
         }

@@ -241,7 +241,7 @@ fn interrupted_repair_is_repeated() {
 fn writes_of_clients_are_refused_in_the_reserve_and_all_in_its_last_quarter() {
     let folder = TempDir::new().unwrap();
     let store = FjallStore::open(&folder.path().join("db")).unwrap();
-    let free = store.free().unwrap();
+    let free = super::free_bytes(&store.folder).unwrap();
     let [first, second, third] = &batches(300)[..] else { unreachable!() };
     let mut store = store.with_reserve(0);
     assert_eq!(store.check_space(), Ok(()));

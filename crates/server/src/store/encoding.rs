@@ -45,6 +45,8 @@ pub(super) mod tag {
     pub(crate) const HEALTH: &[u8] = b"h";
     /// The cluster time at the last write. Older releases ignore it.
     pub(crate) const TIME: &[u8] = b"t";
+    /// The Unix millisecond of the first erasure since the last purge. Older releases ignore it.
+    pub(crate) const UNPURGED: &[u8] = b"u";
 }
 
 /// `log`: (origin, shard, seq of the first event).

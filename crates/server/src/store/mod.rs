@@ -8,11 +8,14 @@
 //! - `decode_row`: decoding an arbitrary row
 //! - `recent_ids`: skipping lookups for new messages
 //! - `roster_file`: the roster, which is outside the database
+//! - `purge`, `change_log`: rewriting the database, to remove erased text from the disk
 //! - `startup`: opening the database, with a repair if needed
 //! - `integrity`: detecting damage and torn writes before opening
 //! - `repair`: quarantining, rebuilding and salvaging a damaged database
 
 pub(crate) mod repair;
+pub(crate) mod purge;
+mod change_log;
 pub mod roster_file;
 mod startup;
 pub(crate) mod integrity;
@@ -28,6 +31,7 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
+use std::time::SystemTime;
 
 use chatty_core::id::{Log, Origin};
 use chatty_core::store::{
@@ -44,12 +48,14 @@ pub use repair::salvage::salvage_events;
 pub use startup::{OpenedStore, check_readable, open_for_run, open_to_read};
 
 use crate::system::files;
+use crate::system::wall_clock::unix_ms;
 
 use encoding::{
     FORMAT, read_disk, read_health, read_log, read_register, read_register_key, read_slot,
     read_sum, read_time, slot_key, slot_value, tag,
 };
 use integrity::high_water::HighWaterMark;
+use purge::Purger;
 use recent_ids::RecentIds;
 use tables::{Tables, store_error};
 use view::SnapshotView;
@@ -60,6 +66,9 @@ type Shared = Arc<RwLock<Option<Tables>>>;
 
 /// Replicated events are still written until the free space falls to the reserve divided by this.
 const RESERVE_DIVISOR: u64 = 4;
+
+/// The first minor version whose programs record that a purge is needed.
+const PURGES_SINCE: u16 = 4;
 
 /// A store in a folder.
 pub struct FjallStore {
@@ -183,16 +192,16 @@ impl FjallStore {
         self
     }
 
-    /// Bytes that are free for this process on the volume.
-    fn free(&self) -> Option<u64> {
-        let stat = rustix::fs::statvfs(&self.folder).ok()?;
-        Some(stat.f_bavail.saturating_mul(stat.f_frsize))
+    /// Returns a handle that purges this database while it is in use.
+    pub(crate) fn purger(&self) -> Purger {
+        let (shared, folder) = (self.shared.clone(), self.folder.clone());
+        Purger { shared, folder, stagger: self.stagger, reserve: self.reserve }
     }
 
     /// Whether at least this many bytes are free on the volume.
     fn check_free(&self, least: u64) -> Result<(), String> {
         const MIB: u64 = 1024 * 1024;
-        match self.free().filter(|free| *free < least) {
+        match free_bytes(&self.folder).filter(|free| *free < least) {
             None => Ok(()),
             Some(free) => Err(format!(
                 "the disk is full: {} MiB are free, {} MiB are kept in reserve; free up space on the volume of {}",
@@ -218,9 +227,12 @@ impl FjallStore {
         with_tables(&self.shared, |tables| {
             let held = tables.meta.get(tag::RUN).map_err(store_error)?;
             let before = held.as_deref().map(read_run).transpose()?;
-            let noted = held.as_deref().is_some_and(notes_versions);
-            if !noted {
+            let version = held.as_deref().and_then(version_of_run);
+            if version.is_none() {
                 forget_versions(tables)?;
+            }
+            if held.is_some() && version < Some(PURGES_SINCE) {
+                assume_unpurged(tables)?;
             }
             // A run that wrote nothing is not a predecessor, because no other server knows of it.
             let prev = before.and_then(|(run, prev)| match heads.get(&Log::of(run)) {
@@ -266,7 +278,7 @@ impl FjallStore {
 
     fn has_space(&self) -> bool {
         const TIDY_BYTES: u64 = 64 * 1024 * 1024;
-        self.free().is_some_and(|free| free > self.reserve.max(TIDY_BYTES))
+        free_bytes(&self.folder).is_some_and(|free| free > self.reserve.max(TIDY_BYTES))
     }
 
     /// What a failed commit means for the next one.
@@ -335,9 +347,27 @@ impl FjallStore {
 /// program follows, unless that program does not record the versions of other servers.
 type RunRow = (Origin, Option<(Origin, u64)>);
 
-/// Whether the program of the latest run recorded the versions of other servers.
-fn notes_versions(row: &[u8]) -> bool {
-    postcard::from_bytes::<(RunRow, u16)>(row).is_ok()
+/// The minor version of the latest run's program, if it recorded the versions of other servers.
+fn version_of_run(row: &[u8]) -> Option<u16> {
+    postcard::from_bytes::<(RunRow, u16)>(row).ok().map(|(_, minor)| minor)
+}
+
+/// Schedules a purge after a run of a program that did not record whether it erased anything.
+fn assume_unpurged(tables: &Tables) -> Result<(), StoreError> {
+    if tables.meta.contains_key(tag::UNPURGED).map_err(store_error)? {
+        return Ok(());
+    }
+    let mut batch = tables.db.batch();
+    batch.insert(&tables.meta, tag::UNPURGED, unix_ms(SystemTime::now()).to_be_bytes());
+    batch.commit().map_err(store_error)
+}
+
+/// Bytes that are free for this process on the database's volume.
+fn free_bytes(folder: &Path) -> Option<u64> {
+    // The database's own folder is briefly missing during a purge.
+    let stat =
+        rustix::fs::statvfs(folder).or_else(|_| rustix::fs::statvfs(folder.with_file_name(".")));
+    stat.ok().map(|stat| stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
 /// Forgets the other servers' versions. While an older program ran here, they may have been
@@ -505,6 +535,8 @@ fn meta_rows<T>(
 
 #[cfg(test)]
 mod damage_tests;
+#[cfg(test)]
+mod purge_tests;
 #[cfg(test)]
 mod salvage_tests;
 #[cfg(test)]

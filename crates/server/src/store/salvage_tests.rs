@@ -2,20 +2,27 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use chatty_core::event::{Body, Event, Join, Leave, Msg, RoomCreate, Topic};
+use chatty_core::event::{
+    Body, Change, Event, Identity, Join, Leave, Merge, Msg, RoomCreate, Topic,
+};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
 use chatty_core::io::Standing;
+use chatty_core::store::annotations::AnnotationReader;
 use chatty_core::store::register::{Membership, Register, RegisterKey};
-use chatty_core::store::{Batch, Entry, Store as _, StoreError};
-use chatty_core::time::Hlc;
+use chatty_core::store::{
+    Batch, Compacted, Compaction, Entry, Query, Reader as _, Rows, Store as _, StoreError,
+};
+use chatty_core::time::{Hlc, Key};
+use chatty_core::types::annotation::{Annotation, AnnotationKind, ERASED_ACCOUNT};
 use chatty_core::wire::frame::SERVER_MINOR;
 use tempfile::TempDir;
 
 use super::damage_tests::{BATCH, batch_ends, filled, filled_more, log};
 use super::{
-    FjallStore, OpenedStore, Tables, mark_recovered, note_damage, open_for_run, salvage_events,
-    store_error, tag, unrecovered, with_tables,
+    FjallStore, OpenedStore, SnapshotView, Tables, mark_recovered, note_damage, open_for_run,
+    salvage_events, store_error, tag, unrecovered, with_tables,
 };
 
 const JOURNAL: &str = "db/0.jnl";
@@ -162,7 +169,7 @@ fn room_creation_is_not_salvaged_if_the_room_was_recreated() {
 }
 
 /// Writes the events of one log from a start time, each in its own commit.
-struct LogWriter {
+pub(super) struct LogWriter {
     log: Log,
     from_ms: u64,
     seq: u64,
@@ -170,25 +177,149 @@ struct LogWriter {
 }
 
 impl LogWriter {
-    const fn of(origin: u128, from_ms: u64) -> Self {
+    pub(super) const fn of(origin: u128, from_ms: u64) -> Self {
         Self { log: Log::of(Origin::new(origin)), from_ms, seq: 0, chain: 0 }
     }
 
-    fn append(&mut self, store: &mut FjallStore, body: Body) {
+    fn append(&mut self, store: &mut FjallStore, body: Body) -> Mid {
+        self.append_to(store, RoomId::new(77), body.kind(), body.encode())
+    }
+
+    pub(super) fn send(&mut self, store: &mut FjallStore, text: &str) -> Mid {
+        self.append(store, Msg { nick: "ann".into(), text: text.into() }.into())
+    }
+
+    fn annotate(&mut self, store: &mut FjallStore, message: Mid, kind: AnnotationKind) {
+        let annotation =
+            Annotation { author: AccountId::new(7), peer: None, access: Vec::new(), kind };
+        let change = annotation.to_change("ann".into(), message);
+        self.append_to(store, RoomId::new(77), Change::KIND, change.encode());
+    }
+
+    pub(super) fn delete(&mut self, store: &mut FjallStore, message: Mid) {
+        self.annotate(store, message, AnnotationKind::Tombstone { root: None });
+    }
+
+    fn edit(&mut self, store: &mut FjallStore, message: Mid, text: &str) {
+        self.annotate(store, message, AnnotationKind::Edit { text: text.into(), salt: [0; 16] });
+    }
+
+    fn react(&mut self, store: &mut FjallStore, message: Mid, emoji: &str, added: bool) {
+        self.annotate(store, message, AnnotationKind::Reaction { emoji: emoji.into(), added });
+    }
+
+    fn erase_account(&mut self, store: &mut FjallStore) {
+        let (nick, value) = ("ann".into(), Vec::new());
+        let change = Change { nick, feature: ERASED_ACCOUNT, about: 7, merge: Merge::First, value };
+        self.append_to(store, RoomId::cluster(), Change::KIND, change.encode());
+    }
+
+    /// Erases what this log has deleted.
+    pub(super) fn compact(&self, store: &mut FjallStore) {
+        let replicated = Arc::new([(self.log, self.seq)].into_iter().collect());
+        let compact = Some(Compaction { after: None, replicated });
+        let done = store.commit(&Batch { compact, ..Batch::default() }).unwrap();
+        assert_eq!(done.compacted, Some(Compacted::All));
+    }
+
+    fn append_to(&mut self, store: &mut FjallStore, room: RoomId, kind: u16, body: Vec<u8>) -> Mid {
         self.seq += 1;
         let event = Event {
             seq: self.seq,
             hlc: Hlc::at_ms(self.from_ms + self.seq),
             wall_ms: 0,
-            room: RoomId::new(77),
+            room,
             actor: AccountId::new(7),
             mid: Mid::at(self.from_ms + self.seq, 1),
-            kind: body.kind(),
-            body: body.encode(),
+            kind,
+            body,
         };
+        let mid = event.mid;
         self.chain = event.chain(self.chain);
         let entry = Entry { log: self.log, event: event.into(), chain: self.chain };
         store.commit(&Batch { entries: vec![entry], ..Batch::default() }).unwrap();
+        mid
+    }
+}
+
+/// The messages of the writers' room with their reactions.
+fn history(store: &mut FjallStore) -> Vec<String> {
+    let within =
+        Arc::new(store.load().unwrap().logs.iter().map(|log| (log.log, log.upto)).collect());
+    let page = Query::Page { room: RoomId::new(77), before: Key::MAX, limit: 50, within };
+    let Rows::Page(lines, _) = store.reader().read(&page).unwrap() else { panic!("no page") };
+    let describe = |event: &Event| {
+        let reactions = event.details().annotations.unwrap_or_default().reactions;
+        let emoji: String = reactions.into_iter().map(|reaction| reaction.emoji).collect();
+        format!("{}{emoji}", event.text().unwrap())
+    };
+    lines.iter().map(|line| describe(&line.event)).collect()
+}
+
+#[test]
+fn edits_reactions_and_tombstones_after_the_damage_are_salvaged_once() {
+    let folder = TempDir::new().unwrap();
+    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    let [edited, deleted] = ["helo", "secret"].map(|text| log.send(&mut store, text));
+    log.send(&mut store, "damaged");
+    log.edit(&mut store, edited, "hello");
+    log.react(&mut store, edited, "👍", true);
+    log.react(&mut store, edited, "👎", true);
+    log.react(&mut store, edited, "👎", false);
+    log.edit(&mut store, deleted, "another secret");
+    log.delete(&mut store, deleted);
+    drop(store);
+    let (mut begun, aside) = start_damaged(folder.path());
+    assert_eq!(history(&mut begun.store), ["helo", "secret"]);
+
+    assert_eq!(rewrite_salvaged(&mut begun, &aside), 5, "all but the deleted message's edit");
+
+    assert_eq!(history(&mut begun.store), ["hello👍"]);
+    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+}
+
+#[test]
+fn edit_is_not_salvaged_over_a_newer_one() {
+    let folder = TempDir::new().unwrap();
+    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    let message = log.send(&mut store, "first");
+    log.send(&mut store, "damaged");
+    log.edit(&mut store, message, "second");
+    drop(store);
+    let (mut begun, aside) = start_damaged(folder.path());
+    LogWriter::of(51, 2_000_000).edit(&mut begun.store, message, "third");
+    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+}
+
+#[test]
+fn only_copy_of_a_deleted_message_is_not_salvaged() {
+    let deletions: [fn(&mut LogWriter, &mut FjallStore, Mid); 2] =
+        [LogWriter::delete, |log, store, _| log.erase_account(store)];
+    for (delete, is_on_damaged_disk) in deletions.into_iter().flat_map(|f| [(f, true), (f, false)])
+    {
+        let folder = TempDir::new().unwrap();
+        let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+        log.send(&mut store, "damaged");
+        let secret = log.send(&mut store, "secret");
+        log.edit(&mut store, secret, "another secret");
+        log.react(&mut store, secret, "👀", true);
+        if is_on_damaged_disk {
+            delete(&mut log, &mut store, secret);
+        }
+        drop(store);
+        let (mut begun, aside) = start_damaged(folder.path());
+        if !is_on_damaged_disk {
+            delete(&mut LogWriter::of(51, 2_000_000), &mut begun.store, secret);
+        }
+
+        let salvaged = rewrite_salvaged(&mut begun, &aside);
+
+        assert_eq!(salvaged, u64::from(is_on_damaged_disk), "at most the deletion");
+        let message = Identity { room: RoomId::new(77), account: AccountId::new(7), mid: secret };
+        let deletion =
+            |tables: &Tables| AnnotationReader::new(&SnapshotView::now(tables)).deletion(&message);
+        assert!(with_tables(&begun.store.shared, deletion).unwrap().is_some());
+        assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
     }
 }
 

@@ -7,7 +7,7 @@ use chatty_core::id::Origin;
 use chatty_core::store::{LoadedState, Store as _, StoreError};
 
 use super::repair::rebuild::{RepairSummary, needs_repair, note_damage, repair};
-use super::{FjallStore, guarded};
+use super::{FjallStore, guarded, purge};
 
 /// An open database, and what a run must know of it.
 pub struct OpenedStore {
@@ -25,6 +25,7 @@ pub struct OpenedStore {
 /// # Errors
 /// The disk failed, or the database must not be used. The run must not start.
 pub fn open_for_run(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
+    recover_from_purge(folder)?;
     if let Some(why) = needs_repair(folder) {
         repair_and_log(folder, &why, turn)?;
     }
@@ -40,6 +41,12 @@ pub fn open_for_run(folder: &Path, run: Origin, turn: usize) -> Result<OpenedSto
         }
         begun => begun,
     }
+}
+
+fn recover_from_purge(folder: &Path) -> Result<(), StoreError> {
+    purge::recover(folder).map_err(|error| {
+        StoreError::Io(format!("cleaning up after an interrupted purge failed: {error}"))
+    })
 }
 
 fn open(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
@@ -59,7 +66,7 @@ pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
     // Check this first, because there is no database in the middle of a repair.
     match needs_repair(folder) {
         Some(why) => Err(needs_repair_error(&why)),
-        None if folder.exists() => Ok(()),
+        None if folder.exists() || purge::old_path(folder).exists() => Ok(()),
         None => Err(StoreError::Unusable("there is no data: no server has run here yet".into())),
     }
 }
@@ -76,6 +83,7 @@ fn needs_repair_error(why: &str) -> StoreError {
 /// As for [`check_readable`], or it is damaged or unreadable.
 pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
     check_readable(folder)?;
+    recover_from_purge(folder)?;
     guarded("opening it", || FjallStore::open(folder)).map_err(|error| match error {
         StoreError::Corrupt(why) => needs_repair_error(&why),
         error => error,

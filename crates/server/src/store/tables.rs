@@ -10,6 +10,8 @@ use chatty_core::wire::frame::SERVER_MINOR;
 use fjall::compaction::Leveled;
 use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions};
 
+use super::Table;
+use super::change_log::ChangeLog;
 use super::encoding::{FORMAT, FORMAT_BEFORE, tag};
 use super::{integrity::manifest, integrity::toc};
 
@@ -55,6 +57,8 @@ pub(crate) struct Tables {
     pub(super) meta: Keyspace,
     /// (mid, account, room) → the edit, tombstone, reactions and reply counts of that message.
     pub(super) annotations: Keyspace,
+    /// The rows written during a purge.
+    pub(super) changes: ChangeLog,
 }
 
 impl Tables {
@@ -80,9 +84,22 @@ impl Tables {
         let (log, tl, mid) = (open("log", 8)?, open("tl", 4)?, open("mid", 4)?);
         let (reg, lost, meta) = (open("reg", 2)?, open("lost", 1)?, open("meta", 2)?);
         let annotations = open("annotations", 2)?;
-        let tables = Self { db, log, tl, mid, reg, lost, meta, annotations };
+        let changes = ChangeLog::default();
+        let tables = Self { db, log, tl, mid, reg, lost, meta, annotations, changes };
         tables.check_format()?;
         Ok(tables)
+    }
+
+    pub(super) const fn keyspace(&self, table: Table) -> &Keyspace {
+        match table {
+            Table::Log => &self.log,
+            Table::Timelines => &self.tl,
+            Table::Messages => &self.mid,
+            Table::Registers => &self.reg,
+            Table::Lost => &self.lost,
+            Table::Meta => &self.meta,
+            Table::Annotations => &self.annotations,
+        }
     }
 
     fn check_format(&self) -> Result<(), StoreError> {

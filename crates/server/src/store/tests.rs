@@ -4,14 +4,15 @@
 use std::fs;
 
 use chatty_core::chat::features::FUTURE_FEATURE;
-use chatty_core::event::{Change, Event, Identity, Join, Merge, Msg, Topic};
+use chatty_core::event::{Body, Change, Event, Floor, Identity, Join, Merge, Msg, Topic};
 use chatty_core::id::{AccountId, Mid, RoomId, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::session::Line;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime};
+use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime, View};
 use chatty_core::time::{Hlc, Key};
+use chatty_core::types::annotation::{Annotation, AnnotationKind, ERASED_ACCOUNT};
 use chatty_core::vector::Vector;
 use proptest::prelude::*;
 use tempfile::TempDir;
@@ -37,8 +38,11 @@ struct DraftBatch {
     slot: Option<(u8, u128)>,
 }
 
+/// Six kinds of plain events, five of annotations, an erased account and a retention cutoff.
+const KINDS: u8 = 13;
+
 fn draft() -> impl Strategy<Value = Draft> {
-    (1u128..4, 1u64..5, 0u128..3, 0u128..3, 0u128..8, 0u8..6).prop_map(
+    (1u128..4, 1u64..5, 0u128..3, 0u128..3, 0u128..8, 0u8..KINDS).prop_map(
         |(log, stamp_gap, room, actor, mid, kind)| Draft { log, stamp_gap, room, actor, mid, kind },
     )
 }
@@ -66,6 +70,34 @@ fn mid(n: u128) -> Mid {
     if n < 4 { Mid::new(n) } else { Mid::at(1_700_000_000_000 + n as u64, n) }
 }
 
+/// An event's room, kind and body. `stamp` varies its text and the message that it annotates.
+fn contents(draft: &Draft, stamp: u64) -> (RoomId, u16, Vec<u8>) {
+    let (room, nick, text) = (RoomId::new(draft.room), String::from("ann"), stamp.to_string());
+    let plain = |body: Body| (room, body.kind(), body.encode());
+    let annotation = |kind| {
+        let author = AccountId::new(u128::from(stamp % 3));
+        let annotation = Annotation { author, peer: None, access: Vec::new(), kind };
+        let change = annotation.to_change("ann".into(), mid(u128::from(stamp % 8)));
+        (room, Change::KIND, change.encode())
+    };
+    match draft.kind {
+        0 => plain(Join { nick }.into()),
+        1 => plain(Topic { nick, text }.into()),
+        6 | 7 => annotation(AnnotationKind::Edit { text, salt: [0; 16] }),
+        8 | 9 => {
+            annotation(AnnotationKind::Reaction { emoji: "👍".into(), added: draft.kind == 8 })
+        }
+        10 => annotation(AnnotationKind::Tombstone { root: None }),
+        11 if draft.mid == 0 => {
+            let (merge, value) = (Merge::First, Vec::new());
+            let change = Change { nick, feature: ERASED_ACCOUNT, about: 2, merge, value };
+            (RoomId::cluster(), Change::KIND, change.encode())
+        }
+        12 if draft.room == 0 => plain(Floor { ms: 1 }.into()),
+        _ => plain(Msg { nick, text: format!("message {}", draft.mid) }.into()),
+    }
+}
+
 /// Builds batches whose logs have no gaps and whose timestamps increase within a log.
 fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
     let mut heads: BTreeMap<u128, (u64, u64)> = BTreeMap::new();
@@ -73,21 +105,16 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         let (seq, hlc) = heads.entry(draft.log).or_default();
         *seq += 1;
         *hlc += draft.stamp_gap;
-        let nick = String::from("ann");
-        let body: chatty_core::event::Body = match draft.kind {
-            0 => Join { nick }.into(),
-            1 => Topic { nick, text: hlc.to_string() }.into(),
-            _ => Msg { nick, text: format!("message {}", draft.mid) }.into(),
-        };
+        let (room, kind, body) = contents(draft, *hlc);
         let event = Event {
             seq: *seq,
             hlc: Hlc::from_bits(*hlc),
             wall_ms: 5,
-            room: RoomId::new(draft.room),
+            room,
             actor: AccountId::new(draft.actor),
             mid: mid(draft.mid),
-            kind: body.kind(),
-            body: body.encode(),
+            kind,
+            body,
         };
         (log(draft.log), event)
     };
@@ -188,14 +215,28 @@ fn assert_same(store: &mut FjallStore, memory: &Disk) {
     for query in queries() {
         assert_eq!(reader.read(&query).unwrap(), expected(memory, &query), "{query:?}");
     }
+    let compare = |tables: &Tables| {
+        let view = SnapshotView::now(tables);
+        let identities = view.identities(None, u64::MAX, usize::MAX)?;
+        assert_eq!(identities, memory.identities(None, u64::MAX, usize::MAX).unwrap());
+        for (message, _) in identities {
+            assert_eq!(view.annotations(&message)?, View::annotations(memory, &message).unwrap());
+        }
+        assert_eq!(
+            view.superseded(None, usize::MAX)?,
+            View::superseded(memory, None, usize::MAX).unwrap()
+        );
+        Ok(())
+    };
+    with_tables(&store.shared, compare).unwrap();
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
-    fn any_batches_give_the_answers_of_the_reference_also_after_a_restart(
-        (drafts, restart) in (drafts(), 0..7usize),
+    fn any_batches_give_the_answers_of_the_reference_also_after_a_restart_or_purge(
+        (drafts, restart, purge) in (drafts(), 0..7usize, 0..7usize),
     ) {
         let folder = TempDir::new().unwrap();
         let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
@@ -205,7 +246,13 @@ proptest! {
                 drop(store);
                 store = FjallStore::open(&folder.path().join("db")).unwrap();
             }
+            let purger = store.purger();
+            let running = (nth == purge).then(|| purger.begin().unwrap());
+            let copy = running.as_ref().map(|running| running.copy().unwrap());
             prop_assert_eq!(store.commit(batch).unwrap(), memory.commit(batch));
+            if let Some((running, copy)) = running.zip(copy) {
+                running.switch_to(copy).unwrap();
+            }
         }
         assert_same(&mut store, &memory);
         drop(store);

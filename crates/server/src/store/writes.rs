@@ -5,14 +5,17 @@
 //! same batch.
 
 use std::collections::BTreeMap;
+use std::time::SystemTime;
 
+use chatty_core::event::VOID;
 use chatty_core::id::{Log, ServerId};
 use chatty_core::store::register::RegisterKey;
 use chatty_core::store::{Entry, LoadedLog, Row, StoreError};
 use chatty_core::types::annotation::ANNOTATION;
 use chatty_core::types::to_bytes;
-use fjall::{Keyspace, OwnedWriteBatch, PersistMode, Readable};
+use fjall::{OwnedWriteBatch, PersistMode, Readable, UserKey, UserValue};
 
+use super::Table;
 use super::encoding::{
     Chunk, disk_key, disk_prefix, event_key, format_with, health_value, identity_key, key_bytes,
     log_key, log_value, position_key, register_key, register_value, slot_key, slot_value,
@@ -20,6 +23,7 @@ use super::encoding::{
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
+use crate::system::wall_clock::unix_ms;
 
 /// What is to be written. Each key is in it only once.
 pub(super) struct Writes<'a> {
@@ -29,13 +33,15 @@ pub(super) struct Writes<'a> {
     /// Log rows in which an event is replaced, keyed by their first event.
     changed: BTreeMap<(Log, u64), Vec<Entry>>,
     /// Rows that the plan names once.
-    once: OwnedWriteBatch,
+    once: RecordedBatch<'a>,
     /// Identities of messages and their keys.
     mids: Vec<([u8; 48], Vec<u8>)>,
     /// Timeline positions to add or remove.
     positions: BTreeMap<[u8; 48], Change>,
     /// Rows of `meta`; `None` deletes the row.
     meta: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// The current Unix millisecond, if the batch erases an event.
+    erased_ms: Option<u64>,
 }
 
 enum Change {
@@ -46,26 +52,29 @@ enum Change {
 impl<'a> Writes<'a> {
     /// Creates an empty batch with capacity for this many rows.
     pub(super) fn new(tables: &'a Tables, rows: usize) -> Self {
-        let once = OwnedWriteBatch::with_capacity(tables.db.clone(), rows);
         Self {
             tables,
             last: BTreeMap::new(),
             changed: BTreeMap::new(),
-            once,
+            once: RecordedBatch::new(tables, rows),
             mids: Vec::new(),
             positions: BTreeMap::new(),
             meta: BTreeMap::new(),
+            erased_ms: None,
         }
     }
 
     /// Adds a row; later rows win.
     pub(super) fn row(&mut self, row: &Row) -> Result<(), StoreError> {
-        let tables = self.tables;
+        // An event that arrives erased may still be whole in a torn write that was set aside.
+        if matches!(row, Row::Event(entry) | Row::Void(entry) if entry.event.kind == VOID) {
+            self.require_purge()?;
+        }
         match row {
             Row::Event(entry) => self.append(entry),
             Row::Void(entry) => self.replace(entry)?,
             Row::ForgetKey(identity) => {
-                self.once.remove(&tables.mid, identity_key(identity));
+                self.once.remove(Table::Messages, identity_key(identity));
             }
             Row::AddToTimeline(room, key) => {
                 self.positions.insert(position_key(*room, *key), Change::Put);
@@ -78,22 +87,22 @@ impl<'a> Writes<'a> {
                 self.mids.push((identity_key(identity), keys));
             }
             Row::Register(key, value) => {
-                self.once.insert(&tables.reg, register_key(key), register_value(value));
+                self.once.insert(Table::Registers, register_key(key), register_value(value));
                 if let RegisterKey::Feature(feature, ..) = key {
                     self.raise_format(format_with(*feature))?;
                 }
             }
             Row::Annotations(message, record) => {
-                self.once.insert(&tables.annotations, identity_key(message), to_bytes(record));
+                self.once.insert(Table::Annotations, identity_key(message), to_bytes(record));
                 self.raise_format(format_with(ANNOTATION))?;
             }
             Row::ForgetAnnotations(message) => {
-                self.once.remove(&tables.annotations, identity_key(message));
+                self.once.remove(Table::Annotations, identity_key(message));
             }
             Row::Superseded(key, successor) => {
-                self.once.insert(&tables.lost, key_bytes(*key), successor_value(successor));
+                self.once.insert(Table::Lost, key_bytes(*key), successor_value(successor));
             }
-            Row::ForgetSuperseded(key) => self.once.remove(&tables.lost, key_bytes(*key)),
+            Row::ForgetSuperseded(key) => self.once.remove(Table::Lost, key_bytes(*key)),
             Row::RoomChecksum(room, sum) => {
                 self.put(sum_key(*room).to_vec(), sum_value(*sum).to_vec())
             }
@@ -110,6 +119,17 @@ impl<'a> Writes<'a> {
         Ok(())
     }
 
+    /// Records that the files hold erased text, unless that is already known.
+    fn require_purge(&mut self) -> Result<(), StoreError> {
+        if self.erased_ms.is_none() {
+            let now_ms = *self.erased_ms.insert(unix_ms(SystemTime::now()));
+            if !self.tables.meta.contains_key(tag::UNPURGED).map_err(store_error)? {
+                self.put(tag::UNPURGED.to_vec(), now_ms.to_be_bytes().to_vec());
+            }
+        }
+        Ok(())
+    }
+
     /// Appends an event to the row of its predecessors, if that row has space.
     fn append(&mut self, entry: &Entry) {
         if let Some((_, chunk)) = self.last.get_mut(&entry.log)
@@ -120,7 +140,7 @@ impl<'a> Writes<'a> {
         let mut chunk = Chunk::default();
         chunk.push(entry);
         if let Some((first, full)) = self.last.insert(entry.log, (entry.event.seq, chunk)) {
-            self.once.insert(&self.tables.log, event_key(entry.log, first), full.into_value());
+            self.once.insert(Table::Log, event_key(entry.log, first), full.into_value());
         }
     }
 
@@ -177,36 +197,74 @@ impl<'a> Writes<'a> {
 
     /// Writes everything in one journal record and waits until the disk has it.
     pub(super) fn commit(self) -> fjall::Result<()> {
-        let Self { tables, last, changed, mut once, mut mids, positions: places, meta } = self;
+        let Self { last, changed, mut once, mut mids, positions: places, meta, erased_ms, .. } =
+            self;
         // Insert in key order, so that neighbours are written together.
         mids.sort_unstable_by_key(|(key, _)| *key);
         for (key, keys) in mids {
-            once.insert(&tables.mid, key, keys);
+            once.insert(Table::Messages, key, keys);
         }
         for ((log, first), events) in changed {
             let mut chunk = Chunk::default();
             events.iter().for_each(|event| chunk.push(event));
-            once.insert(&tables.log, event_key(log, first), chunk.into_value());
+            once.insert(Table::Log, event_key(log, first), chunk.into_value());
         }
         for (log, (first, chunk)) in last {
-            once.insert(&tables.log, event_key(log, first), chunk.into_value());
+            once.insert(Table::Log, event_key(log, first), chunk.into_value());
         }
         for (key, change) in places {
             match change {
-                Change::Put => once.insert(&tables.tl, key, []),
-                Change::Remove => once.remove(&tables.tl, key),
+                Change::Put => once.insert(Table::Timelines, key, []),
+                Change::Remove => once.remove(Table::Timelines, key),
             }
         }
         for (key, value) in meta {
-            put_or_remove(&mut once, &tables.meta, key, value);
+            match value {
+                Some(value) => once.insert(Table::Meta, key, value),
+                None => once.remove(Table::Meta, key),
+            }
         }
-        once.durability(Some(PersistMode::SyncData)).commit()
+        once.commit(erased_ms)
     }
 }
 
-fn put_or_remove(to: &mut OwnedWriteBatch, table: &Keyspace, key: Vec<u8>, value: Option<Vec<u8>>) {
-    match value {
-        Some(value) => to.insert(table, key, value),
-        None => to.remove(table, key),
+/// A database batch that reports its rows to a purge in progress.
+struct RecordedBatch<'a> {
+    tables: &'a Tables,
+    batch: OwnedWriteBatch,
+    /// `None` unless a purge is in progress.
+    rows: Option<Vec<(Table, UserKey)>>,
+}
+
+impl<'a> RecordedBatch<'a> {
+    fn new(tables: &'a Tables, capacity: usize) -> Self {
+        let batch = OwnedWriteBatch::with_capacity(tables.db.clone(), capacity);
+        Self { tables, batch, rows: tables.changes.is_recording().then(Vec::new) }
+    }
+
+    fn insert(&mut self, table: Table, key: impl Into<UserKey>, value: impl Into<UserValue>) {
+        let key = self.record(table, key.into());
+        self.batch.insert(self.tables.keyspace(table), key, value);
+    }
+
+    fn remove(&mut self, table: Table, key: impl Into<UserKey>) {
+        let key = self.record(table, key.into());
+        self.batch.remove(self.tables.keyspace(table), key);
+    }
+
+    fn record(&mut self, table: Table, key: UserKey) -> UserKey {
+        if let Some(rows) = &mut self.rows {
+            rows.push((table, key.clone()));
+        }
+        key
+    }
+
+    /// The rows are reported afterwards, so that the purge reads their new values.
+    fn commit(self, erased_ms: Option<u64>) -> fjall::Result<()> {
+        self.batch.durability(Some(PersistMode::SyncData)).commit()?;
+        if let Some(rows) = self.rows {
+            self.tables.changes.record(rows, erased_ms);
+        }
+        Ok(())
     }
 }

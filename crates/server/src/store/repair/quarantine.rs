@@ -1,11 +1,12 @@
 //! Quarantined databases: damaged ones that were moved to a folder beside the one in use.
 //!
-//! The next repair deletes a quarantined database once all its events have been recovered. Until
-//! then it may be the only copy, and is kept.
+//! The next repair or purge deletes a quarantined database once all its events have been recovered.
+//! Until then it may be the only copy, and is kept.
 
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use crate::system::files;
 
@@ -37,6 +38,15 @@ pub fn unrecovered(folder: &Path) -> Vec<PathBuf> {
     all.filter(|aside| !aside.join(RECOVERED_MARKER).exists()).collect()
 }
 
+/// Lists the fully recovered databases, each with the time of its recovery.
+pub(crate) fn recovered(folder: &Path) -> Vec<(PathBuf, SystemTime)> {
+    let with_time = |(_, aside): (u32, PathBuf)| {
+        let marker = fs::metadata(aside.join(RECOVERED_MARKER)).ok()?;
+        Some((aside, marker.modified().unwrap_or(SystemTime::UNIX_EPOCH)))
+    };
+    all(folder).into_iter().filter_map(with_time).collect()
+}
+
 /// Marks a quarantined database as fully recovered.
 ///
 /// # Errors
@@ -54,10 +64,8 @@ pub(crate) fn quarantine(folder: &Path) -> io::Result<PathBuf> {
     if !folder.exists() {
         return Ok(last.map_or_else(|| folder.with_extension(EXTENSION), |(_, aside)| aside));
     }
-    for (_, aside) in all(folder) {
-        if aside.join(RECOVERED_MARKER).exists() {
-            files::remove_folder(&aside)?;
-        }
+    for (aside, _) in recovered(folder) {
+        files::remove_folder(&aside)?;
     }
     let aside = match all(folder).last() {
         None => folder.with_extension(EXTENSION),

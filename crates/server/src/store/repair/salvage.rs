@@ -10,11 +10,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use chatty_core::event::{Event, Merge};
+use chatty_core::event::Event;
 use chatty_core::id::Log;
-use chatty_core::store::register::{Register, RegisterKey, write_of};
-use chatty_core::store::{Entry, StoreError, View as _};
+use chatty_core::store::{Entry, StoreError};
 
+use super::missing::DamagedState;
 use super::rebuild::{heads, logs};
 use crate::store::tables::Tables;
 use crate::store::view::SnapshotView;
@@ -40,16 +40,14 @@ pub fn salvage_events(
 ) -> Result<u64, StoreError> {
     let old = guarded("opening it", || Tables::open(aside, 0))?;
     let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
-    let mut winners = BTreeMap::new();
+    let mut damaged = DamagedState::new(&old);
     let mut first_look = cursors(&old, &held);
     while let Some(entry) = next(&old, &mut first_look) {
-        if let Some((key, value)) = write_of(entry.log, &entry.event) {
-            winners
-                .entry(key)
-                .and_modify(|won: &mut Register| _ = won.merge(&value))
-                .or_insert(value);
-        }
+        damaged.add(&entry);
     }
+    let is_missing = |entry: &Entry| {
+        with_tables(&now.shared, |tables| damaged.is_missing(&SnapshotView::now(tables), entry))
+    };
     let mut behind = cursors(&old, &held);
     let mut count = 0;
     loop {
@@ -57,7 +55,7 @@ pub fn salvage_events(
         while piece.len() < BATCH_EVENTS
             && let Some(entry) = next(&old, &mut behind)
         {
-            if is_missing(now, &winners, &entry)? {
+            if is_missing(&entry)? {
                 piece.push(entry);
             }
         }
@@ -65,7 +63,7 @@ pub fn salvage_events(
         count += piece.len() as u64;
         give(piece.into_iter().map(|entry| entry.event).collect());
         let until = Instant::now() + WRITE_TIMEOUT;
-        while is_missing(now, &winners, &last)? && Instant::now() < until {
+        while is_missing(&last)? && Instant::now() < until {
             thread::sleep(POLL_INTERVAL);
         }
     }
@@ -112,40 +110,4 @@ fn fill(old: &Tables, log: Log, behind: &mut LogCursor) -> bool {
         behind.next = read.saturating_add(1);
     }
     !behind.ready.is_empty()
-}
-
-/// Whether an event's effect is missing: no message has its identity, or it would change shared
-/// state. Messages past their room's retention do not count.
-///
-/// If a register was written several times, only the winning write counts, because the others would
-/// be newer than it once rewritten. For first-write-wins registers, such as a room's creator, an
-/// existing value precedes anything that is rewritten.
-fn is_missing(
-    now: &FjallReader,
-    winners: &BTreeMap<RegisterKey, Register>,
-    entry: &Entry,
-) -> Result<bool, StoreError> {
-    with_tables(&now.shared, |tables| {
-        let now = SnapshotView::now(tables);
-        if let Some(identity) = entry.event.identity() {
-            let floor = match now.register(&RegisterKey::Floor(identity.room))? {
-                Some(Register::Floor { ms, .. }) => ms,
-                _ => 0,
-            };
-            return Ok(identity.mid.unix_ms() > floor && now.keys(&identity)?.is_empty());
-        }
-        let Some((key, value)) = write_of(entry.log, &entry.event) else { return Ok(false) };
-        let won = winners.get(&key).is_none_or(|won| won.winner() == value.winner());
-        if !won || matches!(key, RegisterKey::Log(_) | RegisterKey::Floor(_)) {
-            return Ok(false);
-        }
-        Ok(now
-            .register(&key)?
-            .is_none_or(|mut held| !is_first_write_wins(&held) && held.merge(&value)))
-    })
-}
-
-/// Whether later writes never replace this one.
-const fn is_first_write_wins(held: &Register) -> bool {
-    matches!(held, Register::Room { .. } | Register::Feature { merge: Merge::First, .. })
 }

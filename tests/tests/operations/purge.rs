@@ -1,0 +1,231 @@
+//! Deleted text leaves every file of every server, on command and by itself.
+
+use std::path::Path;
+
+use chatty_tests::{
+    Encoding, LONG, Load, Marker, Release, TestCluster, TestUser, eventually, text, texts,
+};
+
+const ROOM: &str = "lobby";
+
+/// Sends a message and returns its ID.
+fn send(user: &TestUser, to: &str, text: &str) -> String {
+    user.say(to, text)["mid"].as_str().expect("an ID").to_owned()
+}
+
+/// Sends a marker to the lobby, waits until every server has it, and deletes it.
+fn deleted_marker(cluster: &TestCluster) -> Marker {
+    let (marker, ann) = (Marker::random(), cluster.person("ann").on("s1"));
+    let mid = send(&ann, ROOM, marker.as_str());
+    marker.wait_until_stored(cluster);
+    ann.ok(&["delete-message", ROOM, &mid]);
+    marker
+}
+
+fn assert_all_purged(cluster: &TestCluster) {
+    let output = cluster.purge();
+    let last = format!("Deleted text is gone from {}.", cluster.names().join(", "));
+    assert_eq!(output.lines().last(), Some(last.as_str()), "{output}");
+}
+
+fn wait_until_erased(marker: &Marker, cluster: &TestCluster, server: &str) {
+    eventually(&format!("{server} purges by itself"), LONG, || {
+        let found = marker.find_in(cluster.server(server).home());
+        if found.is_empty() { Ok(()) } else { Err(format!("{found:?}")) }
+    });
+}
+
+/// Moves the events of a stopped server to the last level of its database, which is compressed.
+fn compress(data: &Path) {
+    let database = fjall::Database::builder(data.join("db")).open().expect("a database");
+    let log = database.keyspace("log", fjall::KeyspaceCreateOptions::default).expect("a keyspace");
+    log.rotate_memtable_and_wait().expect("a flush");
+    log.major_compact().expect("a compaction");
+}
+
+#[test]
+fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
+    let [sent, edited, direct, kept] = [(); 4].map(|()| Marker::random());
+    let mid = send(&ann, ROOM, &format!("my password is {}", sent.as_str()));
+    ann.ok(&["edit", ROOM, &mid, &format!("no, it is {}", edited.as_str())]);
+    cluster.wait_converged();
+    bob.ok(&["send", ROOM, kept.as_str(), "--reply-to", &mid]);
+    bob.ok(&["react", ROOM, &mid, "👀"]);
+    cluster.wait_converged();
+    let direct_mid = send(&ann, "@bob", direct.as_str());
+    for marker in [&sent, &edited, &direct] {
+        marker.wait_until_stored(&cluster);
+    }
+    cluster.ok(&["stop", "s3"]);
+    compress(&cluster.server("s3").data());
+    let in_tables = sent.find_in(&cluster.server("s3").data().join("db/keyspaces"));
+    assert!(in_tables.iter().any(|(_, how)| *how == Encoding::CompressedTable), "{in_tables:?}");
+    cluster.start_all();
+
+    ann.ok(&["delete-message", ROOM, &mid]);
+    ann.ok(&["delete-message", "@bob", &direct_mid]);
+    assert_all_purged(&cluster);
+
+    for marker in [&sent, &edited, &direct] {
+        marker.assert_erased(&cluster);
+    }
+    kept.wait_until_stored(&cluster);
+    cluster.ok(&["kill", "s1", "s2", "s3"]);
+    cluster.start_all();
+    assert_eq!(texts(&cluster.converged_history(ROOM)), [kept.as_str()]);
+    ann.ok(&["verify"]);
+}
+
+#[test]
+fn deleted_room_and_expired_messages_are_in_no_file_after_a_purge() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann").on("s1");
+    let [message, topic, expired] = [(); 3].map(|()| Marker::random());
+    ann.say(ROOM, expired.as_str());
+    ann.say("plans", message.as_str());
+    ann.ok(&["topic", "plans", topic.as_str()]);
+    for marker in [&message, &topic, &expired] {
+        marker.wait_until_stored(&cluster);
+    }
+    ann.ok(&["delete", "plans"]);
+    assert_all_purged(&cluster);
+    message.assert_erased(&cluster);
+    topic.assert_erased(&cluster);
+
+    ann.say(ROOM, "the newest");
+    ann.ok(&["retention", ROOM, "--messages", "1"]);
+    // A cutoff stays behind the allowed clock skew. The next periodic check is an hour away.
+    eventually("a purge applies retention", LONG, || {
+        assert_all_purged(&cluster);
+        let history = ann.history(ROOM);
+        if history == ["the newest"] { Ok(()) } else { Err(format!("{history:?}")) }
+    });
+    expired.assert_erased(&cluster);
+}
+
+#[test]
+fn servers_purge_by_themselves_one_at_a_time() {
+    let cluster = TestCluster::up_with(3, &[("# purge_seconds = 72000", "purge_seconds = 2")]);
+    let marker = deleted_marker(&cluster);
+    let mut steps = Vec::new();
+    for server in cluster.names() {
+        wait_until_erased(&marker, &cluster, &server);
+        cluster.wait_for_log(&server, "the end of the purge", |line| line.contains("purged in"));
+        let log = cluster.log_of(&server);
+        let lines =
+            log.lines().filter(|line| line.contains("purging") || line.contains("purged in"));
+        steps.extend(lines.take(2).map(str::to_owned));
+    }
+    // Each line starts with its time.
+    steps.sort();
+    let is_start: Vec<bool> = steps.iter().map(|line| line.contains("purging")).collect();
+    assert_eq!(is_start, [true, false].repeat(3), "{steps:#?}");
+}
+
+#[test]
+fn restored_server_keeps_annotations_and_erases_again() {
+    let cluster = TestCluster::up(3);
+    let (marker, ann) = (Marker::random(), cluster.person("ann").on("s1"));
+    let kept = send(&ann, ROOM, "helo");
+    ann.ok(&["edit", ROOM, &kept, "hello"]);
+    ann.ok(&["react", ROOM, &kept, "👋"]);
+    let mid = send(&ann, ROOM, marker.as_str());
+    cluster.wait_converged();
+
+    // Without a majority, the text is hidden but cannot be erased.
+    cluster.ok(&["stop", "s2", "s3"]);
+    let mut deleting = ann.command(&["delete-message", ROOM, &mid]).spawn().expect("chatty runs");
+    ann.reads_soon(ROOM, &["hello"]);
+    deleting.kill().and_then(|()| deleting.wait()).expect("our child");
+    let config = cluster.server("s1").config();
+    let config = config.to_str().expect("a readable path");
+    let done = cluster.run_server_command(&["purge", "--config", config]);
+    let [output, errors] = [&done.stdout, &done.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    assert!(!done.status.success() && output.contains("a majority of the servers"), "{done:?}");
+    assert!(errors.contains("incomplete on s1") && errors.contains("purged: s2, s3"), "{errors}");
+    let history = cluster.history("s1", ROOM);
+    assert_eq!(history[0]["reactions"].as_array().map(Vec::len), Some(1), "{history:?}");
+
+    let (backup, dir) = (cluster.folder().join("backup"), cluster.dir());
+    let [backup, dir] = [&backup, &dir].map(|path| path.to_str().expect("a readable path"));
+    cluster.run_server_command_on("s1", "backup", &["--out", backup]).expect("a backup");
+    cluster.ok(&["stop", "s1"]);
+    let refused = cluster.run_server_command_on("s1", "purge", &[]).expect_err("it is stopped");
+    assert!(refused.contains("Only a running server can purge"), "{refused}");
+    let s1 = cluster.server("s1");
+    std::fs::remove_dir_all(s1.data()).expect("the folder is ours");
+    cluster
+        .run_server_command_on("s1", "restore", &["--from", backup, "--dir", dir])
+        .expect("data");
+    assert!(!marker.find_in(&s1.data()).is_empty(), "the backup has the text");
+    s1.edit_config("# purge_seconds = 72000", "purge_seconds = 1").expect("it is explained there");
+    cluster.start_all();
+
+    wait_until_erased(&marker, &cluster, "s1");
+    assert_eq!(cluster.converged_history(ROOM), history);
+}
+
+#[test]
+fn unreachable_server_is_named_and_purges_after_its_restart() {
+    let cluster = TestCluster::up(3);
+    let marker = deleted_marker(&cluster);
+    cluster.wait_converged();
+    cluster.ok(&["stop", "s3"]);
+    let output = eventually("s3 is known to be away", LONG, || {
+        cluster.run_server_command_on("s2", "purge", &[])
+    });
+    assert!(output.contains("gone from s1, s2. Not reachable, and so not purged: s3"), "{output}");
+    let s3 = cluster.server("s3");
+    assert!(!marker.find_in(s3.home()).is_empty());
+    s3.edit_config("# purge_seconds = 72000", "purge_seconds = 1").expect("it is explained there");
+    cluster.start_all();
+    wait_until_erased(&marker, &cluster, "s3");
+    marker.assert_erased(&cluster);
+}
+
+#[test]
+fn messages_sent_during_a_purge_are_kept() {
+    let cluster = TestCluster::up(3);
+    let mut load = Load::start(&cluster, ROOM);
+    load.send(100, || true);
+    std::thread::scope(|scope| {
+        let purging = scope.spawn(|| (0..2).for_each(|_| assert_all_purged(&cluster)));
+        load.send(100, || purging.is_finished());
+    });
+    let sent = load.finish();
+    cluster.wait_converged();
+    cluster.ok(&["kill", "s1", "s2", "s3"]);
+    cluster.start_all();
+    let history = cluster.converged_history(ROOM);
+    let mut stored: Vec<&str> = history.iter().map(text).collect();
+    stored.sort_unstable();
+    assert_eq!(stored, sent.keys().collect::<Vec<_>>());
+    for server in cluster.names() {
+        assert!(!cluster.log_of(&server).contains("DAMAGED"), "{server} needed a repair");
+    }
+}
+
+#[test]
+fn room_deleted_by_a_release_is_purged_and_the_release_opens_the_result() {
+    let cluster = TestCluster::down(1);
+    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let mut servers = cluster.start_all_of(&released);
+    let (marker, ann) = (Marker::random(), cluster.person("ann").with_programs(&released));
+    ann.say(ROOM, "kept");
+    ann.say("plans", marker.as_str());
+    ann.ok(&["topic", "plans", marker.as_str()]);
+    ann.ok(&["delete", "plans"]);
+    servers[0].stop().expect("it stops");
+    marker.wait_until_stored(&cluster);
+
+    cluster.start_all();
+    assert_all_purged(&cluster);
+    marker.assert_erased(&cluster);
+
+    cluster.ok(&["down"]);
+    let _servers = cluster.run_all_of(&released);
+    assert_eq!(ann.history(ROOM), ["kept"]);
+    assert!(!cluster.log_of("s1").contains("DAMAGED"));
+}
