@@ -11,6 +11,10 @@ mod admin;
 mod pins;
 mod removals;
 mod messages;
+mod annotations;
+mod lookup;
+mod search;
+mod activities;
 mod task;
 mod updates;
 
@@ -31,14 +35,17 @@ use chatty_core::types::secret::Secret;
 use chatty_view::connection::reason;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
+use crate::activity::Activity;
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Sockets};
 use crate::events::Event;
 use crate::identity::IdentityFile;
+pub use annotations::parse_emoji;
 pub use connect::{ConnectError, Options, Start, seed};
 pub(crate) use connect::{Prepared, prepare};
-pub use messages::History;
+pub use messages::{DetailedHistory, History};
 use removals::Removals;
+pub use search::{SearchMatch, SearchMatches};
 use task::{Call, Task};
 
 /// Who reads the messages that a session receives.
@@ -123,17 +130,27 @@ impl State {
 
 /// The ordered stream of a session's events.
 #[derive(Debug)]
-pub struct Events(mpsc::Receiver<Event>);
+pub struct Events(mpsc::Receiver<Activity>);
 
 impl Events {
     /// Returns the next event, or `None` after [`Event::Ended`]. Cancel-safe.
     pub async fn next(&mut self) -> Option<Event> {
+        loop {
+            if let Some(event) = self.next_activity().await?.into_event() {
+                return Some(event);
+            }
+        }
+    }
+
+    /// Like [`Self::next`], but messages have their details, and edits, deletions, reactions and
+    /// typing are reported in order with them. Both read the same stream. Cancel-safe.
+    pub async fn next_activity(&mut self) -> Option<Activity> {
         self.0.recv().await
     }
 
     /// Returns the next event if one is ready.
     pub fn next_ready(&mut self) -> Option<Event> {
-        self.0.try_recv().ok()
+        std::iter::from_fn(|| self.0.try_recv().ok()).find_map(Activity::into_event)
     }
 }
 

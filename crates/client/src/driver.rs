@@ -12,6 +12,7 @@ mod custom_transport;
 mod outbox_writer;
 mod connection;
 mod listeners;
+mod live_updates;
 mod state_machine;
 mod renewal;
 
@@ -41,6 +42,7 @@ use connection::{LinkTransport, ServerConnection, Tcp};
 pub use custom_transport::{Door, Opening, Streams};
 use dial::{DialFailure, DialTarget, HEAD_START, HEAD_START_OVER_TCP};
 use listeners::Listeners;
+pub(crate) use live_updates::{LiveUpdate, Received};
 use outbox_writer::OutboxWriter;
 use quic_upgrade::QuicUpgrade;
 use renewal::Renewal;
@@ -249,26 +251,29 @@ impl<M: Machine> Driver<M> {
             if let Some(told) = self.next_ready() {
                 return told;
             }
-            if let Some(renewal) = &mut self.renewal
-                && let Some((conn, items)) = renewal.resolve().await
-            {
-                let now = self.now();
-                items
-                    .into_iter()
-                    .for_each(|item| self.machine.handle(now, Input::Item(conn, item)));
-                continue;
-            }
-            let happened = self.wait().await;
-            // These wakeups come before the check for incoming frames, so timeouts wait for the
-            // next iteration.
-            let looked = !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_));
-            self.handle_wakeup(happened);
-            self.offer_quic_upgrade();
+            self.advance().await;
+        }
+    }
+
+    /// Waits for one input or timer, and passes it to the state machine. Cancel-safe.
+    async fn advance(&mut self) {
+        if let Some(renewal) = &mut self.renewal
+            && let Some((conn, items)) = renewal.resolve().await
+        {
             let now = self.now();
-            if looked && self.machine.next_deadline().is_some_and(|at| at <= now) {
-                self.check_liveness();
-                self.machine.handle_timeout(now);
-            }
+            items.into_iter().for_each(|item| self.machine.handle(now, Input::Item(conn, item)));
+            return;
+        }
+        let happened = self.wait().await;
+        // These wakeups come before the check for incoming frames, so timeouts wait for the next
+        // call.
+        let looked = !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_));
+        self.handle_wakeup(happened);
+        self.offer_quic_upgrade();
+        let now = self.now();
+        if looked && self.machine.next_deadline().is_some_and(|at| at <= now) {
+            self.check_liveness();
+            self.machine.handle_timeout(now);
         }
     }
 

@@ -1,7 +1,7 @@
 //! The events that a program receives, with their bodies decoded.
 
 use chatty_core::client::{Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket};
-use chatty_core::event::{Body, Rank, Retention};
+use chatty_core::event::{Body, Identity, Rank, Retention};
 use chatty_core::id::{AccountId, Mid, RoomId, Slot};
 use chatty_core::session::{Line, RoomClosed};
 use chatty_core::time::Key;
@@ -94,6 +94,11 @@ pub struct Message {
 }
 
 impl Message {
+    /// Identifies the message, to edit, delete or react to it.
+    pub const fn id(&self) -> Identity {
+        Identity { room: self.room_id, account: self.account, mid: self.mid }
+    }
+
     /// Decodes a timeline entry. Returns `None` if it is not a message. `room` is the room's name,
     /// if known.
     pub fn of(line: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {

@@ -29,6 +29,9 @@
 //! }
 //! ```
 //!
+//! [`Events::next_activity`] also reports edits, deletions, reactions and typing. Answer with
+//! [`Chat::reply`] or [`Chat::react`].
+//!
 //! With [`Options::outbox`], messages that are not yet replicated survive the process. The next
 //! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists them.
 //!
@@ -39,6 +42,7 @@ pub mod cluster;
 pub mod identity;
 pub mod outbox;
 pub mod events;
+pub mod activity;
 pub mod driver;
 pub mod chat;
 pub mod session;
@@ -56,10 +60,20 @@ pub use query as ask;
 #[doc(hidden)]
 pub use sanitize as safe;
 
+pub use activity::{Activity, DetailedMessage, MessageChange};
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
+pub use chat::{DetailedHistory, SearchMatch, SearchMatches, parse_emoji};
 pub use chatty_core::chat::features::moderation::removed::Rejoin;
+pub use chatty_core::chat::features::timeline::annotations::MessagesStale;
+pub use chatty_core::chat::features::timeline::search::Search;
+pub use chatty_core::chat::features::timeline::typing::Typing;
 pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
+pub use chatty_core::event::Identity as MessageId;
+pub use chatty_core::id::{AccountId, Mid, RoomId};
 pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
+pub use chatty_core::types::message::{
+    Annotations, Edit, MessageAction, MessageRef, MessageUpdate, Reaction, Reply, UpdateCause,
+};
 pub use cluster::{Cluster, ClusterError};
 pub use events::{Event, Happening, Message, What};
 pub use identity::IdentityAt;

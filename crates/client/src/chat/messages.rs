@@ -5,14 +5,16 @@ use std::collections::BTreeSet;
 use chatty_core::client::{Answer, Ask, Failure, MessageState, Ticket};
 use chatty_core::id::{RoomId, Slot};
 use chatty_core::session::{
-    CloseMode, Level, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
+    CloseMode, Level, Line, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
 };
 use chatty_core::time::Key;
+use chatty_core::types::message::Reply;
 use tokio::sync::oneshot;
 
 use super::rooms_and_nicks::check_room_ref;
 use super::task::Call;
 use super::{Chat, invalid, unexpected_answer};
+use crate::activity::DetailedMessage;
 use crate::events::Message;
 
 /// A part of a timeline.
@@ -23,6 +25,18 @@ pub struct History {
     /// Whether this includes everything that any server had on disk a few seconds ago.
     pub complete: bool,
     /// The servers that the answering server cannot reach.
+    pub unreachable: Vec<Slot>,
+}
+
+/// Like [`History`], with edits, reactions and replies.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DetailedHistory {
+    /// Oldest first.
+    pub messages: Vec<DetailedMessage>,
+    /// As in [`History`].
+    pub complete: bool,
+    /// As in [`History`].
     pub unreachable: Vec<Slot>,
 }
 
@@ -84,9 +98,34 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn say(&self, to: Target, text: &str, level: Level) -> Result<MessageState, Failure> {
-        let (reply, answer) = oneshot::channel();
-        self.enqueue(to, text, level, Some(reply)).await?;
-        answer.await.unwrap_or(Err(Failure::Ended))
+        self.enqueue_and_wait(to, text, level, None).await
+    }
+
+    /// Replies to a message in its room or direct conversation. Returns like [`Self::send`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn reply(
+        &self,
+        parent: &DetailedMessage,
+        text: &str,
+    ) -> Result<MessageState, Failure> {
+        let to = parent.conversation.clone();
+        self.say_reply(to, text, Level::Replicated, parent.as_parent()).await
+    }
+
+    /// Like [`Self::say`], as a reply: see [`DetailedMessage::as_parent`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn say_reply(
+        &self,
+        to: Target,
+        text: &str,
+        level: Level,
+        reply: Reply,
+    ) -> Result<MessageState, Failure> {
+        self.enqueue_and_wait(to, text, level, Some(reply)).await
     }
 
     /// Sends a message without waiting for the response, which arrives as [`Event::State`] or
@@ -99,7 +138,33 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn submit(&self, to: Target, text: &str, level: Level) -> Result<Ticket, Failure> {
-        self.enqueue(to, text, level, None).await
+        self.enqueue(to, text, level, None, None).await
+    }
+
+    /// Like [`Self::submit`], as a reply: see [`DetailedMessage::as_parent`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn submit_reply(
+        &self,
+        to: Target,
+        text: &str,
+        level: Level,
+        reply: Reply,
+    ) -> Result<Ticket, Failure> {
+        self.enqueue(to, text, level, Some(reply), None).await
+    }
+
+    async fn enqueue_and_wait(
+        &self,
+        to: Target,
+        text: &str,
+        level: Level,
+        reply_to: Option<Reply>,
+    ) -> Result<MessageState, Failure> {
+        let (reply, answer) = oneshot::channel();
+        self.enqueue(to, text, level, reply_to, Some(reply)).await?;
+        answer.await.unwrap_or(Err(Failure::Ended))
     }
 
     async fn enqueue(
@@ -107,13 +172,14 @@ impl Chat {
         to: Target,
         text: &str,
         level: Level,
+        reply_to: Option<Reply>,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     ) -> Result<Ticket, Failure> {
         check_text(text).map_err(invalid)?;
         // The permit is returned when the message is answered.
         self.window.acquire().await.map_err(|_| Failure::Ended)?.forget();
         let (ticket, text) = (self.ticket(), text.to_owned());
-        let call = Call::Send { ticket, to, text, level, reply };
+        let call = Call::Send { ticket, to, text, level, reply_to, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         Ok(ticket)
     }
@@ -124,16 +190,52 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn history(&self, of: Target, last: u64) -> Result<History, Failure> {
-        let mut history = History { messages: Vec::new(), complete: true, unreachable: vec![] };
+        let DetailedHistory { messages, complete, unreachable } =
+            self.detailed_history(of, last).await?;
+        let messages = messages.into_iter().map(|detailed| detailed.message).collect();
+        Ok(History { messages, complete, unreachable })
+    }
+
+    /// Like [`Self::history`], with edits, reactions and replies.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn detailed_history(
+        &self,
+        of: Target,
+        last: u64,
+    ) -> Result<DetailedHistory, Failure> {
+        let room = self.name_if_room(&of).await?;
+        let read = |before, limit| self.page(of.clone(), before, limit);
+        self.read_backwards(room.as_deref(), last, read).await
+    }
+
+    pub(super) async fn name_if_room(&self, of: &Target) -> Result<Option<String>, Failure> {
+        match of {
+            Target::Room(name) => self.room_name(name).await.map(Some),
+            Target::Nick(_) | Target::Account(_) => Ok(None),
+        }
+    }
+
+    /// The messages among these entries. `room` is the room's name.
+    pub(super) fn decode(&self, lines: &[Line], room: Option<&str>) -> Vec<DetailedMessage> {
+        let me = self.state.borrow().account.unwrap_or_default();
+        lines.iter().filter_map(|line| DetailedMessage::of(line, false, room, me)).collect()
+    }
+
+    /// Collects the `last` most recent messages. `read` fetches the page before a position.
+    pub(super) async fn read_backwards<F: Future<Output = Result<Page, Failure>>>(
+        &self,
+        room: Option<&str>,
+        last: u64,
+        read: impl Fn(Option<Key>, u32) -> F,
+    ) -> Result<DetailedHistory, Failure> {
+        let mut history = DetailedHistory { messages: vec![], complete: true, unreachable: vec![] };
         let (mut before, mut left, mut first) = (None, last, true);
         let mut seen = BTreeSet::new();
-        let room = match &of {
-            Target::Room(name) => Some(self.room_name(name).await?),
-            Target::Nick(_) | Target::Account(_) => None,
-        };
         while left > 0 || first {
             let limit = u32::try_from(left).unwrap_or(u32::MAX).min(PAGE_LINES_MAX);
-            let page = self.page(of.clone(), before, limit).await?;
+            let page = read(before, limit).await?;
             first = false;
             history.complete &= page.complete;
             for slot in page.unreachable {
@@ -142,13 +244,9 @@ impl Chat {
                 }
             }
             before = page.lines.first().map(|line| line.key());
-            let me = self.state.borrow().account.unwrap_or_default();
-            for line in page.lines.iter().rev() {
+            for message in self.decode(&page.lines, room).into_iter().rev() {
                 // A message may have moved to an earlier position between two pages.
-                if left > 0
-                    && let Some(message) = Message::of(line, false, room.as_deref(), me)
-                    && seen.insert((message.account, message.mid))
-                {
+                if left > 0 && seen.insert((message.account, message.mid)) {
                     history.messages.push(message);
                     left -= 1;
                 }

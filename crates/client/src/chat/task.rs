@@ -8,12 +8,15 @@ use chatty_core::client::{
     Answer, Ask, Attached, ClientEvent, Command, Failure, LostWhy, MessageState, Refusals, Ticket,
 };
 use chatty_core::session::{Level, Target};
+use chatty_core::types::message::Reply;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::State;
+use super::activities::ActivityDecoder;
 use super::removals::Removals;
 use super::stored_account::Account;
-use crate::driver::Driver;
+use crate::activity::Activity;
+use crate::driver::{Driver, Received};
 use crate::events::Event;
 
 /// The maximum number of events queued for the program. At this limit the client stops reading,
@@ -32,6 +35,7 @@ pub(super) enum Call {
         to: Target,
         text: String,
         level: Level,
+        reply_to: Option<Reply>,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     },
     Ask {
@@ -68,7 +72,8 @@ pub(super) struct Task {
     removals: watch::Sender<Removals>,
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
-    waiting: VecDeque<Event>,
+    waiting: VecDeque<Activity>,
+    decoder: ActivityDecoder,
     asks: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
     queries: BTreeMap<Ticket, CompletionFn>,
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
@@ -100,6 +105,7 @@ impl Task {
             removals: watch::Sender::default(),
             window,
             waiting: VecDeque::new(),
+            decoder: ActivityDecoder::default(),
             asks: BTreeMap::new(),
             queries: BTreeMap::new(),
             sends: BTreeMap::new(),
@@ -115,7 +121,7 @@ impl Task {
     pub(super) async fn run(
         mut self,
         mut calls: mpsc::Receiver<Call>,
-        events: mpsc::Sender<Event>,
+        events: mpsc::Sender<Activity>,
     ) {
         let mut listening = true;
         let mut calling = true;
@@ -143,11 +149,17 @@ impl Task {
                         self.driver.command(Command::Detach);
                     }
                 },
-                event = self.driver.next(), if reads => {
-                    if self.on_event(event, listening) == Flow::Stop {
-                        break;
+                received = self.driver.receive(), if reads => match received {
+                    Received::Event(event) => {
+                        if self.on_event(event, listening) == Flow::Stop {
+                            break;
+                        }
                     }
-                }
+                    Received::Update(update) if listening => {
+                        self.waiting.push_back(self.decoder.update(update, self.driver.client()));
+                    }
+                    Received::Update(_) => {}
+                },
             }
             if self.account.is_save_due() {
                 self.save();
@@ -169,7 +181,7 @@ impl Task {
 
     fn save(&mut self) {
         if let Err(error) = self.account.save(self.driver.client()) {
-            self.waiting.push_back(Event::Notice(error.to_string()));
+            self.waiting.push_back(Activity::Event(Event::Notice(error.to_string())));
             // Report the error only once.
             self.account.stop_saving();
         }
@@ -177,12 +189,17 @@ impl Task {
 
     fn on_call(&mut self, call: Call) {
         match call {
-            Call::Send { ticket, to, text, level, reply } => {
+            Call::Send { ticket, to, text, level, reply_to, reply } => {
                 self.unanswered.insert(ticket);
                 if let Some(reply) = reply {
                     self.sends.insert(ticket, reply);
                 }
-                self.driver.command(Command::Send { ticket, to, text, level });
+                match reply_to {
+                    None => self.driver.command(Command::Send { ticket, to, text, level }),
+                    Some(reply_to) => self.driver.with(|client, now| {
+                        client.send_reply(now, ticket, to, text, level, reply_to);
+                    }),
+                }
             }
             Call::Ask { ticket, ask, reply } => {
                 self.asks.insert(ticket, reply);
@@ -262,7 +279,7 @@ impl Task {
             }
             event => event,
         };
-        if listening && let Some(event) = Event::of(event, self.driver.client()) {
+        if listening && let Some(event) = self.decoder.event(event, self.driver.client()) {
             self.waiting.push_back(event);
         }
         flow

@@ -12,6 +12,7 @@ use chatty_core::id::{DeviceId, Mid};
 use chatty_core::session::check_room;
 use clap::{Parser, Subcommand, ValueEnum};
 
+use crate::commands::messages::AuthorArg;
 use crate::{Trouble, output::printer};
 
 /// The chatty client. Run it without a command to chat in this terminal.
@@ -23,8 +24,8 @@ pub struct Args {
     #[arg(long, global = true, value_name = "DIR|URL", env = "CHATTY_CLUSTER")]
     cluster: Option<String>,
 
-    /// The server to connect to first. `history`, `rooms`, `who`, `pins` and `people` query only this server;
-    /// `status` and `verify` query all.
+    /// The server to connect to first. `history`, `search`, `rooms`, `who`, `pins` and `people` query only this
+    /// server; `status` and `verify` query all.
     #[arg(long, global = true, value_name = "NAME|ADDR")]
     pub server: Option<String>,
 
@@ -143,6 +144,8 @@ pub enum Command {
         /// How durable a message must be before it is first acknowledged.
         #[arg(long, value_enum, default_value_t = Safety::Replicated)]
         level: Safety,
+        #[command(flatten)]
+        reply: ReplyArgs,
     },
     /// Send a direct message.
     Dm {
@@ -151,7 +154,13 @@ pub enum Command {
         whom: String,
         /// The message, or `-` to read it from standard input. Put `--` before a message that starts with a dash.
         text: String,
+        #[command(flatten)]
+        reply: ReplyArgs,
     },
+    #[command(flatten)]
+    Message(crate::commands::messages::MessageCommand),
+    /// Find messages in your rooms and direct conversations, newest first.
+    Search(crate::commands::search::Options),
     /// Follow new messages in rooms, and your direct messages.
     Tail {
         /// The rooms' names.
@@ -165,6 +174,7 @@ pub enum Command {
         until_idle: Option<Duration>,
     },
     /// Show recent messages of a room or a direct conversation.
+    #[command(mut_arg("author", |author| author.requires("thread")))]
     History {
         /// The room's name, or @NICK for your direct messages with that user.
         #[arg(value_name = "ROOM|@NICK", value_parser = room_name)]
@@ -172,6 +182,11 @@ pub enum Command {
         /// How many messages to show.
         #[arg(long, value_name = "X", default_value_t = 50)]
         last: u64,
+        /// Show only the thread that this message starts or belongs to.
+        #[arg(long, value_name = "MID", value_parser = mid)]
+        thread: Option<Mid>,
+        #[command(flatten)]
+        author: AuthorArg,
     },
     /// List the rooms.
     Rooms,
@@ -216,6 +231,8 @@ pub enum Command {
         /// The message ID: `mid` in the output of `history --json`.
         #[arg(value_name = "MID", value_parser = mid)]
         message: Mid,
+        #[command(flatten)]
+        author: AuthorArg,
     },
     /// Unpin a message.
     Unpin {
@@ -225,6 +242,8 @@ pub enum Command {
         /// The message ID: `mid` in the output of `pins --json`.
         #[arg(value_name = "MID", value_parser = mid)]
         message: Mid,
+        #[command(flatten)]
+        author: AuthorArg,
     },
     /// Show a room's pinned messages.
     Pins {
@@ -359,6 +378,17 @@ pub struct InRoom {
     pub whom: String,
 }
 
+/// The arguments that make a message a reply.
+#[derive(Debug, clap::Args)]
+#[command(mut_arg("author", |author| author.requires("reply_to")))]
+pub struct ReplyArgs {
+    /// Reply to the message with this ID: `mid` in the output of `history --json`.
+    #[arg(long, value_name = "MID", value_parser = mid)]
+    pub reply_to: Option<Mid>,
+    #[command(flatten)]
+    pub author: AuthorArg,
+}
+
 /// Where a command reads passwords from.
 #[derive(Debug, clap::Args)]
 pub struct PasswordFrom {
@@ -420,7 +450,7 @@ pub fn room_name(text: &str) -> Result<String, Infallible> {
     Ok(bare.unwrap_or(text).to_owned())
 }
 
-fn mid(text: &str) -> Result<Mid, &'static str> {
+pub fn mid(text: &str) -> Result<Mid, &'static str> {
     text.parse().map_err(|_| "not a message ID; see `mid` in `chatty history --json`")
 }
 

@@ -113,19 +113,26 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         }
         Some(Command::Password { from }) => commands::accounts::password(run, from.file()).await,
         Some(Command::Devices { take_back }) => commands::accounts::devices(run, *take_back).await,
-        Some(Command::Send { room, text, stdin: true, level }) => {
+        Some(Command::Send { room, text, stdin: true, level, reply }) => {
             debug_assert!(text.is_none());
-            commands::send::stdin(run, room, (*level).into()).await
+            commands::send::stdin(run, room, (*level).into(), reply).await
         }
-        Some(Command::Send { room, text, stdin: false, level }) => {
+        Some(Command::Send { room, text, stdin: false, level, reply }) => {
             let text = text.as_deref().unwrap_or_default();
-            commands::send::one(run, room, text, (*level).into()).await
+            commands::send::one(run, room, text, (*level).into(), reply).await
         }
-        Some(Command::Dm { whom, text }) => commands::send::dm(run, whom, text).await,
+        Some(Command::Dm { whom, text, reply }) => commands::send::dm(run, whom, text, reply).await,
+        Some(Command::Message(command)) => commands::messages::run(run, command).await,
+        Some(Command::Search(options)) => commands::search::run(run, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
             commands::tail::run(run, rooms, *last, *until_idle).await
         }
-        Some(Command::History { room, last }) => commands::run::history(run, room, *last).await,
+        Some(Command::History { room, last, thread: None, .. }) => {
+            commands::run::history(run, room, *last).await
+        }
+        Some(Command::History { room, last, thread: Some(mid), author }) => {
+            commands::run::thread(run, room, *last, *mid, author).await
+        }
         Some(Command::Rooms) => commands::run::rooms(run).await,
         Some(Command::Who { room }) => commands::run::who(run, room).await,
         Some(Command::Kick { room, whom, reason }) => {
@@ -141,11 +148,11 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         Some(Command::Topic { room, text }) => {
             commands::run::topic(run, room, text.as_deref()).await
         }
-        Some(Command::Pin { room, message }) => {
-            commands::pins::set_pin(run, room, *message, commands::pins::Place::Up).await
+        Some(Command::Pin { room, message, author }) => {
+            commands::pins::set_pin(run, room, *message, author, commands::pins::Place::Up).await
         }
-        Some(Command::Unpin { room, message }) => {
-            commands::pins::set_pin(run, room, *message, commands::pins::Place::Down).await
+        Some(Command::Unpin { room, message, author }) => {
+            commands::pins::set_pin(run, room, *message, author, commands::pins::Place::Down).await
         }
         Some(Command::Pins { room }) => commands::pins::list(run, room).await,
         Some(Command::Keep { room, days, messages, .. }) => {

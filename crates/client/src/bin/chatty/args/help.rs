@@ -6,7 +6,10 @@ use super::Command;
 
 /// Each heading with its commands, in display order.
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Messages", &["send", "dm", "tail", "history", "pins"]),
+    (
+        "Messages",
+        &["send", "dm", "edit", "delete-message", "react", "tail", "history", "search", "pins"],
+    ),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
     ("Your account", &["nick", "register", "login", "password", "devices"]),
     ("Invitations", &["invite", "invitations", "accept"]),

@@ -9,6 +9,7 @@ pub use chatty_core::chat::features::timeline::pins::Place;
 
 use crate::Trouble;
 use crate::args::Answers;
+use crate::commands::messages::{AuthorArg, lookup_error};
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 use crate::output::printer::{self, Printer};
@@ -17,17 +18,18 @@ pub async fn set_pin(
     run: &CommandContext,
     room: &str,
     message: Mid,
+    author: &AuthorArg,
     place: Place,
 ) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     let kind = match place {
         Place::Up => {
-            chat.pin(room, message).await?;
+            chat.pin_by(room, message, author.get()).await.map_err(lookup_error)?;
             "pinned"
         }
         Place::Down => {
-            chat.unpin(room, message).await?;
+            chat.unpin_by(room, message, author.get()).await.map_err(lookup_error)?;
             "unpinned"
         }
     };
@@ -39,16 +41,13 @@ pub async fn set_pin(
 pub async fn list(run: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = run.connect(Answers::ThatServer).await?;
     let room = &require_room(chat, room).await?;
-    for message in chat.pins(room).await? {
-        run.out.message(&message)?;
-    }
-    Ok(())
+    run.out.messages(&chat.detailed_pins(room).await?)
 }
 
 /// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other
 /// failure is reported but doesn't fail the join.
 pub async fn show_on_join(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
-    match chat.pins(room).await {
+    match chat.detailed_pins(room).await {
         Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),
         Err(Failure::Refused(Code::Unknown, _)) => Ok(()),
         Err(failure) => {

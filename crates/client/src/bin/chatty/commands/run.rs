@@ -4,14 +4,18 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use chatty_client::{Chat, Cluster, ConnectError, Event, Events, Message, Target, sanitize};
+use chatty_client::{
+    Chat, Cluster, ConnectError, DetailedMessage, Event, Events, Target, sanitize,
+};
 use chatty_core::event::{Rank, Retention};
+use chatty_core::id::Mid;
 use chatty_core::session::RoomOpened;
 use chatty_core::types::secret::Secret;
 use chatty_view::commands::nearest::nearest;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
+use crate::commands::messages::{self, AuthorArg};
 use crate::output::json::{DoneObject, ParticipantObject, RoomObject};
 use crate::output::printer::{self, Printer};
 
@@ -92,26 +96,24 @@ pub async fn last_messages(
     chat: &Chat,
     opened: &RoomOpened,
     last: u64,
-) -> Result<Vec<Message>, Trouble> {
+) -> Result<Vec<DetailedMessage>, Trouble> {
     let me = chat.state().account.unwrap_or_default();
     let room = opened.room.name.as_str();
-    let read = |line| Message::of(line, false, Some(room), me);
+    let read = |line| DetailedMessage::of(line, false, Some(room), me);
     let messages: Vec<_> = opened.lines.iter().filter_map(read).collect();
     if messages.is_empty() || messages.len() as u64 >= last {
         return Ok(messages);
     }
     let newest = messages.last().map(|message| message.key);
-    let history = chat.history(Target::Room(room.to_owned()), last).await?;
-    let old = |message: &Message| newest.is_none_or(|newest| message.key <= newest);
+    let history = chat.detailed_history(Target::Room(room.to_owned()), last).await?;
+    let old = |message: &DetailedMessage| newest.is_none_or(|newest| message.key <= newest);
     Ok(history.messages.into_iter().filter(old).collect())
 }
 
 pub async fn join(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     let opened = chat.join(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
-    for message in last_messages(chat, &opened, last).await? {
-        run.out.message(&message)?;
-    }
+    run.out.messages(&last_messages(chat, &opened, last).await?)?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, run.out, room).await?;
     let (room, topic) = (opened.room.name.as_str(), opened.room.topic.as_str());
@@ -182,17 +184,31 @@ pub fn target(room: &str) -> Result<Target, Trouble> {
 pub async fn history(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
     let of = target(room)?;
     let chat = run.connect(Answers::ThatServer).await?;
-    let history = chat.history(of.clone(), last).await?;
+    let history = chat.detailed_history(of.clone(), last).await?;
     // Scripts query rooms that have no messages yet, so this is not a failure.
     if let (Target::Room(room), true) = (&of, history.messages.is_empty())
         && chat.find_room(room).await?.is_none()
     {
         printer::print_error(&no_room_message(chat, room).await);
     }
-    for message in &history.messages {
-        run.out.message(message)?;
-    }
+    run.out.messages(&history.messages)?;
     printer::note_complete(history.complete, &history.unreachable);
+    Ok(())
+}
+
+pub async fn thread(
+    run: &CommandContext,
+    room: &str,
+    last: u64,
+    mid: Mid,
+    author: &AuthorArg,
+) -> Result<(), Trouble> {
+    let of = target(room)?;
+    let chat = run.connect(Answers::ThatServer).await?;
+    let root = messages::find(chat, &of, mid, author).await?.thread_root();
+    let thread = chat.thread(&of, root, last).await?;
+    run.out.messages(&thread.messages)?;
+    printer::note_complete(thread.complete, &thread.unreachable);
     Ok(())
 }
 

@@ -5,7 +5,9 @@ use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
-use chatty_client::{Chat, Event, Events, Failure, Left, Level, MessageState, Target, Ticket, Why};
+use chatty_client::{
+    Chat, Event, Events, Failure, Left, Level, MessageState, Reply, Target, Ticket, Why,
+};
 use chatty_core::client::DRAFTS_MAX;
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::session::check_text;
@@ -13,9 +15,9 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Trouble;
-use crate::args::Answers;
-use crate::commands::line_reader;
+use crate::args::{Answers, ReplyArgs};
 use crate::commands::run::{CommandContext, target};
+use crate::commands::{line_reader, messages};
 use crate::output::json::{PersistedObject, Receipt, RefusedObject, RestoredObject, target_name};
 use crate::output::printer::{self, Printer};
 
@@ -29,6 +31,30 @@ const SENT_LATER: &str = "; do not repeat the message: the next `send` with this
 async fn start(run: &CommandContext) -> Result<(Chat, Events), Trouble> {
     let options = run.args.options(Answers::Anywhere, ACK_TIMEOUT)?;
     Ok(crate::commands::waiting::start(&run.cluster, options).await?)
+}
+
+/// Looks up what the messages reply to. Without a server, a reply can't enter the outbox.
+async fn find_parent(chat: &Chat, to: &Target, args: &ReplyArgs) -> Result<Option<Reply>, Trouble> {
+    let Some(mid) = args.reply_to else { return Ok(None) };
+    let found = match chat.attached().await {
+        Ok(()) => messages::find(chat, to, mid, &args.author).await,
+        Err(error) => Err(error.into()),
+    };
+    match found {
+        Ok(parent) => Ok(Some(parent.as_parent())),
+        Err(Trouble::Say(why)) => Err(Trouble::Say(format!("the reply was not sent: {why}"))),
+        Err(trouble) => Err(trouble),
+    }
+}
+
+/// Checks the text of a message. `-` means all of standard input.
+pub async fn read_text(argument: &str) -> Result<String, Trouble> {
+    let text = match argument {
+        "-" => line_reader::read_all(TEXT_BYTES_MAX).await?,
+        text => text.to_owned(),
+    };
+    check_text(&text).map_err(Trouble::Say)?;
+    Ok(text)
 }
 
 fn print_receipt(out: Printer, line: u64, state: &MessageState) -> Result<(), Trouble> {
@@ -108,19 +134,17 @@ async fn send_text(
     to: Target,
     text: &str,
     level: Level,
+    reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
     let out = run.out;
-    let input;
-    let text = if text == "-" {
-        input = line_reader::read_all(TEXT_BYTES_MAX).await?;
-        input.as_str()
-    } else {
-        text
-    };
-    check_text(text).map_err(Trouble::Say)?;
+    let text = &read_text(text).await?;
     let (chat, mut events) = start(run).await?;
     let mut leftover = RestoredMessages::of(&chat);
+    let reply = find_parent(&chat, &to, reply).await?;
     let said = async {
+        if let Some(reply) = reply {
+            return chat.say_reply(to.clone(), text, level, reply).await.map(|state| (state, None));
+        }
         // Look the room up first, because sending creates it.
         let new_room = crate::commands::rooms::new_room_warning(&chat, &to);
         let (new_room, said) = tokio::join!(new_room, chat.say(to.clone(), text, level));
@@ -187,13 +211,19 @@ pub async fn one(
     room: &str,
     text: &str,
     level: Level,
+    reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
-    send_text(run, target(room)?, text, level).await
+    send_text(run, target(room)?, text, level, reply).await
 }
 
-pub async fn dm(run: &CommandContext, nick: &str, text: &str) -> Result<(), Trouble> {
+pub async fn dm(
+    run: &CommandContext,
+    nick: &str,
+    text: &str,
+    reply: &ReplyArgs,
+) -> Result<(), Trouble> {
     let nick = nick.strip_prefix('@').unwrap_or(nick);
-    send_text(run, Target::Nick(nick.to_owned()), text, Level::Replicated).await
+    send_text(run, Target::Nick(nick.to_owned()), text, Level::Replicated, reply).await
 }
 
 type Submitting = Pin<Box<dyn Future<Output = Result<Ticket, Failure>>>>;
@@ -269,9 +299,15 @@ impl PendingLines {
     }
 }
 
-pub async fn stdin(run: &CommandContext, room: &str, level: Level) -> Result<(), Trouble> {
+pub async fn stdin(
+    run: &CommandContext,
+    room: &str,
+    level: Level,
+    reply: &ReplyArgs,
+) -> Result<(), Trouble> {
     let (to, out) = (target(room)?, run.out);
     let (chat, mut events) = start(run).await?;
+    let reply = find_parent(&chat, &to, reply).await?;
     let (asker, room) = (chat.clone(), to.clone());
     tokio::spawn(async move {
         crate::commands::rooms::new_room_warning(&asker, &room)
@@ -329,7 +365,12 @@ pub async fn stdin(run: &CommandContext, room: &str, level: Level) -> Result<(),
                         }
                         Ok(text) => {
                             let (chat, to) = (chat.clone(), to.clone());
-                            let submit = async move { chat.submit(to, &text, level).await };
+                            let submit = async move {
+                                match reply {
+                                    Some(reply) => chat.submit_reply(to, &text, level, reply).await,
+                                    None => chat.submit(to, &text, level).await,
+                                }
+                            };
                             submitting = Some((lines.read, Box::pin(submit)));
                         }
                     }

@@ -1,9 +1,9 @@
 //! `tail`: follows rooms live.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use chatty_client::{Chat, Direct, Event, Events};
+use chatty_client::{Activity, Chat, Direct, Event, Events, MessageChange};
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::Trouble;
 use crate::args::Answers;
 use crate::commands::run::{CommandContext, last_messages, suggest_room};
+use crate::output::changes::{ChangeObject, StaleObject};
 use crate::output::printer::{self, Printer};
 
 /// The timeout for opening rooms, and for reopening them on another server.
@@ -117,18 +118,18 @@ async fn open_rooms(
     run: &CommandContext,
     rooms: &[String],
     last: u64,
-) -> Result<(Chat, Events, Vec<RoomId>), Trouble> {
+) -> Result<(Chat, Events, BTreeMap<RoomId, String>), Trouble> {
     let mut options = run.args.options(Answers::Anywhere, TIMEOUT)?;
     options.direct = Direct::Take;
     let (chat, events) = crate::commands::waiting::start_unattended(&run.cluster, options).await?;
     chat.attached().await?;
-    let mut open = Vec::new();
+    let mut open = BTreeMap::new();
     // A room that is named twice, in any case, is opened once.
     let mut named = BTreeSet::new();
     for room in rooms.iter().filter(|room| named.insert(RoomId::public(room))) {
         let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
         // A room may have several names.
-        if open.contains(&opened.room.id) {
+        if open.contains_key(&opened.room.id) {
             continue;
         }
         // Either nobody has posted there yet, which is fine, or the name is misspelled.
@@ -139,17 +140,18 @@ async fn open_rooms(
             printer::print_error(&why);
         }
         for message in last_messages(&chat, &opened, last).await? {
-            run.out.message(&message)?;
+            run.out.followed(&message)?;
         }
         printer::note_complete(opened.complete, &opened.unreachable);
-        open.push(opened.room.id);
+        open.insert(opened.room.id, opened.room.name);
     }
     Ok((chat, events, open))
 }
 
 struct Tail {
     out: Printer,
-    open: Vec<RoomId>,
+    /// The names of the open rooms.
+    open: BTreeMap<RoomId, String>,
     marks: Marks,
     idle: IdleTimer,
 }
@@ -165,8 +167,8 @@ impl Tail {
         loop {
             let until = self.idle.until;
             tokio::select! { biased;
-                event = events.next() => match event {
-                    Some(event) => self.show(chat, event)?,
+                activity = events.next_activity() => match activity {
+                    Some(activity) => self.show(chat, activity).await?,
                     None => return Ok(()),
                 },
                 () = stop.recv() => return Ok(()),
@@ -184,18 +186,45 @@ impl Tail {
         }
     }
 
-    fn show(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
-        match &event {
-            Event::Message(message) => self.out.message(message)?,
-            Event::Direct(message) => {
-                self.out.direct(message)?;
-                self.marks.shown(message.room_id, message.key);
+    async fn show(&mut self, chat: &Chat, activity: Activity) -> Result<(), Trouble> {
+        match activity {
+            Activity::Message(message) => {
+                self.out.followed(&message)?;
+                if message.to.is_some() {
+                    self.marks.shown(message.room_id, message.key);
+                }
             }
+            Activity::Changed(MessageChange { room, update, .. }) if update.cause.is_some() => {
+                let id = update.message.room;
+                let room = match room {
+                    Some(room) => Some(room),
+                    None => chat.direct_name(id).await.unwrap_or_default(),
+                };
+                let room = room.unwrap_or_else(|| id.to_string());
+                if let Some(change) = ChangeObject::of(&room, &update) {
+                    self.out.print(&change, |paint| paint.dim(&change.line()))?;
+                }
+            }
+            Activity::Stale(stale) => {
+                let room = stale.room.and_then(|room| self.open.get(&room));
+                let stale = StaleObject::of(room.map(String::as_str), &stale);
+                printer::note(stale.line());
+                return self.out.print_json(&stale);
+            }
+            Activity::Event(event) => return self.show_event(chat, event),
+            _ => return Ok(()),
+        }
+        self.idle.restart();
+        Ok(())
+    }
+
+    fn show_event(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
+        match &event {
             Event::Happened(happening) => self.out.happening(happening, chat.is_ban(happening))?,
             Event::RoomClosed(closed) => {
                 let rejoin = chat.rejoin(closed);
                 self.out.closed(closed, rejoin)?;
-                self.open.retain(|room| *room != closed.room);
+                self.open.remove(&closed.room);
                 if self.open.is_empty() {
                     return Err(Trouble::Say(printer::closed_line(closed, rejoin)));
                 }
@@ -208,14 +237,7 @@ impl Tail {
             Event::Ended(None) => return Ok(()),
             Event::Ended(Some(failure)) => return Err(Trouble::Say(failure.to_string())),
             Event::Attached(_) => printer::note_event(&event),
-            Event::Unreachable { .. }
-            | Event::Held { .. }
-            | Event::State(_)
-            | Event::Failed { .. }
-            | Event::Kept(_)
-            | Event::Unkept(_)
-            | Event::Named { .. }
-            | Event::Notice(_) => {
+            _ => {
                 printer::note_event(&event);
                 return Ok(());
             }

@@ -24,9 +24,13 @@ pub fn now_ms() -> u64 {
 /// Formats a time in the local time zone (`$TZ`, else the system's): `HH:MM:SS` for today,
 /// otherwise `YYYY-MM-DD HH:MM:SS`.
 pub fn format_time(unix_ms: u64) -> String {
+    format_time_in(local_zone(), unix_ms, now_ms())
+}
+
+/// The local time zone.
+pub fn local_zone() -> &'static TimeZone {
     static HERE: OnceLock<TimeZone> = OnceLock::new();
-    let here = HERE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC));
-    format_time_in(here, unix_ms, now_ms())
+    HERE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC))
 }
 
 fn format_time_in(zone: &TimeZone, unix_ms: u64, now_ms: u64) -> String {

@@ -1,10 +1,14 @@
 //! The JSON objects that `docs/scripts.md` documents. Fields are written in declaration order.
 
 use chatty_client::sanitize::rfc3339;
-use chatty_client::{Failure, Happening, Left, Level, Message, MessageState, Target, What, Why};
+use chatty_client::{
+    DetailedMessage, Failure, Happening, Left, Level, MessageState, Target, What, Why,
+};
 use chatty_core::event::Retention;
 use chatty_core::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
 use serde::Serialize;
+
+use super::changes::ReactionObject;
 
 /// A message, as `tail`, `history` and `join` show it.
 #[derive(Serialize)]
@@ -22,11 +26,27 @@ pub struct MessageObject<'a> {
     text: &'a str,
     time: String,
     late: bool,
+    account: String,
+    edited: Option<String>,
+    reply_to: Option<String>,
+    reactions: Vec<ReactionObject<'a>>,
+    #[serde(flatten)]
+    thread: Option<ThreadKeys>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replies: Option<u32>,
+}
+
+/// The further keys of a reply.
+#[derive(Serialize)]
+struct ThreadKeys {
+    reply_to_author: String,
+    thread: String,
+    thread_author: String,
 }
 
 impl<'a> MessageObject<'a> {
     /// As part of a timeline.
-    pub fn of(message: &'a Message) -> Self {
+    pub fn of(message: &'a DetailedMessage) -> Self {
         Self {
             kind: None,
             room: &message.room,
@@ -37,17 +57,27 @@ impl<'a> MessageObject<'a> {
             text: &message.text,
             time: rfc3339(message.time_ms),
             late: message.late,
+            account: message.account.to_string(),
+            edited: message.edited_ms.map(rfc3339),
+            reply_to: message.reply.map(|reply| reply.parent.mid.to_string()),
+            reactions: ReactionObject::list(&message.reactions),
+            thread: message.reply.map(|reply| ThreadKeys {
+                reply_to_author: reply.parent.author.to_string(),
+                thread: reply.root.mid.to_string(),
+                thread_author: reply.root.author.to_string(),
+            }),
+            replies: Some(message.replies).filter(|replies| *replies > 0),
         }
     }
 
     /// As a pinned message.
-    pub fn pinned(message: &'a Message) -> Self {
+    pub fn pinned(message: &'a DetailedMessage) -> Self {
         Self { kind: Some("pinned"), ..Self::of(message) }
     }
 
-    /// As a direct message among the events of rooms.
-    pub fn direct(message: &'a Message) -> Self {
-        Self { kind: Some("dm"), ..Self::of(message) }
+    /// Among the events of rooms, where a direct message has a type.
+    pub fn followed(message: &'a DetailedMessage) -> Self {
+        Self { kind: message.to.as_ref().map(|_| "dm"), ..Self::of(message) }
     }
 }
 
@@ -364,22 +394,18 @@ pub struct DoneObject<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use chatty_core::event::{Body, Event, Msg};
     use chatty_core::id::{AccountId, Mid, Origin, RoomId};
-    use chatty_core::time::{Hlc, Key};
+    use chatty_core::session::Line;
+    use chatty_core::time::Hlc;
 
-    fn message() -> Message {
-        Message {
-            room: "lobby".into(),
-            room_id: RoomId::public("lobby"),
-            mid: Mid::new(1),
-            key: Key { hlc: Hlc::at_ms(1), origin: Origin::new(2), seq: 3 },
-            account: AccountId::new(4),
-            nick: "ann".into(),
-            to: None,
-            text: "hi\u{1b}".into(),
-            time_ms: 1000,
-            late: false,
-        }
+    fn message() -> DetailedMessage {
+        let body = Body::Msg(Msg { nick: "ann".into(), text: "hi\u{1b}".into() }).encode();
+        let (room, actor, mid) = (RoomId::public("lobby"), AccountId::new(4), Mid::new(1));
+        let (hlc, kind) = (Hlc::at_ms(1), Msg::KIND);
+        let event = Event { seq: 3, hlc, wall_ms: 1000, room, actor, mid, kind, body };
+        let line = Line { origin: Origin::new(2), event: event.into() };
+        DetailedMessage::of(&line, false, Some("lobby"), actor).unwrap()
     }
 
     #[test]
@@ -398,14 +424,15 @@ mod tests {
         let written = chatty_client::sanitize::json(&MessageObject::of(&message())).unwrap();
         assert_eq!(
             written,
-            r#"{"room":"lobby","mid":"00000000-0000-0000-0000-000000000001","key":"000000000001000000000000000000000000000000000002-0000000000000003","nick":"ann","text":"hi\u001b","time":"1970-01-01T00:00:01.000Z","late":false}"#
+            r#"{"room":"lobby","mid":"00000000-0000-0000-0000-000000000001","key":"000000000001000000000000000000000000000000000002-0000000000000003","nick":"ann","text":"hi\u001b","time":"1970-01-01T00:00:01.000Z","late":false,"account":"00000000-0000-0000-0000-000000000004","edited":null,"reply_to":null,"reactions":[]}"#
         );
     }
 
     #[test]
     fn everything_but_room_messages_has_a_type() {
-        let direct = Message { to: Some("bob".into()), room: "@bob".into(), ..message() };
-        let written = chatty_client::sanitize::json(&MessageObject::direct(&direct)).unwrap();
+        let mut direct = message();
+        (direct.message.to, direct.message.room) = (Some("bob".into()), "@bob".into());
+        let written = chatty_client::sanitize::json(&MessageObject::followed(&direct)).unwrap();
         assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");
         let account = AccountId::new(5);
         let kicked = What::Kicked { account, nick: "bob".into(), reason: "enough".into() };

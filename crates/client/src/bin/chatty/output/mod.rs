@@ -1,5 +1,6 @@
 //! Formats results for standard output, as text or as JSON.
 
+pub(crate) mod changes;
 pub(crate) mod clock;
 pub(crate) mod json;
 pub(crate) mod printer;

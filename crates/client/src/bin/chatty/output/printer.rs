@@ -3,13 +3,14 @@
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
 use chatty_client::sanitize;
-use chatty_client::{Attached, Event, Happening, LostWhy, Message, Rejoin, What};
+use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
 use chatty_core::chat::features::room::naming::DELETED_REASON;
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
 use chatty_core::session::{ClosedWhy, RoomClosed};
 
 use crate::Trouble;
+use crate::output::changes::marks;
 use crate::output::clock::format_time;
 use crate::output::json::{ClosedObject, EventObject, MessageObject};
 
@@ -94,18 +95,22 @@ impl Printer {
         }
     }
 
-    pub fn message(self, message: &Message) -> Result<(), Trouble> {
-        self.print(&MessageObject::of(message), |paint| message_line(paint, message))
-    }
-
-    pub fn pinned(self, message: &Message) -> Result<(), Trouble> {
-        self.print(&MessageObject::pinned(message), |paint| {
-            format!("{} {}", paint.dim("pinned"), message_line(paint, message))
+    /// Prints a list of messages. As text, edits, replies and reactions are marked.
+    pub fn messages(self, messages: &[DetailedMessage]) -> Result<(), Trouble> {
+        messages.iter().try_for_each(|message| {
+            self.print(&MessageObject::of(message), |paint| marked_line(paint, message, messages))
         })
     }
 
-    pub fn direct(self, message: &Message) -> Result<(), Trouble> {
-        self.print(&MessageObject::direct(message), |paint| message_line(paint, message))
+    pub fn pinned(self, message: &DetailedMessage) -> Result<(), Trouble> {
+        self.print(&MessageObject::pinned(message), |paint| {
+            format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[]))
+        })
+    }
+
+    /// Prints a message for `tail`. As text it has no marks, because scripts match these lines.
+    pub fn followed(self, message: &DetailedMessage) -> Result<(), Trouble> {
+        self.print(&MessageObject::followed(message), |paint| message_line(paint, message))
     }
 
     pub fn happening(self, happening: &Happening, is_ban: bool) -> Result<(), Trouble> {
@@ -137,6 +142,14 @@ fn message_line(paint: Paint, message: &Message) -> String {
     let room = sanitize::one_line(&message.room);
     let (nick, text) = (paint.nick(&message.nick), sanitize::one_line(&message.text));
     format!("{time} {room} {late}{nick}: {text}")
+}
+
+fn marked_line(paint: Paint, message: &DetailedMessage, listed: &[DetailedMessage]) -> String {
+    let line = message_line(paint, message);
+    match marks(message, listed) {
+        Some(marks) => format!("{line} {}", paint.dim(&marks)),
+        None => line,
+    }
 }
 
 /// Describes an event.

@@ -1,12 +1,13 @@
 //! Piped mode: `chatty` without a command, when standard input or output is not a terminal.
 //!
-//! It reads commands and messages line by line. Scripts depend on its grammar and output, so both stay as released.
+//! It reads commands and messages line by line. Scripts depend on its grammar and output, so both only grow.
 //! Each command finishes before the next line is read.
 
 mod conversations;
 mod echoes;
 mod format;
 mod late_messages;
+mod messages;
 mod outage_reasons;
 mod parser;
 mod queries;
@@ -76,9 +77,9 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
             _ = interrupt.recv() => false,
             _ = terminate.recv() => false,
             () = session.next_outcome() => true,
-            event = events.next() => match event {
-                Some(event) => {
-                    let keep_running = session.on_event(event);
+            activity = events.next_activity() => match activity {
+                Some(activity) => {
+                    let keep_running = session.on_activity(activity);
                     failed |= !keep_running;
                     keep_running
                 }

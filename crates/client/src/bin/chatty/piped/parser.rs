@@ -5,6 +5,8 @@
 
 use chatty_view::commands::grammar::split;
 
+use super::messages::{Action, Which};
+
 /// A parsed input line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
@@ -14,6 +16,8 @@ pub enum Command {
     Direct(String, Option<String>),
     Who(Option<String>),
     Pins,
+    OnMessage(Which, Action),
+    Search(String),
     Rooms,
     History(u64),
     Nick(String),
@@ -40,6 +44,12 @@ pub const HELP: &[(&str, &str)] = &[
     ("/pins", "the pinned messages of this room"),
     ("/rooms", "the rooms"),
     ("/history [N]", "the last N messages"),
+    ("/search WORDS", "find messages"),
+    ("/reply MID TEXT", "reply to a message; MID is its ID, or `last`"),
+    ("/edit MID TEXT", "edit your message"),
+    ("/delete-message MID", "delete a message"),
+    ("/react MID EMOJI", "react to a message"),
+    ("/unreact MID EMOJI", "remove your reaction"),
     ("/nick NAME", "go by another name"),
     ("/topic [TEXT]", "show or set the topic"),
     ("/kick NICK [REASON]", "put somebody out (founder and ops)"),
@@ -71,6 +81,11 @@ pub fn parse(line: &str) -> Command {
     let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let missing = |what: &str| format!("/{command} wants {what}; see /help");
     let invalid = |what: &str| Command::Invalid(missing(what));
+    let on_message = |action: Option<Action>, usage: &str| match Which::parse(first).zip(action) {
+        Some((which, action)) => Command::OnMessage(which, action),
+        None => Command::Invalid(format!("usage: /{command} MID|last{usage}")),
+    };
+    let emoji = some(more.trim_end());
     match (command, first) {
         ("join" | "j", name) => match room(name) {
             "" => Command::MissingTarget(missing("a room")),
@@ -82,6 +97,13 @@ pub fn parse(line: &str) -> Command {
             Command::Direct(nick.strip_prefix('@').unwrap_or(nick).to_owned(), some(more))
         }
         ("who" | "names", name) => Command::Who(some(name).map(|name| room(&name).to_owned())),
+        ("search", "") => invalid("words"),
+        ("search", _) => Command::Search(rest.to_owned()),
+        ("reply", _) => on_message(some(more).map(Action::Reply), " TEXT"),
+        ("edit", _) => on_message(some(more).map(Action::Edit), " TEXT"),
+        ("delete-message", _) => on_message(Some(Action::Delete), ""),
+        ("react", _) => on_message(emoji.map(Action::React), " EMOJI"),
+        ("unreact", _) => on_message(emoji.map(Action::RemoveReaction), " EMOJI"),
         ("pins", _) => Command::Pins,
         ("rooms" | "list", _) => Command::Rooms,
         ("history", "") => Command::History(HISTORY),
@@ -161,8 +183,10 @@ mod tests {
         let words = HELP.iter().flat_map(|(usage, _)| usage.split([' ', ',', '[']));
         let commands = words.filter(|word| word.starts_with('/') && !word.starts_with("//"));
         for command in commands.chain(["/help"]) {
-            let line = format!("{command} 1 2");
-            assert!(!matches!(parse(&line), Command::Invalid(_) | Command::Text(_)), "{line}");
+            let parsed = ["1", "last"].map(|first| parse(&format!("{command} {first} 2")));
+            let is_valid =
+                |parsed: &Command| !matches!(parsed, Command::Invalid(_) | Command::Text(_));
+            assert!(parsed.iter().any(is_valid), "{command}");
         }
     }
 }

@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 
 use super::conversations::Conversations;
 use super::echoes::Echoes;
-use super::format::{Span, error, info, message, room_name};
+use super::format::{Span, error, failure_prefix, info, message, room_name};
 use super::late_messages::LateMessages;
 use super::outage_reasons::Outage;
 use super::queries;
@@ -46,6 +46,7 @@ enum Outcome {
     Refreshed(String, Option<RoomName>),
     Submitted(MessageId, Result<Ticket, Failure>),
     Found(Result<User, Failure>),
+    ReplyFailed(Failure),
 }
 
 /// The messages that were rejected.
@@ -217,6 +218,11 @@ impl Session {
             Outcome::Found(Err(failure)) => {
                 self.line(error(sanitize::one_line(&failure.to_string())));
                 self.conversations.set_account(Err(failure));
+            }
+            Outcome::ReplyFailed(failure) => {
+                let reason = sanitize::one_line(&failure.to_string());
+                self.line(error(format!("{}: {reason}", failure_prefix(&failure))));
+                self.rejected.add(reason);
             }
             Outcome::Lines(Ok(lines)) => self.output.extend(lines),
             Outcome::Left(_, Err(failure)) | Outcome::Lines(Err(failure)) => {

@@ -11,7 +11,7 @@ use crate::output::printer;
 use crate::piped::conversations::Membership;
 use crate::piped::format::{RoomLabel, Span, error, info, message, own_message, room_name};
 use crate::piped::parser::{self, Command};
-use crate::piped::{queries, room_names, users};
+use crate::piped::{messages, queries, room_names, users};
 
 /// The number of messages printed on joining a room.
 const LAST_ON_JOIN: u32 = 20;
@@ -52,6 +52,10 @@ impl Session {
                 let cluster = self.cluster.clone();
                 self.lines(async move { Ok(queries::status(&cluster).await) });
             }
+            Command::Search(words) => {
+                self.lines(async move { messages::search(&chat, words).await })
+            }
+            Command::OnMessage(which, action) => self.act_on_message(which, action),
             Command::History(count) => self.history(count),
             Command::Nick(nick) => self.lines(async move {
                 let named = chat.nick(&nick).await?;
@@ -195,6 +199,24 @@ impl Session {
         F: Future<Output = Result<Vec<Vec<Span>>, Failure>> + Send + 'static,
     {
         self.run(async move { Outcome::Lines(task.await) });
+    }
+
+    fn act_on_message(&mut self, which: messages::Which, action: messages::Action) {
+        let is_reply = matches!(action, messages::Action::Reply(_));
+        let conversation = match self.conversations.target() {
+            Ok(Target::Room(room)) => Target::Room(self.conversations.qualified(&room)),
+            Ok(direct) => direct,
+            Err(reason) if is_reply => return self.reject(&reason),
+            Err(reason) => return self.line(error(sanitize::one_line(&reason))),
+        };
+        let chat = self.chat.clone();
+        self.run(async move {
+            // A change is printed when its update arrives.
+            match messages::act(&chat, conversation, which, action).await {
+                Err(failure) if is_reply => Outcome::ReplyFailed(failure),
+                done => Outcome::Lines(done.map(|()| Vec::new())),
+            }
+        });
     }
 
     fn history(&mut self, count: u64) {

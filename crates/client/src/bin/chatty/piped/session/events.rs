@@ -1,16 +1,35 @@
 //! Turns client events into output lines.
 
 use chatty_client::{
-    Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What, sanitize,
+    Activity, Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What,
+    sanitize,
 };
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
 use super::{MessageId, Session};
+use crate::output::changes::{ChangeObject, StaleObject};
 use crate::output::printer;
 use crate::piped::format::{RoomLabel, Span, error, excerpt, failure_prefix, info, message};
 
 impl Session {
+    /// Handles an activity. Returns whether the session continues.
+    pub fn on_activity(&mut self, activity: Activity) -> bool {
+        match activity {
+            Activity::Changed(change) => {
+                let room = change.room.as_deref().unwrap_or("direct messages");
+                let change = ChangeObject::of(room, &change.update);
+                self.output.extend(change.map(|change| info(change.line())));
+                true
+            }
+            Activity::Stale(stale) => {
+                self.line(info(StaleObject::of(None, &stale).line()));
+                true
+            }
+            activity => activity.into_event().is_none_or(|event| self.on_event(event)),
+        }
+    }
+
     /// Handles an event. Returns whether the session continues.
     pub fn on_event(&mut self, event: Event) -> bool {
         match event {

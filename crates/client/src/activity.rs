@@ -1,0 +1,116 @@
+//! Messages with their edits, reactions and replies, and the stream that reports changes to them.
+//!
+//! [`Event`] and [`Message`] can't gain variants or fields without breaking programs, so these types
+//! wrap them.
+
+use std::ops::Deref;
+
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::typing::Typing;
+use chatty_core::event::Body;
+use chatty_core::id::AccountId;
+use chatty_core::session::{Line, Target, by_id};
+use chatty_core::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
+
+use crate::events::{Event, Message};
+
+/// Something that happened in a session: see [`Events::next_activity`](crate::Events::next_activity).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Activity {
+    /// A message in an open room, or a direct message.
+    Message(DetailedMessage),
+    /// A message was edited or deleted, or its reactions or its number of replies changed.
+    Changed(MessageChange),
+    /// Another user is typing.
+    Typing(Typing),
+    /// Changes may have been missed. A program that stores messages should read them again.
+    Stale(MessagesStale),
+    /// Any event other than [`Event::Message`] and [`Event::Direct`].
+    Event(Event),
+}
+
+impl Activity {
+    /// The event that [`Events::next`](crate::Events::next) reports for it, if any.
+    pub fn into_event(self) -> Option<Event> {
+        match self {
+            Self::Message(DetailedMessage { message, .. }) if message.to.is_some() => {
+                Some(Event::Direct(message))
+            }
+            Self::Message(DetailedMessage { message, .. }) => Some(Event::Message(message)),
+            Self::Event(event) => Some(event),
+            Self::Changed(_) | Self::Typing(_) | Self::Stale(_) => None,
+        }
+    }
+}
+
+/// A message in its current state. It dereferences to its [`Message`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DetailedMessage {
+    /// The message, with its current text.
+    pub message: Message,
+    /// Its room, or the other user of its direct conversation. Renaming doesn't affect this.
+    pub conversation: Target,
+    /// When it was last edited, in Unix milliseconds.
+    pub edited_ms: Option<u64>,
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Its reactions, earliest first.
+    pub reactions: Vec<Reaction>,
+    /// The number of replies in the thread that it starts.
+    pub replies: u32,
+}
+
+impl DetailedMessage {
+    /// Decodes a timeline entry, like [`Message::of`].
+    pub fn of(line: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
+        let message = Message::of(line, late, room, me)?;
+        let conversation = match &message.to {
+            None => Target::Room(by_id(message.room_id, &message.room)),
+            Some(_) => match line.event.body()? {
+                Body::Direct(direct) if message.account == me => Target::Account(direct.to),
+                _ => Target::Account(message.account),
+            },
+        };
+        let details = line.event.details();
+        let annotations = details.annotations.unwrap_or_default();
+        Some(Self {
+            message,
+            conversation,
+            edited_ms: annotations.edit.map(|edit| edit.time_ms),
+            reply: details.reply,
+            reactions: annotations.reactions,
+            replies: annotations.replies,
+        })
+    }
+
+    /// What a reply to this message refers to.
+    pub fn as_parent(&self) -> Reply {
+        Reply::to(self.id().into(), self.reply)
+    }
+
+    /// The first message of its thread, which is this one unless it is a reply.
+    pub fn thread_root(&self) -> MessageRef {
+        self.as_parent().root
+    }
+}
+
+impl Deref for DetailedMessage {
+    type Target = Message;
+
+    fn deref(&self) -> &Message {
+        &self.message
+    }
+}
+
+/// A change to a message, which this session may never have received.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MessageChange {
+    /// The conversation's name as in [`Message::room`], if this session knows it.
+    pub room: Option<String>,
+    /// The message's new state, and who did what. Each action has a `cause` only once, even across
+    /// a failover.
+    pub update: MessageUpdate,
+}

@@ -1,0 +1,125 @@
+//! `search`: finds messages in everything that the user may read.
+
+use chatty_client::{Search, Target};
+use chatty_core::time::Key;
+use jiff::Timestamp;
+use jiff::civil::{Date, DateTime};
+use jiff::tz::TimeZone;
+
+use crate::Trouble;
+use crate::args::{Answers, room_name};
+use crate::commands::run::{CommandContext, require_room, target};
+use crate::output::clock::local_zone;
+use crate::output::printer;
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// The words that a message must contain. For a phrase, pass double quotes too: '"green tea"'.
+    #[arg(required_unless_present_any = ["room", "from", "since", "until"])]
+    words: Vec<String>,
+    /// Search only this room, or with @NICK your direct messages with that user.
+    #[arg(long, value_name = "ROOM|@NICK", value_parser = room_name)]
+    room: Option<String>,
+    /// Find only this user's messages.
+    #[arg(long, value_name = "NICK")]
+    from: Option<String>,
+    /// The first day, such as 2026-11-23, or a time, such as 2026-11-23T14:30. Both are local unless they have an
+    /// offset or Z.
+    #[arg(long, value_name = "DATE", value_parser = |text: &str| period(text, local_zone()))]
+    since: Option<Period>,
+    /// The last day, which is included, or a time, which is not.
+    #[arg(long, value_name = "DATE", value_parser = |text: &str| period(text, local_zone()))]
+    until: Option<Period>,
+    /// How many messages to show.
+    #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=LIMIT_MAX))]
+    limit: u32,
+    /// Continue an earlier search: find only messages before this `key`.
+    #[arg(long, value_name = "KEY", value_parser = key)]
+    before: Option<Key>,
+}
+
+/// The most messages that one command finds.
+const LIMIT_MAX: i64 = 100_000;
+
+/// A day or an instant, in Unix milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Period {
+    start_ms: u64,
+    end_ms: u64,
+}
+
+fn period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
+    let parse = || -> Result<(Timestamp, Timestamp), jiff::Error> {
+        if let Ok(instant) = text.parse::<Timestamp>() {
+            return Ok((instant, instant));
+        }
+        if text.contains(['T', 't', ' ']) {
+            let instant = text.parse::<DateTime>()?.to_zoned_datetime(zone.clone())?.timestamp();
+            return Ok((instant, instant));
+        }
+        let start = |day: Date| day.to_zoned_datetime(zone.clone()).map(|at| at.timestamp());
+        let day = text.parse::<Date>()?;
+        Ok((start(day)?, start(day.tomorrow()?)?))
+    };
+    let (start, end) =
+        parse().map_err(|_| "expected a date such as 2026-11-23, or 2026-11-23T14:30")?;
+    let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
+    Ok(Period { start_ms: ms(start), end_ms: ms(end) })
+}
+
+fn key(text: &str) -> Result<Key, &'static str> {
+    text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
+}
+
+pub async fn run(run: &CommandContext, options: &Options) -> Result<(), Trouble> {
+    let mut search = Search::new(options.words.join(" "));
+    search.within = options.room.as_deref().map(target).transpose()?;
+    search.from = options.from.as_deref().map(|nick| nick.strip_prefix('@').unwrap_or(nick).into());
+    search.since_ms = options.since.map(|period| period.start_ms);
+    search.until_ms = options.until.map(|period| period.end_ms);
+    (search.before, search.limit) = (options.before, options.limit);
+    if search.since_ms.zip(search.until_ms).is_some_and(|(since, until)| since >= until) {
+        return Err(Trouble::Usage("--since must be before --until".into()));
+    }
+    let chat = run.connect(Answers::ThatServer).await?;
+    if let Some(Target::Room(room)) = &search.within {
+        require_room(chat, room).await?;
+    }
+    let found = chat.search(search).await?;
+    let messages = Vec::from_iter(found.matches.into_iter().map(|found| found.message));
+    run.out.messages(&messages)?;
+    match found.next {
+        Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
+        None if messages.is_empty() => printer::note("no messages found"),
+        None => {}
+    }
+    if !found.is_complete {
+        printer::note("incomplete: this server is still indexing, or may be missing messages");
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dates_are_whole_local_days_and_times_are_instants() {
+        let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let ms = |text: &str| text.parse::<Timestamp>().unwrap().as_millisecond().unsigned_abs();
+        for (text, start, end) in [
+            // The day on which summer time starts has 23 hours.
+            ("2026-03-29", "2026-03-28T23:00Z", "2026-03-29T22:00Z"),
+            ("2026-07-01T14:30", "2026-07-01T12:30Z", "2026-07-01T12:30Z"),
+            ("2026-07-01 14:30", "2026-07-01T12:30Z", "2026-07-01T12:30Z"),
+            ("2026-07-01T14:30:00.042Z", "2026-07-01T14:30:00.042Z", "2026-07-01T14:30:00.042Z"),
+            ("1960-01-01", "1970-01-01T00:00Z", "1970-01-01T00:00Z"),
+        ] {
+            let wanted = Period { start_ms: ms(start), end_ms: ms(end) };
+            assert_eq!(period(text, &berlin), Ok(wanted), "{text}");
+        }
+        for wrong in ["", "yesterday", "2026-02-30", "23.11.2026", "9999-12-31"] {
+            assert!(period(wrong, &berlin).is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Editing, deleting and reacting to messages, and announcing that the user is typing.
+
+use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_core::chat::features::timeline::typing::StartTyping;
+use chatty_core::client::Failure;
+use chatty_core::event::Identity;
+use chatty_core::session::{Target, check_text};
+use chatty_core::types::annotation::check_emoji;
+
+use super::{Chat, invalid};
+
+/// The fully qualified form of an emoji, given as itself or as `:name:`. Reactions are counted
+/// together only if they have the same form.
+///
+/// # Errors
+/// A description of what is wrong.
+pub fn parse_emoji(text: &str) -> Result<String, String> {
+    let name = text.strip_prefix(':').and_then(|text| text.strip_suffix(':'));
+    let known = match name {
+        Some(name) => emojis::get_by_shortcode(&name.to_lowercase()),
+        None => emojis::get(text),
+    };
+    match (known, name) {
+        (Some(emoji), _) => Ok(emoji.as_str().to_owned()),
+        (None, Some(_)) => Err(format!("no emoji is named {text}; try :thumbsup: or paste one")),
+        // It may be newer than the table.
+        (None, None) if check_emoji(text).is_ok() => Ok(text.to_owned()),
+        (None, None) => Err("expected one emoji, such as 👍, or a name such as :thumbsup:".into()),
+    }
+}
+
+impl Chat {
+    /// Replaces the text of one of this account's messages. The earlier text is hidden, but only
+    /// [`Self::delete_message`] erases it.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn edit(&self, message: Identity, text: &str) -> Result<(), Failure> {
+        check_text(text).map_err(invalid)?;
+        self.ask_feature(EditMessage::new(message, text.to_owned())).await.map(drop)
+    }
+
+    /// Deletes a message with its edits and reactions. Succeeds if it is already deleted.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can delete other users' messages.
+    pub async fn delete_message(&self, message: Identity) -> Result<(), Failure> {
+        self.ask_feature(DeleteMessage::new(message)).await.map(drop)
+    }
+
+    /// Reacts to a message with an emoji or `:name:`. Repeating this changes nothing.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn react(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
+        let emoji = parse_emoji(emoji).map_err(invalid)?;
+        self.ask_feature(React::new(message, emoji, true)).await.map(drop)
+    }
+
+    /// Removes this account's reaction, if it has one.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn remove_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
+        let emoji = parse_emoji(emoji).map_err(invalid)?;
+        self.ask_feature(React::new(message, emoji, false)).await.map(drop)
+    }
+
+    /// Shows for five seconds that this account is typing in a room or an existing direct
+    /// conversation. Repeat it every three seconds for longer.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn start_typing(&self, conversation: &Target) -> Result<(), Failure> {
+        let room = self.conversation_id(conversation).await?;
+        self.ask_feature(StartTyping::new(room)).await.map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn emoji_and_names_have_one_form() {
+        for heart in ["\u{2764}", "\u{2764}\u{fe0f}", ":heart:", ":Heart:"] {
+            assert_eq!(parse_emoji(heart).unwrap(), "\u{2764}\u{fe0f}", "{heart}");
+        }
+        assert_eq!(parse_emoji(":+1:").unwrap(), "👍");
+        assert_eq!(parse_emoji("👍🏽").unwrap(), "👍🏽");
+        for wrong in ["", ":", "::", "heart", ":no_such_name:", "👍👍", "👍 "] {
+            assert!(parse_emoji(wrong).is_err(), "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn servers_accept_every_known_emoji() {
+        for emoji in emojis::iter() {
+            assert_eq!(check_emoji(emoji.as_str()), Ok(()), "{}", emoji.name());
+        }
+    }
+}

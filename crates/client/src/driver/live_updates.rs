@@ -1,0 +1,49 @@
+//! Receives updates about messages in order with the client's events.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::typing::Typing;
+use chatty_core::client::{ClientEvent, Output};
+use chatty_core::session::Fact;
+use chatty_core::types::message::MessageUpdate;
+
+use super::Driver;
+
+/// An update that answers no request.
+pub(crate) enum LiveUpdate {
+    Message(MessageUpdate),
+    Typing(Typing),
+    Stale(MessagesStale),
+}
+
+impl LiveUpdate {
+    fn read(fact: &Fact) -> Option<Self> {
+        MessageUpdate::read(fact)
+            .map(Self::Message)
+            .or_else(|| Typing::read(fact).map(Self::Typing))
+            .or_else(|| MessagesStale::read(fact).map(Self::Stale))
+    }
+}
+
+/// What [`Driver::receive`] returns.
+pub(crate) enum Received {
+    Event(ClientEvent),
+    Update(LiveUpdate),
+}
+
+impl Driver {
+    /// Like [`Self::next`], but returns live updates instead of queuing them. Cancel-safe.
+    pub(crate) async fn receive(&mut self) -> Received {
+        loop {
+            match self.machine.poll_output() {
+                Some(Output::Emit(event)) => return Received::Event(event),
+                Some(Output::Tell(fact)) => match LiveUpdate::read(&fact) {
+                    Some(update) => return Received::Update(update),
+                    None => self.perform(Output::Tell(fact)),
+                },
+                Some(output) => self.perform(output),
+                None => self.advance().await,
+            }
+        }
+    }
+}
