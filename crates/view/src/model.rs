@@ -13,6 +13,8 @@ mod conversation;
 mod directory;
 mod entry;
 mod invitation;
+mod message;
+mod search;
 mod snapshot;
 
 pub use account::{
@@ -27,4 +29,6 @@ pub use conversation::{
 pub use directory::{Directory, DirectoryRoom};
 pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
 pub use invitation::{ChatSummary, InvitationSummary};
+pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
+pub use search::{SearchMatch, SearchState};
 pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};

@@ -8,10 +8,10 @@ use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writer
 use chatty_core::event::Rank;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
-use crate::conversations::timeline::{self, EntryLocation, Window};
+use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
     ActiveConversation, Author, ConversationId, ConversationSummary, DeliveryState, EntryId,
-    EntryKind, ServerStatus, Snapshot, TimelineEntry, Viewport,
+    EntryKind, HistoryState, ServerStatus, Snapshot, TimelineEntry, Viewport,
 };
 use crate::text::{MentionMatcher, mentions_me, spans};
 use crate::view::View;
@@ -32,6 +32,7 @@ impl View {
             problems: self.account_state.problems.clone(),
             conversations: self.conversation_list(),
             active: self.active.and_then(|conv| self.active_conversation(conv, look)),
+            search: self.render_search(),
             clock_ms: self.clock_ms(),
         }
     }
@@ -109,9 +110,11 @@ impl View {
         let c = self.conversations.get(&conv)?;
         let wanted = |entry: &timeline::RawEntry| self.is_wanted(entry);
         let Window { lines, older, newer } = c.lines.window(look.count, look.last, wanted);
+        let is_reloading =
+            older == HistoryState::Unloaded && c.lines.below() == NewerEntries::Loading;
         let callers = self.highlight_names(conv);
         let mut lines: Vec<TimelineEntry> =
-            lines.into_iter().map(|entry| self.render_entry(entry, &callers)).collect();
+            lines.into_iter().map(|entry| self.render_entry(conv, entry, &callers)).collect();
         let new = self.first_unread_in(c);
         let first_new = if let EntryLocation::Here(line) = new { Some(line) } else { None };
         for line in &mut lines {
@@ -131,8 +134,13 @@ impl View {
             topic: c.topic.text().to_owned(),
             pins: c.pins,
             entries: lines,
-            history: older,
+            history: if is_reloading { HistoryState::Loading } else { older },
             newer,
+            has_unloaded_newer: c.lines.has_unloaded_newer(),
+            focus: self.focus.filter(|focus| c.lines.get(focus.entry).is_some()),
+            thread: self.render_thread(conv, c, &callers),
+            typing: self.typing_in(conv),
+            composer_mode: self.render_composer_mode(conv),
             first_unread: first_new,
             has_unread_above: has_new_above,
             members: c.members.clone(),
@@ -143,34 +151,59 @@ impl View {
         })
     }
 
-    fn render_entry(&self, entry: &timeline::RawEntry, callers: &MentionMatcher) -> TimelineEntry {
-        let text = match entry.kind {
+    pub(crate) fn render_entry(
+        &self,
+        conv: ConversationId,
+        entry: &timeline::RawEntry,
+        callers: &MentionMatcher,
+    ) -> TimelineEntry {
+        let typed = match entry.kind {
             EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
                 spans(&entry.text, callers)
             }
             EntryKind::Info | EntryKind::Error | EntryKind::Event => {
-                spans(&entry.text, &MentionMatcher::default())
+                let pins = self.pins_text(conv, entry.id);
+                spans(pins.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
             }
         };
-        let me = self.client.account();
-        let who = entry.who.as_ref().map(|(account, nick)| Author {
+        let author = self.author_of(entry);
+        let is_me = author.as_ref().is_some_and(|author| author.is_me);
+        let mentions_me = !is_me && (entry.mentions_me || mentions_me(&typed));
+        let (text, unformatted) = match &entry.markup {
+            Some(markup) => (markup.spans(callers), Some(typed)),
+            None => (typed.into_iter().map(Into::into).collect(), None),
+        };
+        let mut shown = TimelineEntry {
+            id: entry.id,
+            kind: entry.kind,
+            author,
+            time_ms: entry.time_ms,
+            mentions_me,
+            text,
+            unformatted,
+            delivery: entry.state.clone(),
+            ..TimelineEntry::default()
+        };
+        self.add_message_details(conv, entry, &mut shown);
+        shown
+    }
+
+    pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
+        entry.who.as_ref().map(|(account, nick)| Author {
             account: *account,
             nick: nick.clone(),
             // An outgoing message is the user's own, even before a server has confirmed the
             // account.
-            is_me: Some(*account) == me || entry.state == DeliveryState::Sending,
-        });
-        let is_me = who.as_ref().is_some_and(|who| who.is_me);
-        TimelineEntry {
-            id: entry.id,
-            kind: entry.kind,
-            author: who,
-            time_ms: entry.time_ms,
-            mentions_me: !is_me && (entry.mentions_me || mentions_me(&text)),
-            text: text.into_iter().map(Into::into).collect(),
-            delivery: entry.state.clone(),
-            is_first_unread: false,
-        }
+            is_me: Some(*account) == self.client.account() || entry.state == DeliveryState::Sending,
+        })
+    }
+
+    /// The current text of a note, if it is the list of pinned messages.
+    fn pins_text(&self, conv: ConversationId, note: EntryId) -> Option<String> {
+        let conversation = self.conversations.get(&conv)?;
+        let (_, pinned) = conversation.pins_note.as_ref().filter(|(id, _)| *id == note)?;
+        let pinned = pinned.iter().filter_map(|message| conversation.message(*message));
+        Some(crate::commands::format::pinned(&Vec::from_iter(pinned)))
     }
 
     /// The names to highlight in a conversation's texts.

@@ -13,6 +13,7 @@ use crate::commands::format;
 use crate::commands::rooms::UNLISTED;
 use crate::conversations::state::{ConversationStatus, join_drafts};
 use crate::directory::NewRoom;
+use crate::messages::MessageRequest;
 use crate::model::{ConversationId, Directory, EntryKind, RequestStatus};
 use crate::view::{Following, TypeAhead, View};
 
@@ -89,6 +90,8 @@ pub(crate) enum RequestPurpose {
     Background,
     /// To learn whether the user owns the cluster.
     Owner,
+    /// To read or change messages.
+    Messages(MessageRequest),
 }
 
 impl View {
@@ -214,8 +217,9 @@ impl View {
             (RequestPurpose::ClusterUsers, _) => self.show_cluster_users(conv),
             (RequestPurpose::AccountRequest(then), _) => self.on_account_done(then),
             (RequestPurpose::Owner, _) => self.account_state.is_owner = true,
-            (RequestPurpose::Pins, Answer::Page(page)) => {
-                self.show_note(conv, EntryKind::Info, format::pinned(&page.lines));
+            (RequestPurpose::Pins, Answer::Page(page)) => self.show_pins(conv, &page.lines),
+            (RequestPurpose::Messages(purpose), answer) => {
+                self.on_message_response(ticket, conv, purpose, Ok(&answer));
             }
             // Either `Done`, or a mismatched response, which is a harmless server error.
             _ => {}
@@ -282,6 +286,9 @@ impl View {
                 return;
             }
             RequestPurpose::Background => return,
+            RequestPurpose::Messages(purpose) => {
+                return self.on_message_response(ticket, conv, purpose, Err(failure));
+            }
             RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
                 return self.request_topic_event(conv);
             }

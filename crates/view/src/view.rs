@@ -8,14 +8,14 @@ mod drafts;
 mod navigation;
 mod client_events;
 mod conversation_list;
-mod message_reorder;
+mod server_items;
 mod read_markers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use chatty_core::chat::features::account::settings::Setting;
 use chatty_core::chat::features::admin::server_list::ServerReachability;
-use chatty_core::client::{self, Client, Command, Note, Ticket};
+use chatty_core::client::{self, Client, Command, Ticket};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::time::{Key, Time};
 use chatty_core::types::secret::Secret;
@@ -24,8 +24,14 @@ use chatty_core::types::secret_link::LinkPurpose;
 use crate::connection::ConnectionTracker;
 use crate::conversations::entry_text;
 use crate::conversations::state::Conversation;
+use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
+use crate::messages::copies::Deleted;
+use crate::messages::jump::Jump;
+use crate::messages::refresh::Refresher;
+use crate::messages::search::OpenSearch;
+use crate::messages::typing::Typists;
 use crate::model::{
-    AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Visibility,
+    AccountState, Action, ConversationId, EntryId, EntryKind, Focus, Notification, Visibility,
 };
 pub use crate::released::{Call, Sees};
 use crate::requests::RequestPurpose;
@@ -105,7 +111,7 @@ pub struct View {
     /// The conversation whose history is being fetched up to its first unread message.
     pub(crate) seeking_unread: Option<ConversationId>,
     /// The lowest entry on screen, as last reported by the front end.
-    lowest: Option<EntryId>,
+    pub(crate) lowest: Option<EntryId>,
     /// The draft typed before there is a conversation.
     initial_draft: String,
     /// Notes held until the first conversation opens.
@@ -144,9 +150,20 @@ pub struct View {
     pub(crate) cut_short: usize,
     /// The number of texts whose recipient was still being looked up when the session ended.
     unsaid: usize,
+    session: Option<server_items::ServerSession>,
+    /// The entry that the client reported for the current input, if any.
+    last_reported: Option<Key>,
+    pub(crate) deleted: Deleted,
+    pub(crate) refresher: Refresher,
+    pub(crate) jump: Option<Jump>,
+    /// The entry of the active conversation that the last jump led to.
+    pub(crate) focus: Option<Focus>,
+    pub(crate) search: Option<OpenSearch>,
+    pub(crate) utc_offset_minutes: i32,
+    pub(crate) typists: Typists,
     mark_at: Option<Time>,
     save_at: Option<Time>,
-    changed: bool,
+    pub(crate) changed: bool,
     pub(crate) outputs: VecDeque<Output>,
 }
 
@@ -165,8 +182,7 @@ impl View {
     /// Creates a view. The first [`Self::handle_timeout`] connects.
     pub fn new(config: Config) -> Self {
         let kept = SavedState::read(&config.kept);
-        let left: Vec<Note> =
-            config.client.journal.iter().flat_map(client::Journal::notes).collect();
+        let journal = config.client.journal.clone();
         let mut view = Self {
             client: Client::new(config.client, config.seed),
             now: Time::default(),
@@ -204,12 +220,21 @@ impl View {
             orphaned: Vec::new(),
             cut_short: 0,
             unsaid: 0,
+            session: None,
+            last_reported: None,
+            deleted: Deleted::default(),
+            refresher: Refresher::default(),
+            jump: None,
+            focus: None,
+            search: None,
+            utc_offset_minutes: 0,
+            typists: Typists::default(),
             mark_at: None,
             save_at: None,
             changed: true,
             outputs: VecDeque::new(),
         };
-        view.restore_state(kept, left);
+        view.restore_state(kept, &journal.unwrap_or_default());
         view
     }
 
@@ -235,9 +260,9 @@ impl View {
         &self.client
     }
 
-    /// The key and message ID of an entry of the active conversation. `None` for local notes.
+    /// The key and message ID of an entry of the active conversation or its thread. `None` for local notes.
     pub fn place(&self, line: EntryId) -> Option<(Key, Option<Mid>)> {
-        let entry = self.conversations.get(&self.active?)?.lines.get(line)?;
+        let entry = self.conversations.get(&self.active?)?.entry(line)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
@@ -269,14 +294,13 @@ impl View {
     pub fn handle(&mut self, now: Time, input: Input) {
         self.now = now;
         match input {
-            Input::Net(input) => {
-                self.follow_moves(&input);
-                self.client.handle(now, input);
-            }
+            Input::Net(input) => self.on_net_input(input),
             Input::Action(act) => {
                 // The composer already shows its text, and read markers change little on screen.
-                self.changed |=
-                    !matches!(act, Action::SetDraft(_) | Action::MarkRead(_) | Action::LoadOlder);
+                self.changed |= !matches!(
+                    act,
+                    Action::SetDraft(_) | Action::Typing | Action::MarkRead(_) | Action::LoadOlder
+                );
                 self.act(act);
             }
             Input::Visibility(sees) => {
@@ -299,12 +323,15 @@ impl View {
         if self.save_at.is_some_and(|at| at <= now) {
             self.keep();
         }
+        self.refresher.handle_timeout(now);
+        self.changed |= self.typists.expire(now);
         self.drain();
     }
 
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
-        [self.client.next_deadline(), self.mark_at, self.save_at].into_iter().flatten().min()
+        let own = [self.mark_at, self.save_at, self.refresher.deadline(), self.typists.deadline()];
+        own.into_iter().chain([self.client.next_deadline()]).flatten().min()
     }
 
     /// The next output to handle.
@@ -315,8 +342,17 @@ impl View {
         std::mem::take(&mut self.changed).then_some(Output::Changed)
     }
 
-    /// Processes the client state machine's outputs, and forwards those for the network.
+    /// Does what follows from an input.
     fn drain(&mut self) {
+        self.process_client_outputs();
+        self.advance_jump();
+        self.refresh_messages();
+        self.process_client_outputs();
+        self.refresh_read_position();
+    }
+
+    /// Processes the client state machine's outputs, and forwards those for the network.
+    fn process_client_outputs(&mut self) {
         while let Some(output) = self.client.poll_output() {
             match output {
                 client::Output::Emit(event) => {
@@ -328,7 +364,6 @@ impl View {
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }
-        self.refresh_read_position();
     }
 
     // Helpers shared by child and sibling modules.
@@ -341,6 +376,17 @@ impl View {
     pub(crate) const fn ticket(&mut self) -> Ticket {
         self.last_ticket += 1;
         Ticket(self.last_ticket)
+    }
+
+    /// The ticket of the latest request.
+    pub(crate) const fn last_ticket(&self) -> Ticket {
+        Ticket(self.last_ticket)
+    }
+
+    /// How many entries a conversation retains.
+    fn entries_max(&self, conv: ConversationId) -> usize {
+        let inactive = self.conversations.get(&conv).filter(|_| self.active != Some(conv));
+        inactive.map_or(ACTIVE_ENTRIES_MAX, |conversation| conversation.entries_max)
     }
 
     /// Returns a conversation, adding it to the list if necessary.

@@ -188,7 +188,7 @@ impl Journal {
     }
 
     /// The room of a message that is addressed by room id.
-    pub(super) fn room(&self, nth: u64) -> Option<RoomId> {
+    pub fn room(&self, nth: u64) -> Option<RoomId> {
         self.rooms.get(&nth).copied()
     }
 

@@ -116,6 +116,9 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
                 return visitor.visit_bool(value);
             }
         }
+        if self.take("-").is_ok() {
+            return visitor.visit_i64(-i64::try_from(self.number()?).map_err(|_| InvalidJson)?);
+        }
         visitor.visit_u64(self.number()?)
     }
 

@@ -63,6 +63,8 @@ fn actions_are_read_as_typescript_writes_them() {
         (r#""load_first_unread""#.to_owned(), Action::LoadFirstUnread),
         (r#"{"set_draft":"<b>"}"#.to_owned(), Action::SetDraft("<b>".into())),
         (format!(r#"{{"open":{{"room":"{room}"}}}}"#), Action::Open(ConversationId::Room(room))),
+        (r#"{"set_utc_offset":-300}"#.to_owned(), Action::SetUtcOffset(-300)),
+        (r#"{"edit":[7,"a"]}"#.to_owned(), Action::Edit(EntryId(7), "a".into())),
         (r#"{"mark_read":7}"#.to_owned(), Action::MarkRead(EntryId(7))),
         (
             r#"{"account":{"log_in":["ann","correct horse"]}}"#.to_owned(),

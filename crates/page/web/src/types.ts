@@ -63,7 +63,19 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "unmute": ConversationId }
   | { "mark_read": EntryId } | "load_older" | "load_first_unread"
   | { "retry": EntryId }
-  | { "dismiss": EntryId } | "quit";
+  | { "dismiss": EntryId }
+  | { "start_edit": EntryId } | "start_edit_last"
+  | { "start_reply": EntryId } | "cancel_composer_mode"
+  | { "edit": [EntryId, string] }
+  | { "reply": [EntryId, string] }
+  | { "delete_message": EntryId }
+  | { "toggle_reaction": [EntryId, string] }
+  | { "open_thread": EntryId } | "close_thread" | "load_older_replies"
+  | { "reply_in_thread": string } | "submit_in_thread" | "typing"
+  | { "open_message": string }
+  | { "show_link": EntryId } | "jump_to_latest"
+  | { "search": string } | "search_more" | "close_search"
+  | { "set_utc_offset": number } | "quit";
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -86,6 +98,18 @@ entries: Array<TimelineEntry>,
 history: HistoryState,
 /** The number of entries after the last of them. */
 newer: number,
+/** Whether the loaded entries end before the newest, as after a jump to an old message. Offer
+ * [`Action::JumpToLatest`](super::Action::JumpToLatest) then. The next page loads when
+ * [`Action::MarkRead`](super::Action::MarkRead) reports the last loaded entry, so don't follow the end of the
+ * timeline meanwhile. */
+has_unloaded_newer: boolean,
+/** The entry to scroll to and highlight. It stays until the user sends a message, jumps to the newest entries or
+ * switches conversations. */
+focus: Focus | null,
+/** The open thread. Switching conversations closes it. */
+thread: Thread | null,
+/** The nicknames of the other users who are typing, in the order in which they started. */
+typing: Array<string>,
 /** The first entry that was unread when the conversation was opened, if it is loaded. */
 first_unread: EntryId | null,
 /** Whether the unread entries start above the viewport, loaded or not. */
@@ -94,6 +118,8 @@ has_unread_above: boolean,
 members: MemberList,
 /** The composer's text. */
 draft: string,
+/** Whether the draft is an edit or a reply. Show it above the composer. */
+composer_mode: ComposerMode | null,
 /** Whether the draft may contain a password. If so, mask it and keep it out of any history. */
 draft_has_password: boolean,
 /** Why the user can't send messages now, if they can't. */
@@ -118,7 +144,7 @@ conversation: ConversationId,
 name: string,
 /** The author's nickname. */
 author: string,
-/** The message. */
+/** The message, without markup. */
 text: string,
 };
 
@@ -130,6 +156,9 @@ is_owner: boolean,
 /** Whether the user can invite people who have no account. */
 can_invite: boolean,
 };
+
+export type ComposerMode = { "edit": EntryId }
+  | { "reply": Quote };
 
 export type ConnectionState = "connected"
   | { "connecting": {
@@ -200,6 +229,14 @@ export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
 
+export type Focus = {
+/** The entry, which is loaded but may be outside the viewport. Pass it as
+ * [`Viewport::last`](super::Viewport::last), or use [`View::below`](crate::View::below) to center it. */
+entry: EntryId,
+/** Grows with every jump, also to the same entry. Scroll to the entry once for each value. */
+serial: number,
+};
+
 export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
 
 export type InvitationSummary = {
@@ -241,6 +278,8 @@ online: number,
 people: Array<Member>,
 };
 
+export type MessageStatus = "loading" | "loaded" | "deleted" | "unavailable";
+
 export type Presence = "online"
   | { "away": {
 /** Since when, in unix milliseconds. */
@@ -250,6 +289,28 @@ reason: string, } }
   | { "offline": {
 /** Since when, in unix milliseconds; 0 if unknown. */
 since_ms: number, } };
+
+export type Quote = {
+/** Whether the message is there. If not, `author` is absent and `text` is a placeholder to show as it is. */
+state: MessageStatus,
+/** Its author. */
+author: Author | null,
+/** Its start, on one line and without markup. A longer text is cut at 200 characters and ends with `…`. */
+text: string,
+/** Its link, for [`Action::OpenMessage`](super::Action::OpenMessage). */
+link: string,
+};
+
+export type ReactionSummary = {
+/** The emoji. */
+emoji: string,
+/** How many users reacted; at least 1. */
+count: number,
+/** Whether the user is one of them. */
+is_mine: boolean,
+/** The nicknames of the first 10, earliest first. */
+names: Array<string>,
+};
 
 export type ReadOnlyStatus = {
 /** The room. */
@@ -281,6 +342,35 @@ name: string,
 members: number,
 /** The number of moderators. If there is none, the owner can appoint one. */
 moderators: number,
+};
+
+export type SearchMatch = {
+/** Its link, for [`Action::OpenMessage`](super::Action::OpenMessage). No two hits have the same. */
+link: string,
+/** Where it was sent. */
+conversation: ConversationId,
+/** The conversation's name, without `#` or `@`. */
+name: string,
+/** Its author. */
+author: Author,
+/** The servers' time in unix milliseconds. */
+time_ms: number,
+/** About 200 characters around the first match, on one line, with `…` where they are cut. The matches are
+ * [`TextSpan::Highlight`], and the rest is [`TextSpan::Text`]. */
+excerpt: Array<TextSpan>,
+};
+
+export type SearchState = {
+/** The query as typed, with its filters. */
+query: string,
+/** The status of the latest page. A failure says what is wrong, also with the query itself. */
+status: RequestStatus,
+/** The hits so far, newest first. They follow edits, and deleted ones disappear. */
+hits: Array<SearchMatch>,
+/** Whether [`Action::SearchMore`](super::Action::SearchMore) may find older hits. */
+has_more: boolean,
+/** Whether hits may be missing, because the server is still indexing or catching up. */
+is_incomplete: boolean,
 };
 
 export type ServerProblem = {
@@ -316,6 +406,8 @@ problems: Array<ServerProblem>,
 conversations: Array<ConversationSummary>,
 /** The active conversation. Absent only until the first one opens. */
 active: ActiveConversation | null,
+/** The open search, if any. */
+search: SearchState | null,
 /** The servers' time in unix milliseconds; 0 until a server has responded. */
 clock_ms: number,
 };
@@ -325,7 +417,33 @@ export type TextSpan = { "text": string }
   | { "mention": string }
   | { "highlight": string }
   | { "code": string }
-  | { "code_block": string };
+  | { "code_block": string }
+  | { "bold": Array<TextSpan> }
+  | { "italic": Array<TextSpan> }
+  | { "strikethrough": Array<TextSpan> }
+  | { "labelled_link": {
+/** What to show. It contains no links. */
+label: Array<TextSpan>,
+/** The complete target. It starts with `http://`, `https://` or `mailto:`. */
+url: string, } }
+  | { "block_quote": Array<TextSpan> }
+  | { "list": {
+/** The number of the first item. Absent for bullets. */
+start: number | null,
+/** The items, without their bullets or numbers. */
+items: Array<Array<TextSpan>>, } };
+
+export type Thread = {
+/** The first message, if `root_status` is [`MessageStatus::Loaded`]. */
+root: TimelineEntry | null,
+/** Whether the first message is there. Its replies stay if it is deleted. */
+root_status: MessageStatus,
+/** All loaded replies, oldest first, and then the user's unsent ones. Direct replies to the root have no quote. */
+replies: Array<TimelineEntry>,
+/** What precedes them; never [`HistoryState::Loaded`].
+ * [`Action::LoadOlderReplies`](super::Action::LoadOlderReplies) fetches more. */
+history: HistoryState,
+};
 
 export type TimelineEntry = {
 /** The entry's id. */
@@ -336,7 +454,7 @@ kind: EntryKind,
 author: Author | null,
 /** The servers' time in unix milliseconds; 0 if not known yet. */
 time_ms: number,
-/** Its text. */
+/** Its current text, formatted. */
 text: Array<TextSpan>,
 /** How far the user's own message has got. */
 delivery: DeliveryState,
@@ -344,6 +462,27 @@ delivery: DeliveryState,
 mentions_me: boolean,
 /** Whether it is the first unread entry. */
 is_first_unread: boolean,
+/** The message's ID. Absent for other entries, and until a server has stored the message. */
+mid: string | null,
+/** The message's permanent link: a URL fragment of the web app without the `#`, which starts with `message/`.
+ * Absent for other entries, and until a server has stored the message. */
+link: string | null,
+/** Whether it was edited. */
+is_edited: boolean,
+/** The message that it replies to. */
+quote: Quote | null,
+/** Its reactions, earliest first. */
+reactions: Array<ReactionSummary>,
+/** The number of replies in the thread that it starts. */
+reply_count: number,
+/** Whether to offer editing it. */
+can_edit: boolean,
+/** Whether to offer deleting it. */
+can_delete: boolean,
+/** Whether to offer reacting to it. */
+can_react: boolean,
+/** Whether to offer replying to it. */
+can_reply: boolean,
 };
 
 export type UserSummary = {

@@ -9,7 +9,8 @@ use crate::text::folded;
 /// ordered by who spoke last. `before` is all the text before the cursor.
 ///
 /// A leading slash completes a command. `#`, or a command that takes a room, completes a room. `@`
-/// or no prefix completes a user. The prefix is kept. Passwords are never completed.
+/// or no prefix completes a user. The prefix is kept. `:` and at least two characters of a name
+/// complete to emoji. Passwords are never completed.
 pub fn complete<'c, 'r, 'p>(
     before: &str,
     commands: impl Iterator<Item = &'c str>,
@@ -25,6 +26,9 @@ pub fn complete<'c, 'r, 'p>(
     match word.chars().next() {
         None => Vec::new(),
         Some('/') if ahead.is_empty() => with_prefix(commands, "", word),
+        Some(':') if word.trim_matches(':').len() >= 2 => {
+            crate::emoji::complete(word).into_iter().map(|found| found.emoji.to_owned()).collect()
+        }
         Some('#') => with_prefix(rooms, "#", &word[1..]),
         Some('@') => with_prefix(people, "@", &word[1..]),
         Some(_) if command.is_some_and(takes_room) => with_prefix(rooms, "", word),
@@ -59,7 +63,16 @@ mod tests {
         assert_eq!(found("/JO"), ["/join"]);
         assert_eq!(
             found(" /un"),
-            ["/unpin", "/unban", "/unquiet", "/unmute", "/unignore", "/unhighlight", "/unsuspend"]
+            [
+                "/unreact",
+                "/unpin",
+                "/unban",
+                "/unquiet",
+                "/unmute",
+                "/unignore",
+                "/unhighlight",
+                "/unsuspend"
+            ]
         );
         assert!(found("and /jo").is_empty());
         assert!(found("/usr").is_empty());
@@ -79,6 +92,12 @@ mod tests {
         assert_eq!(found("/msg t"), ["Tom", "tea_lady"]);
         assert_eq!(found("/part tea t"), ["Tom", "tea_lady"]);
         assert_eq!(found("ΟΔΥΣ"), ["Οδυσσέας"]);
+    }
+
+    #[test]
+    fn emoji_complete_after_a_colon() {
+        assert_eq!(found("well done :tada"), ["🎉"]);
+        assert!(found(":D").is_empty() && found(":::").is_empty());
     }
 
     #[test]

@@ -8,9 +8,11 @@ use chatty_core::event::Rank;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{ParsedInput, parse};
+use crate::commands::messages::MessageCommand;
 use crate::commands::moderation::{ModerationCommand, RoomSetting};
 use crate::conversations::sending::message_count;
 use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::messages::composer::Mode;
 use crate::model::{ConversationId, EntryKind, HistoryState};
 use crate::view::{PAGE, View};
 
@@ -21,6 +23,9 @@ const UNCONFIRMED_MESSAGES_MAX: usize = 3;
 pub fn irreversible(command: &ParsedInput) -> Option<String> {
     let effect = match command {
         ParsedInput::Delete(room) => format!("This deletes {room} and all its messages"),
+        ParsedInput::Message(MessageCommand::Delete { .. }) => {
+            "This deletes the message for everyone".to_owned()
+        }
         ParsedInput::Moderation(ModerationCommand::Transfer(nick)) => {
             format!("This makes {nick} the founder of this room instead of you")
         }
@@ -42,9 +47,9 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
 pub(crate) fn submit(view: &mut View) {
     if let Some(active) = view.active
         && view.awaits().is_none()
+        && !matches!(view.composer_mode(), Some(Mode::Edit(_)))
         && let Some(warning) = warning(view, active)
-        && let Some(conversation) = view.conversations.get_mut(&active)
-        && !std::mem::replace(&mut conversation.is_confirming, true)
+        && !is_confirmed(view, active)
     {
         let question =
             format!("{warning} Press Enter again to confirm, or clear the text to cancel.");
@@ -53,17 +58,41 @@ pub(crate) fn submit(view: &mut View) {
     view.submit_draft();
 }
 
+/// Whether the user has been asked about this draft already. If not, it records that they are asked now.
+fn is_confirmed(view: &mut View, active: ConversationId) -> bool {
+    // A message that arrives after the question can change which one the same command deletes.
+    let deleted = match parse(view.draft()) {
+        ParsedInput::Message(MessageCommand::Delete { words }) => {
+            view.message_to_delete(active, &words).and_then(|entry| entry.message())
+        }
+        _ => None,
+    };
+    let Some(conversation) = view.conversations.get_mut(&active) else { return true };
+    let is_same = std::mem::replace(&mut conversation.confirming_deletion, deleted) == deleted;
+    std::mem::replace(&mut conversation.is_confirming, true) && is_same
+}
+
 fn warning(view: &View, active: ConversationId) -> Option<String> {
     let conversation = |id| view.conversations.get(&id);
     match parse(view.draft()) {
         ParsedInput::Text(text)
         | ParsedInput::Marked(_, text)
         | ParsedInput::In(_, text)
+        | ParsedInput::Message(MessageCommand::Reply { text, .. })
         | ParsedInput::Person(_, Some(text)) => {
             let count = message_count(&text).filter(|count| *count > UNCONFIRMED_MESSAGES_MAX)?;
             Some(format!(
                 "This text is {} KB and will be sent as {count} messages.",
                 text.len() / 1000
+            ))
+        }
+        // The question does not repeat the text, which would then outlive the message.
+        ParsedInput::Message(MessageCommand::Delete { words }) => {
+            let author = view.author_of(view.message_to_delete(active, &words)?)?;
+            let whose = if author.is_me { "your".to_owned() } else { format!("{}'s", author.nick) };
+            let which = if words.is_empty() { "" } else { " with that text" };
+            Some(format!(
+                "This deletes {whose} last message{which} for everyone. You can't undo it."
             ))
         }
         ParsedInput::Delete(name)

@@ -24,7 +24,10 @@ use crate::view::View;
 impl View {
     pub(crate) fn act(&mut self, act: Action) {
         match act {
-            Action::SetDraft(text) => self.set_draft(text),
+            Action::SetDraft(text) => {
+                self.on_draft_typed(&text);
+                self.set_draft(text);
+            }
             Action::Submit => crate::commands::confirm::submit(self),
             Action::SubmitConfirmed => self.submit_draft(),
             Action::RunCommand(text) => {
@@ -58,6 +61,31 @@ impl View {
                     conversation.lines.remove(id);
                 }
             }
+            Action::StartEdit(id) => self.start_edit(id),
+            Action::StartEditLast => {
+                if let Some(id) = self.last_editable() {
+                    self.start_edit(id);
+                }
+            }
+            Action::StartReply(id) => self.start_reply(id),
+            Action::CancelComposerMode => self.cancel_composer_mode(),
+            Action::Edit(id, text) => _ = self.edit_entry(id, &text),
+            Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
+            Action::DeleteMessage(id) => self.delete_entry(id),
+            Action::ToggleReaction(id, emoji) => self.react(id, &emoji, None),
+            Action::OpenThread(id) => self.open_thread(id),
+            Action::CloseThread => self.close_thread(self.active.unwrap_or_default()),
+            Action::LoadOlderReplies => self.load_older_replies(),
+            Action::ReplyInThread(text) => _ = self.send_reply(self.thread_reply(), &text),
+            Action::SubmitInThread => self.submit_in_thread(),
+            Action::Typing => self.announce_typing(),
+            Action::OpenMessage(link) => self.open_message(&link),
+            Action::ShowLink(id) => self.show_link(id),
+            Action::JumpToLatest => self.jump_to_latest(self.active.unwrap_or_default()),
+            Action::Search(query) => self.start_search(&query),
+            Action::SearchMore => self.search_more(),
+            Action::CloseSearch => self.search = None,
+            Action::SetUtcOffset(minutes) => self.utc_offset_minutes = minutes,
             Action::Quit => {
                 self.send_marks();
                 self.client.handle(self.now, Input::Command(Command::Detach));
@@ -68,6 +96,9 @@ impl View {
     /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the
     /// composer.
     pub(crate) fn submit_draft(&mut self) {
+        if self.submit_edit() {
+            return;
+        }
         let draft = self.draft().to_owned();
         let said = match grammar::parse(&draft) {
             // A second `/away` without a reason ends the away status, as on IRC and in Slack.
@@ -98,6 +129,14 @@ impl View {
         {
             let text = format!("{why}. Your message was not sent and is saved as a draft.");
             return self.show_note(front, EntryKind::Error, text);
+        }
+        let message = match &said {
+            ParsedInput::Text(text) => Some(text.clone()),
+            ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
+            _ => None,
+        };
+        if message.is_some_and(|text| self.submit_reply(front, &text)) {
+            return;
         }
         if !matches!(said, ParsedInput::Invalid(_)) {
             self.set_draft(String::new());
@@ -173,6 +212,7 @@ impl View {
                 self.show_note(front, EntryKind::Info, format!("```\n{text}\n```"));
             }
             ParsedInput::Moderation(order) => self.run_moderation(front, order),
+            ParsedInput::Message(command) => self.run_message_command(front, command, draft),
             ParsedInput::Account(errand) => self.run_account_command(front, errand),
             ParsedInput::SwitchTo(name) => self.go_in_list(&name),
             ParsedInput::Clear => self.clear(front),

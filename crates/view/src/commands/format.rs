@@ -4,10 +4,9 @@ use std::cmp::Reverse;
 
 use chatty_core::event::Rank;
 use chatty_core::id::Slot;
-use chatty_core::session::{Line, Participant, RoomInfo, Status};
+use chatty_core::session::{Participant, RoomInfo, Status};
 
-use crate::conversations::entry_text;
-use crate::model::EntryId;
+use crate::conversations::timeline::RawEntry;
 
 /// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
@@ -101,15 +100,14 @@ pub(crate) fn servers(status: &Status) -> String {
 }
 
 /// The pinned messages.
-pub(crate) fn pinned(lines: &[Line]) -> String {
-    if lines.is_empty() {
+pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
+    if entries.is_empty() {
         return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
     }
-    let one = |line: &Line| {
-        let entry = entry_text::entry(EntryId(0), line, None)?;
-        Some(format!("  {}: {}", entry.who.map(|(_, nick)| nick).unwrap_or_default(), entry.text))
+    let one = |entry: &&RawEntry| {
+        format!("  {}: {}", entry.who.as_ref().map_or("", |(_, nick)| nick), entry.text)
     };
-    format!("pinned:\n{}", listed(lines.iter().filter_map(one), lines.len()))
+    format!("pinned:\n{}", listed(entries.iter().map(one), entries.len()))
 }
 
 #[cfg(test)]

@@ -10,9 +10,10 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::invisible::is_invisible;
 
 use crate::account::user_commands::{self, AccountCommand};
+use crate::commands::messages::{self, MessageCommand};
 use crate::commands::moderation::{self, ModerationCommand};
 use crate::commands::nearest::nearest;
-pub(crate) use table::{ALSO, OPS, OWNER, rows_of, takes_room, unknown_command};
+pub(crate) use table::{ALSO, MESSAGES, OPS, OWNER, rows_of, takes_room, unknown_command};
 pub use table::{COMMANDS, Command, commands};
 use table::{all_words, canonical_command, truncated, usage};
 
@@ -74,6 +75,8 @@ pub enum ParsedInput {
     Clear,
     /// Moderate the active room, or create a private one.
     Moderation(ModerationCommand),
+    /// Edit, delete, answer or find a message.
+    Message(MessageCommand),
     /// Admit a user to another room.
     Admit(String, String),
     /// A command about a user or the user's own account.
@@ -224,6 +227,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
             Some(
                 ParsedInput::Marked(..)
                     | ParsedInput::Person(..)
+                    | ParsedInput::Message(MessageCommand::Edit(_) | MessageCommand::Reply { .. })
                     | ParsedInput::Register(..)
                     | ParsedInput::Login(..)
                     | ParsedInput::Account(AccountCommand::Password(_))
@@ -307,6 +311,10 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             "goto" => ParsedInput::SwitchTo(room(command, more)?),
             _ => ParsedInput::SwitchTo(room(command, first)?),
         },
+        "edit" | "delete-message" | "reply" | "react" | "unreact" | "thread" | "permalink"
+        | "search" | "goto" => ParsedInput::Message(
+            messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
+        ),
         "clear" => ParsedInput::Clear,
         "leave" => ParsedInput::Leave(optional_target(command, first)?),
         "who" => ParsedInput::Who(optional_target(command, first)?),

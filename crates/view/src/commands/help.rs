@@ -5,11 +5,12 @@ use chatty_core::event::Rank;
 use chatty_core::types::strings::invisible::is_invisible;
 
 use crate::commands::grammar::{
-    ALSO, COMMANDS, Command, OPS, OWNER, commands, rows_of, unknown_command,
+    ALSO, COMMANDS, Command, MESSAGES, OPS, OWNER, commands, rows_of, unknown_command,
 };
 
-/// The headings of commands that most users do not need, and who does.
-const SPECIALIST_GROUPS: [(&str, &str); 3] = [
+/// The headings that have a help page of their own, and what is under them.
+const SPECIALIST_GROUPS: [(&str, &str); 4] = [
+    (MESSAGES, "edit, reply, react and search"),
     (OPS, "commands for room moderators"),
     (OWNER, "invitations and owner commands"),
     (ALSO, "irssi, WeeChat, Slack commands"),
@@ -34,7 +35,7 @@ pub fn for_rank(rank: Option<Rank>) -> Vec<HelpRow> {
     let fits = |command: &&Command| {
         let word = command.usage.split([' ', ',']).next().unwrap_or_default();
         let is_offered = offered.contains(&word) || word.starts_with("//");
-        let is_aside = [OWNER, ALSO].contains(&command.group);
+        let is_aside = [MESSAGES, OWNER, ALSO].contains(&command.group);
         is_offered && !is_aside && (rank.is_some() || word != ROOM_ONLY)
     };
     let mut told = to_rows(COMMANDS.iter().filter(fits));
@@ -92,8 +93,9 @@ fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
 /// Formats rows in columns, for a front end without its own help screen. It must be shown as
 /// [`crate::Span::Block`].
 pub(crate) fn text(told: &[HelpRow]) -> String {
+    let width = told.iter().map(|row| row.heading.len() + 1).fold(7, usize::max);
     let row = |HelpRow { heading, typed, does }: &HelpRow| {
-        format!("{heading:<7}{typed:<38}{does}").trim_end().to_owned()
+        format!("{heading:<width$}{typed:<38}{does}").trim_end().to_owned()
     };
     told.iter().map(row).collect::<Vec<_>>().join("\n")
 }

@@ -8,6 +8,7 @@ pub(crate) mod format;
 pub mod grammar;
 pub mod help;
 pub(crate) mod invitations;
+pub mod messages;
 pub mod moderation;
 pub mod nearest;
 pub(crate) mod rooms;

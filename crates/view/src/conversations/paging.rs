@@ -1,16 +1,17 @@
 //! Loads a conversation's history: the newest page when it opens, and older ones as the user
 //! scrolls up.
 
+use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::client::{Ask, Failure, Ticket};
 use chatty_core::session::{Mode, Page, RoomOpened, Target};
 use chatty_core::time::Key;
 
-use crate::conversations::entry_text;
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{
     ACTIVE_ENTRIES_MAX, EntryLocation, KeepEnd, NewerEntries, OlderEntries,
 };
 use crate::conversations::topic::RoomTopic;
+use crate::messages::MessageRequest;
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::view::{PAGE, View};
@@ -21,12 +22,7 @@ const LONG_BYTES: usize = 256 * 1024;
 impl View {
     pub(crate) fn on_opened(&mut self, opened: &RoomOpened) {
         let conv = ConversationId::Room(opened.room.id);
-        let me = self.client.account();
-        let entries: Vec<_> = (opened.lines.iter())
-            .filter_map(|line| {
-                Some((line.key(), entry_text::entry(self.next_entry_id(), line, me)?))
-            })
-            .collect();
+        let entries = self.entries_of(conv, &opened.lines);
         self.cancel_topic_request(conv);
         let conversation = self.conversation(conv, &opened.room.name);
         conversation.name.clone_from(&opened.room.name);
@@ -51,12 +47,7 @@ impl View {
     }
 
     pub(crate) fn on_page(&mut self, conv: ConversationId, before: Option<Key>, page: &Page) {
-        let me = self.client.account();
-        let entries: Vec<_> = (page.lines.iter())
-            .filter_map(|line| {
-                Some((line.key(), entry_text::entry(self.next_entry_id(), line, me)?))
-            })
-            .collect();
+        let entries = self.entries_of(conv, &page.lines);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         let above = if page.more { OlderEntries::Unloaded } else { OlderEntries::Nothing };
         if before.is_none() {
@@ -152,9 +143,12 @@ impl View {
         {
             return;
         }
-        let Some(before) = conversation.lines.oldest() else { return };
-        conversation.lines.set_above(OlderEntries::Loading);
-        self.load_page(front, Some(before));
+        // An open conversation has no entries if all loaded ones were deleted.
+        let before = conversation.lines.oldest();
+        if before.is_some() || conversation.status == ConversationStatus::Open {
+            conversation.lines.set_above(OlderEntries::Loading);
+            self.load_page(front, before);
+        }
     }
 
     /// Fetches pages until the first unread message is loaded or the user switches conversations.
@@ -170,22 +164,65 @@ impl View {
         }
     }
 
-    /// Reloads the newest entries if they were evicted and the user has scrolled to the end of
-    /// those loaded.
+    /// Loads the following entries if the user has scrolled to the end of those loaded. An older server can't page
+    /// forward, so it is asked for the newest.
     pub(crate) fn load_newer(&mut self, id: EntryId) {
         let Some(front) = self.active else { return };
         let Some(conversation) = self.conversations.get(&front) else { return };
         let lines = &conversation.lines;
         let seen = lines.seen_upto(id, |entry| self.is_wanted(entry));
         let is_last = seen.is_some() && seen == lines.newest();
-        if lines.below() == NewerEntries::Evicted
-            && is_last
-            && lines.above() != OlderEntries::Loading
-        {
+        if lines.below() != NewerEntries::Evicted || !is_last {
+            return;
+        }
+        if lines.is_detached() || self.has_annotations() {
+            self.load_next_page(front);
+        } else if lines.above() != OlderEntries::Loading {
             if let Some(conversation) = self.conversations.get_mut(&front) {
                 conversation.lines.set_below(NewerEntries::Loading);
             }
             self.load_page(front, None);
+        }
+    }
+
+    /// Requests the messages that follow the loaded entries.
+    pub(crate) fn load_next_page(&mut self, conv: ConversationId) {
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let Some(key) = conversation.lines.newest() else { return self.jump_to_latest(conv) };
+        conversation.lines.set_below(NewerEntries::Paging(key));
+        self.read_messages(conv, MessageRequest::Newer(key), Selection::After { key, limit: PAGE });
+    }
+
+    pub(crate) fn on_newer_page(
+        &mut self,
+        conv: ConversationId,
+        after: Key,
+        page: Result<&Page, Option<&Failure>>,
+    ) {
+        let entries = self.entries_of(conv, page.map_or(&[][..], |page| page.lines.as_slice()));
+        let lines = self.conversations.get_mut(&conv).map(|c| &mut c.lines);
+        let Some(lines) = lines.filter(|lines| lines.below() == NewerEntries::Paging(after)) else {
+            return;
+        };
+        match page {
+            // The server gave up on a long run of joins and leaves, and the same request would end there again.
+            Ok(page) if page.more && page.lines.is_empty() => self.jump_to_latest(conv),
+            Ok(page) => {
+                lines.append(entries, page.more);
+                lines.trim(ACTIVE_ENTRIES_MAX, KeepEnd::Newest);
+                // The page may hold nothing that the user sees.
+                if let Some(lowest) = self.lowest.filter(|_| self.active == Some(conv)) {
+                    self.load_newer(lowest);
+                }
+            }
+            Err(failure) => {
+                lines.stop_paging();
+                match failure {
+                    Some(Failure::TimedOut) => self.load_next_page(conv),
+                    Some(failure) => self.show_note(conv, EntryKind::Error, failure.to_string()),
+                    None => {}
+                }
+            }
         }
     }
 }

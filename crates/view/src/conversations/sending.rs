@@ -3,6 +3,7 @@
 use chatty_core::client::{Command, Failure, Input, MessageState, Ticket};
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::session::{Level, Target, id_and_name};
+use chatty_core::types::message::{MessageRef, Reply};
 use chatty_core::types::message_style::Manner;
 
 use crate::conversations::entry_text;
@@ -15,6 +16,11 @@ const PARTS_MAX: usize = 64;
 impl View {
     /// Sends a text to a conversation, and returns whether that was possible.
     pub(crate) fn send_message(&mut self, conv: ConversationId, text: &str) -> bool {
+        self.send(conv, text, None)
+    }
+
+    /// Like [`Self::send_message`], for a text that may be a reply.
+    pub(crate) fn send(&mut self, conv: ConversationId, text: &str, reply: Option<Reply>) -> bool {
         if self.is_logging_in() {
             let why = "Not sent, because you are still logging in. Try again in a moment.";
             self.show_note(conv, EntryKind::Error, why.into());
@@ -30,16 +36,27 @@ impl View {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
         };
+        // A reply in a thread appears there, so the timeline stays where it is.
+        if conversation.thread.as_ref().is_none_or(|open| reply.is_none_or(|r| r.root != open.root))
+        {
+            self.jump_to_latest(conv);
+        }
         for text in pieces {
             let (ticket, id) = (self.ticket(), self.next_entry_id());
             let me = (self.me(), self.my_name().to_owned());
-            let entry = entry_text::outgoing(id, me, &text, self.clock_ms());
+            let entry = entry_text::outgoing(id, me, &text, self.clock_ms(), reply);
             if let Some(conversation) = self.conversations.get_mut(&conv) {
                 conversation.lines.push_outgoing(ticket, entry);
             }
             self.saying.insert(ticket, conv);
-            let send = Command::Send { ticket, to: to.clone(), text, level: Level::Stored };
-            self.client.handle(self.now, Input::Command(send));
+            let (to, level) = (to.clone(), Level::Stored);
+            match reply {
+                Some(reply) => self.client.send_reply(self.now, ticket, to, text, level, reply),
+                None => {
+                    let send = Command::Send { ticket, to, text, level };
+                    self.client.handle(self.now, Input::Command(send));
+                }
+            }
         }
         true
     }
@@ -60,13 +77,19 @@ impl View {
             return;
         }
         if let Some(entry) = conversation.lines.remove(id) {
-            self.send_message(front, &entry_text::as_typed(entry.kind, &entry.text));
+            self.send(front, &entry_text::as_typed(entry.kind, &entry.text), entry.reply);
         }
     }
 
     /// Restores a message that an earlier run had not sent yet. It shows in its conversation until
     /// it is sent.
-    pub(crate) fn restore(&mut self, ticket: Ticket, to: &Target, text: &str) {
+    pub(crate) fn restore(
+        &mut self,
+        ticket: Ticket,
+        to: &Target,
+        text: &str,
+        reply: Option<Reply>,
+    ) {
         let conv = match to {
             Target::Room(said) => {
                 let (room, name) = id_and_name(said);
@@ -84,7 +107,8 @@ impl View {
             Target::Nick(_) => return,
         };
         let (me, id) = ((self.me(), self.my_name().to_owned()), self.next_entry_id());
-        let entry = entry_text::outgoing(id, me, text, 0);
+        let entry = entry_text::outgoing(id, me, text, 0, reply);
+        self.refresher.check(conv);
         if let Some(conversation) = self.conversations.get_mut(&conv) {
             conversation.lines.push_outgoing(ticket, entry);
         }
@@ -120,8 +144,13 @@ impl View {
             self.saying.remove(&message.ticket);
         }
         let (me, nick) = (self.me(), self.client.called().to_owned());
+        let sent = MessageRef::new(me, message.mid);
+        let is_deleted = self.deleted.contains(&self.identity(conv, sent));
+        let has_annotations = self.has_annotations();
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        if let Some(said) = conversation.lines.message_mut(me, message.mid) {
+        if is_deleted {
+            conversation.lines.take_outgoing(message.ticket);
+        } else if let Some(said) = conversation.lines.message_mut(me, message.mid) {
             said.state = state;
             // It is from an earlier run, and the echo arrived before the acknowledgement.
             conversation.lines.take_outgoing(message.ticket);
@@ -130,6 +159,14 @@ impl View {
         {
             (entry.mid, entry.state, entry.time_ms) = (Some(message.mid), state, key.hlc.ms());
             entry.who = Some((me, nick));
+            if conversation.timelines().all(|lines| lines.message(sent).is_none()) {
+                conversation.add_to_thread(key, &entry);
+            }
+            // A message from an earlier run gets no echo, and may have been edited or deleted since.
+            if has_annotations {
+                conversation.staleness.insert(sent);
+                self.refresher.check_later(self.now, conv);
+            }
             // It may have been accepted before an outage, and belong far before the loaded entries.
             conversation.lines.insert_live(key, entry);
         }

@@ -9,10 +9,15 @@ use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, Log, RoomId};
 use chatty_core::session::{Mode, by_id};
 use chatty_core::time::{Key, Time};
+use chatty_core::types::message::MessageRef;
 
 use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, Timeline};
 use crate::conversations::topic::RoomTopic;
-use crate::model::{ConversationId, MemberList};
+use crate::messages::composer;
+use crate::messages::copies::Referenced;
+use crate::messages::refresh::Staleness;
+use crate::messages::thread::OpenThread;
+use crate::model::{ConversationId, EntryId, MemberList};
 use crate::view::Divider;
 
 /// The view's state of one room or direct conversation.
@@ -23,7 +28,12 @@ pub(crate) struct Conversation {
     pub(crate) has_its_id: bool,
     pub(crate) topic: RoomTopic,
     pub(crate) pins: u16,
+    /// The note that lists the pinned messages, and those messages.
+    pub(crate) pins_note: Option<(EntryId, Vec<MessageRef>)>,
     pub(crate) lines: Timeline,
+    pub(crate) thread: Option<OpenThread>,
+    pub(crate) referenced: Referenced,
+    pub(crate) staleness: Staleness,
     pub(crate) members: MemberList,
     /// The room's settings, or `None` until a server sends them.
     pub(crate) rules: Option<RoomRules>,
@@ -36,6 +46,9 @@ pub(crate) struct Conversation {
     pub(crate) draft: String,
     /// Whether the user has been asked to confirm this draft.
     pub(crate) is_confirming: bool,
+    /// The message whose deletion they were asked to confirm.
+    pub(crate) confirming_deletion: Option<MessageRef>,
+    pub(crate) composer_mode: Option<composer::Mode>,
     pub(crate) status: ConversationStatus,
     /// How to open it. A join requested while offline happens as soon as a server responds.
     pub(crate) mode: Mode,
@@ -114,7 +127,11 @@ impl Conversation {
             has_its_id: false,
             topic: RoomTopic::default(),
             pins: 0,
+            pins_note: None,
             lines: Timeline::default(),
+            thread: None,
+            referenced: Referenced::new(),
+            staleness: Staleness::default(),
             members: MemberList::default(),
             rules: None,
             join_policy: Door::Open,
@@ -122,6 +139,8 @@ impl Conversation {
             read_only_reason: String::new(),
             draft: String::new(),
             is_confirming: false,
+            confirming_deletion: None,
+            composer_mode: None,
             status: ConversationStatus::Listed,
             mode: Mode::Watch,
             is_newly_created: false,

@@ -5,12 +5,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
+use std::sync::Arc;
 
 use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::time::Key;
+use chatty_core::types::message::{MessageRef, Reaction, Reply};
 
+use crate::markup::Markup;
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
 
 /// The maximum number of entries loaded for the active conversation. Beyond it the far end is
@@ -18,6 +21,8 @@ use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
 pub(crate) const ACTIVE_ENTRIES_MAX: usize = 5000;
 /// The maximum number of entries for any other conversation.
 pub(crate) const INACTIVE_ENTRIES_MAX: usize = 200;
+/// For how many deleted entries the position is remembered.
+const VACATED_MAX: usize = 64;
 
 /// An entry's position: an event's key, or for a local note the key of the last entry at that time
 /// and a counter.
@@ -25,7 +30,7 @@ pub(crate) const INACTIVE_ENTRIES_MAX: usize = 200;
 struct EntryPosition(Key, u64);
 
 /// A timeline entry before rendering.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RawEntry {
     pub(crate) id: EntryId,
     pub(crate) kind: EntryKind,
@@ -36,9 +41,18 @@ pub(crate) struct RawEntry {
     pub(crate) key: Option<Key>,
     pub(crate) time_ms: u64,
     pub(crate) text: String,
+    /// Its parsed text, if that has markup.
+    pub(crate) markup: Option<Arc<Markup>>,
     pub(crate) state: DeliveryState,
     /// Whether its server found a mention of the user in it.
     pub(crate) mentions_me: bool,
+    /// What it replies to.
+    pub(crate) reply: Option<Reply>,
+    /// The ID of the edit that its text is from.
+    pub(crate) edit: Option<Mid>,
+    pub(crate) reactions: Vec<Reaction>,
+    /// The number of replies in the thread that it starts.
+    pub(crate) replies: u32,
 }
 
 /// The loaded entries of one conversation.
@@ -52,6 +66,12 @@ pub(crate) struct Timeline {
     last_note: u64,
     above: OlderEntries,
     below: NewerEntries,
+    /// Whether the user jumped to these entries and has not reached the newest since.
+    is_detached: bool,
+    /// Whether it has ever held a reply.
+    had_replies: bool,
+    /// Where the last deleted entries were, because a front end may use one as its scroll position.
+    vacated: VecDeque<(EntryId, EntryPosition)>,
 }
 
 /// What precedes the first loaded entry.
@@ -74,6 +94,9 @@ pub(crate) enum NewerEntries {
     /// Evicted entries, while the newest page loads. That page will not hold live entries, so they
     /// are inserted.
     Loading,
+    /// Evicted entries, while the page after this key loads. Live entries are inserted in case it is the last page, and
+    /// stay hidden until that is known.
+    Paging(Key),
 }
 
 /// The result of searching for an entry.
@@ -114,6 +137,7 @@ impl Timeline {
         let is_new = held.is_none();
         if let Some(held) = held {
             entry.id = held.id;
+            entry.keep_later_edit(&held);
             // An unconfirmed message turns out to have been sent.
             if !matches!(held.state, DeliveryState::Unconfirmed(_)) {
                 entry.state = held.state;
@@ -170,6 +194,7 @@ impl Timeline {
 
     /// Appends an outgoing message.
     pub(crate) fn push_outgoing(&mut self, ticket: Ticket, entry: RawEntry) {
+        self.had_replies |= entry.reply.is_some();
         self.outgoing.push_back((ticket, entry));
     }
 
@@ -185,6 +210,44 @@ impl Timeline {
         self.placed.get_mut(place)
     }
 
+    /// A message that a server has stored.
+    pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
+        let entry = self.placed.get(self.by_identity.get(&(message.author, message.mid))?);
+        entry.filter(|entry| entry.key.is_some())
+    }
+
+    /// Removes a deleted message.
+    pub(crate) fn delete(&mut self, message: MessageRef) {
+        if let Some(place) = self.by_identity.get(&(message.author, message.mid)).copied()
+            && let Some(entry) = self.take(place)
+        {
+            self.vacated.truncate(VACATED_MAX - 1);
+            self.vacated.push_front((entry.id, place));
+        }
+    }
+
+    /// Where an entry is, or was until it was deleted.
+    fn place_of(&self, id: EntryId) -> Option<EntryPosition> {
+        let vacated = || self.vacated.iter().find(|(of, _)| *of == id).map(|(_, place)| *place);
+        self.ids.get(&id).copied().or_else(vacated)
+    }
+
+    /// The entries that no server has stored: notes and failed messages, and then outgoing ones.
+    pub(crate) fn unsent(&self) -> impl Iterator<Item = &RawEntry> {
+        let failed = self.placed.values().filter(|entry| entry.key.is_none());
+        failed.chain(self.outgoing.iter().map(|(_, entry)| entry))
+    }
+
+    /// What its replies reply to.
+    pub(crate) fn replies(&self) -> impl Iterator<Item = Reply> {
+        let all = self.placed.values().chain(self.outgoing.iter().map(|(_, entry)| entry));
+        all.filter_map(|entry| entry.reply)
+    }
+
+    pub(crate) const fn had_replies(&self) -> bool {
+        self.had_replies
+    }
+
     /// Any positioned entry.
     pub(crate) fn get(&self, id: EntryId) -> Option<&RawEntry> {
         self.placed.get(self.ids.get(&id)?)
@@ -196,6 +259,7 @@ impl Timeline {
     }
 
     fn put(&mut self, place: EntryPosition, entry: RawEntry) {
+        self.had_replies |= entry.reply.is_some();
         self.ids.insert(entry.id, place);
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
             self.by_identity.insert((*account, mid), place);
@@ -215,7 +279,49 @@ impl Timeline {
     /// Removes all entries that have a key from a server.
     pub(crate) fn clear(&mut self) {
         self.forget(|_| true);
+        self.vacated.clear();
         (self.above, self.below) = (OlderEntries::Unloaded, NewerEntries::Nothing);
+        self.is_detached = false;
+    }
+
+    /// Replaces all entries with one that may lie far before them. Only the user's unsent messages stay.
+    pub(crate) fn detach_at(&mut self, key: Key, entry: RawEntry) {
+        self.clear();
+        let notes = self.placed.values().filter(|note| note.state == DeliveryState::Replicated);
+        for id in Vec::from_iter(notes.map(|note| note.id)) {
+            self.remove(id);
+        }
+        self.insert(key, entry);
+        (self.below, self.is_detached) = (NewerEntries::Evicted, true);
+    }
+
+    pub(crate) const fn is_detached(&self) -> bool {
+        self.is_detached
+    }
+
+    /// Whether the loaded entries end before the newest.
+    pub(crate) const fn has_unloaded_newer(&self) -> bool {
+        matches!(self.below, NewerEntries::Evicted | NewerEntries::Paging(_))
+    }
+
+    /// Inserts the page that follows the loaded entries.
+    pub(crate) fn append(&mut self, page: Vec<(Key, RawEntry)>, has_more: bool) {
+        if has_more {
+            self.stop_paging();
+        } else {
+            (self.below, self.is_detached) = (NewerEntries::Nothing, false);
+        }
+        for (key, entry) in page {
+            self.insert(key, entry);
+        }
+    }
+
+    /// Drops the live entries that arrived while a following page was loading, because they lie beyond a gap.
+    pub(crate) fn stop_paging(&mut self) {
+        if let NewerEntries::Paging(after) = self.below {
+            self.forget(|key| after < key);
+            self.below = NewerEntries::Evicted;
+        }
     }
 
     fn forget(&mut self, is_gone: impl Fn(Key) -> bool) {
@@ -234,6 +340,7 @@ impl Timeline {
             self.forget(|key| key < *first);
         }
         (self.above, self.below) = (above, NewerEntries::Nothing);
+        self.is_detached = false;
         for (key, entry) in newest {
             self.insert(key, entry);
         }
@@ -277,6 +384,9 @@ impl Timeline {
 
     /// Evicts entries over the limit: the oldest, or the newest while the user reads far back.
     pub(crate) fn trim(&mut self, max: usize, keep: KeepEnd) {
+        if self.placed.len() > max && keep == KeepEnd::Oldest {
+            self.stop_paging();
+        }
         while self.placed.len() > max {
             let end = match keep {
                 KeepEnd::Newest => self.placed.first_key_value(),
@@ -310,7 +420,7 @@ impl Timeline {
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Option<EntryId> {
         let from = match from {
-            Some(id) => Bound::Excluded(*self.ids.get(&id)?),
+            Some(id) => Bound::Excluded(self.place_of(id)?),
             None => Bound::Unbounded,
         };
         let below = self.placed.range((from, Bound::Unbounded)).map(|(_, entry)| entry);
@@ -376,7 +486,7 @@ impl Timeline {
         upto: Option<EntryId>,
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Window<'_> {
-        let upto = upto.and_then(|id| self.ids.get(&id).copied());
+        let upto = upto.and_then(|id| self.place_of(id));
         let own = self.outgoing.iter().map(|(_, entry)| entry);
         let mut lines: Vec<&RawEntry> = Vec::new();
         let mut newer = 0;
@@ -387,7 +497,8 @@ impl Timeline {
                 newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();
             }
         }
-        let last = upto.unwrap_or(EntryPosition(Key::MAX, u64::MAX));
+        let end = if let NewerEntries::Paging(after) = self.below { after } else { Key::MAX };
+        let last = upto.unwrap_or(EntryPosition(end, u64::MAX));
         let mut above =
             self.placed.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
         lines.extend(above.by_ref().take(count.saturating_sub(lines.len())));

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::{AccountAction, ConversationId, EntryId};
 
-/// Something that the user does.
+/// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -43,6 +43,56 @@ pub enum Action {
     Retry(EntryId),
     /// Removes a rejected or unconfirmed message, or the output of a command.
     Dismiss(EntryId),
+    /// Puts the text of the user's own message into the draft, and sets the previous draft aside.
+    /// [`Self::Submit`] then saves the edit without parsing commands, and brings the previous draft back.
+    StartEdit(EntryId),
+    /// Like [`Self::StartEdit`], for the user's last loaded message, in the thread if one is open. Does nothing if
+    /// there is none.
+    StartEditLast,
+    /// Makes the next message from the composer a reply to this entry. The draft stays.
+    StartReply(EntryId),
+    /// Ends an edit without saving it, or turns a reply back into an ordinary draft.
+    CancelComposerMode,
+    /// Replaces the text of the user's own message, without using the draft.
+    Edit(EntryId, String),
+    /// Sends a reply to this entry, without using the draft.
+    Reply(EntryId, String),
+    /// Deletes a message for everyone. It does not ask, so the front end should.
+    DeleteMessage(EntryId),
+    /// Adds the user's reaction with this emoji, or removes it if it is there.
+    ToggleReaction(EntryId, String),
+    /// Opens the thread that this entry starts or belongs to.
+    OpenThread(EntryId),
+    /// Closes the thread.
+    CloseThread,
+    /// Fetches a page of the thread's older replies.
+    LoadOlderReplies,
+    /// Sends this text as a reply to the open thread's root, for a front end with a second composer. It is not parsed
+    /// for commands, and the draft is unchanged.
+    ReplyInThread(String),
+    /// Like [`Self::Submit`], but an ordinary message becomes a reply to the open thread's root.
+    SubmitInThread,
+    /// Tells others that the user is typing in a second composer. [`Self::SetDraft`] does this by itself.
+    Typing,
+    /// Opens a message at its place in the history, and sets
+    /// [`ActiveConversation::focus`](super::ActiveConversation::focus) once it is loaded. Takes a
+    /// [`TimelineEntry::link`](super::TimelineEntry::link), or a URL with one as its fragment. It may be sent before
+    /// a server has responded. A failure appears as an error entry.
+    OpenMessage(String),
+    /// Shows the link to a message as an info entry, for a front end without a clipboard.
+    ShowLink(EntryId),
+    /// Returns to the newest entries. Pass no [`Viewport::last`] afterwards.
+    JumpToLatest,
+    /// Starts a search: words, "quoted phrases", and the filters `in:ROOM`, `in:@NICK`, `from:NICK`,
+    /// `after:YYYY-MM-DD` and `before:YYYY-MM-DD`, of which only `after:` includes its day. An empty query closes
+    /// the search.
+    Search(String),
+    /// Fetches the next page of hits.
+    SearchMore,
+    /// Closes the search.
+    CloseSearch,
+    /// Sets how many minutes the user's time zone is ahead of UTC, for the dates in a search.
+    SetUtcOffset(i32),
     /// Ends the session.
     Quit,
 }

@@ -5,7 +5,7 @@ use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
-use super::{EntryId, TimelineEntry};
+use super::{ComposerMode, EntryId, Focus, Thread, TimelineEntry};
 
 /// Identifies a conversation. Unlike a name, it never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -75,6 +75,18 @@ pub struct ActiveConversation {
     pub history: HistoryState,
     /// The number of entries after the last of them.
     pub newer: usize,
+    /// Whether the loaded entries end before the newest, as after a jump to an old message. Offer
+    /// [`Action::JumpToLatest`](super::Action::JumpToLatest) then. The next page loads when
+    /// [`Action::MarkRead`](super::Action::MarkRead) reports the last loaded entry, so don't follow the end of the
+    /// timeline meanwhile.
+    pub has_unloaded_newer: bool,
+    /// The entry to scroll to and highlight. It stays until the user sends a message, jumps to the newest entries or
+    /// switches conversations.
+    pub focus: Option<Focus>,
+    /// The open thread. Switching conversations closes it.
+    pub thread: Option<Thread>,
+    /// The nicknames of the other users who are typing, in the order in which they started.
+    pub typing: Vec<String>,
     /// The first entry that was unread when the conversation was opened, if it is loaded.
     pub first_unread: Option<EntryId>,
     /// Whether the unread entries start above the viewport, loaded or not.
@@ -83,6 +95,8 @@ pub struct ActiveConversation {
     pub members: MemberList,
     /// The composer's text.
     pub draft: String,
+    /// Whether the draft is an edit or a reply. Show it above the composer.
+    pub composer_mode: Option<ComposerMode>,
     /// Whether the draft may contain a password. If so, mask it and keep it out of any history.
     pub draft_has_password: bool,
     /// Why the user can't send messages now, if they can't.

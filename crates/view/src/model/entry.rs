@@ -1,8 +1,10 @@
 //! The entries of a conversation's timeline.
 
-use chatty_core::id::AccountId;
+use chatty_core::id::{AccountId, Mid};
 use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
+
+use super::{Quote, ReactionSummary};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
 #[derive(
@@ -24,7 +26,7 @@ pub struct TimelineEntry {
     pub author: Option<Author>,
     /// The servers' time in unix milliseconds; 0 if not known yet.
     pub time_ms: u64,
-    /// Its text.
+    /// Its current text, formatted.
     pub text: Vec<TextSpan>,
     /// How far the user's own message has got.
     pub delivery: DeliveryState,
@@ -32,22 +34,37 @@ pub struct TimelineEntry {
     pub mentions_me: bool,
     /// Whether it is the first unread entry.
     pub is_first_unread: bool,
+    /// The message's ID. Absent for other entries, and until a server has stored the message.
+    #[cfg_attr(feature = "ts", ts(type = "string | null"))]
+    pub mid: Option<Mid>,
+    /// The message's permanent link: a URL fragment of the web app without the `#`, which starts with `message/`.
+    /// Absent for other entries, and until a server has stored the message.
+    pub link: Option<String>,
+    /// Whether it was edited.
+    pub is_edited: bool,
+    /// The message that it replies to.
+    pub quote: Option<Quote>,
+    /// Its reactions, earliest first.
+    pub reactions: Vec<ReactionSummary>,
+    /// The number of replies in the thread that it starts.
+    pub reply_count: u32,
+    /// Whether to offer editing it.
+    pub can_edit: bool,
+    /// Whether to offer deleting it.
+    pub can_delete: bool,
+    /// Whether to offer reacting to it.
+    pub can_react: bool,
+    /// Whether to offer replying to it.
+    pub can_reply: bool,
+    /// Its text with the markup left in, if it has any, for the released types.
+    #[serde(skip)]
+    pub(crate) unformatted: Option<Vec<Span>>,
 }
 
 impl TimelineEntry {
-    /// The text without formatting.
+    /// The text without formatting. See [`TextSpan::plain_text`].
     pub fn plain_text(&self) -> String {
-        let mut plain = String::new();
-        let mut is_after_block = false;
-        for span in &self.text {
-            let is_block = matches!(span, TextSpan::CodeBlock(_));
-            if (is_block || is_after_block) && !plain.is_empty() {
-                plain.push('\n');
-            }
-            plain.push_str(span.as_str());
-            is_after_block = is_block;
-        }
-        plain
+        TextSpan::plain_text(&self.text)
     }
 }
 
@@ -105,7 +122,11 @@ pub enum DeliveryState {
     Unconfirmed(String),
 }
 
-/// A run of text with one style. Front ends display it and never interpret it as markup.
+/// A part of a formatted text. Front ends display it and never interpret it as markup.
+///
+/// Code blocks, quotes and lists are blocks: each starts and ends a line, and no span holds those line breaks. All
+/// other line breaks are in [`Self::Text`]. Blocks occur only at the top and inside other blocks, and spans nest at most
+/// 8 deep.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -123,14 +144,71 @@ pub enum TextSpan {
     Code(String),
     /// A code block, without the fences or the line breaks around it.
     CodeBlock(String),
+    /// `**Bold**` text.
+    Bold(Vec<TextSpan>),
+    /// `*Italic*` or `_italic_` text.
+    Italic(Vec<TextSpan>),
+    /// `~~Struck out~~` text.
+    Strikethrough(Vec<TextSpan>),
+    /// `[label](url)`. The label can be misleading, so let the user see the URL.
+    LabelledLink {
+        /// What to show. It contains no links.
+        label: Vec<TextSpan>,
+        /// The complete target. It starts with `http://`, `https://` or `mailto:`.
+        url: String,
+    },
+    /// Lines that start with `>`, without that mark.
+    BlockQuote(Vec<TextSpan>),
+    /// A list.
+    List {
+        /// The number of the first item. Absent for bullets.
+        start: Option<u32>,
+        /// The items, without their bullets or numbers.
+        items: Vec<Vec<TextSpan>>,
+    },
 }
 
 impl TextSpan {
-    /// The text, for front ends that don't know this style.
-    pub fn as_str(&self) -> &str {
+    /// Whether it starts and ends a line.
+    pub const fn is_block(&self) -> bool {
+        matches!(self, Self::CodeBlock(_) | Self::BlockQuote(_) | Self::List { .. })
+    }
+
+    /// The text of these spans without styles. Quotes and lists keep their marks, and a link's target follows its
+    /// label in parentheses.
+    pub fn plain_text(spans: &[Self]) -> String {
+        let mut plain = String::new();
+        let mut is_after_block = false;
+        for span in spans {
+            if (span.is_block() || is_after_block) && !plain.is_empty() {
+                plain.push('\n');
+            }
+            plain.push_str(&span.to_plain());
+            is_after_block = span.is_block();
+        }
+        plain
+    }
+
+    /// Its text without styles, for front ends that don't know this kind of span.
+    pub fn to_plain(&self) -> String {
         match self {
-            Self::Text(text) | Self::Link(text) | Self::Mention(text) => text,
-            Self::Highlight(text) | Self::Code(text) | Self::CodeBlock(text) => text,
+            Self::Text(text) | Self::Link(text) | Self::Mention(text) => text.clone(),
+            Self::Highlight(text) | Self::Code(text) | Self::CodeBlock(text) => text.clone(),
+            Self::Bold(inner) | Self::Italic(inner) | Self::Strikethrough(inner) => {
+                Self::plain_text(inner)
+            }
+            Self::LabelledLink { label, url } => format!("{} ({url})", Self::plain_text(label)),
+            Self::BlockQuote(inner) => {
+                format!("> {}", Self::plain_text(inner).replace('\n', "\n> "))
+            }
+            Self::List { start, items } => {
+                let item = |(index, item): (u64, &Vec<Self>)| {
+                    let number = start.map(|start| format!("{}.", u64::from(start) + index));
+                    let text = Self::plain_text(item).replace('\n', "\n  ");
+                    format!("{} {text}", number.as_deref().unwrap_or("-"))
+                };
+                (0..).zip(items).map(item).collect::<Vec<_>>().join("\n")
+            }
         }
     }
 }
@@ -159,6 +237,7 @@ impl From<TextSpan> for Span {
             TextSpan::Highlight(text) => Self::Me(text),
             TextSpan::Code(text) => Self::Code(text),
             TextSpan::CodeBlock(text) => Self::Block(text),
+            formatted => Self::Text(formatted.to_plain()),
         }
     }
 }

@@ -4,7 +4,7 @@ use chatty_core::id::Slot;
 use chatty_core::types::problem::Problem;
 use serde::Serialize;
 
-use super::{ActiveConversation, ChatSummary, ConversationId, ConversationSummary};
+use super::{ActiveConversation, ChatSummary, ConversationId, ConversationSummary, SearchState};
 
 /// Everything that a front end draws.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -27,6 +27,8 @@ pub struct Snapshot {
     pub conversations: Vec<ConversationSummary>,
     /// The active conversation. Absent only until the first one opens.
     pub active: Option<ActiveConversation>,
+    /// The open search, if any.
+    pub search: Option<SearchState>,
     /// The servers' time in unix milliseconds; 0 until a server has responded.
     pub clock_ms: u64,
 }
@@ -101,6 +103,6 @@ pub struct Notification {
     pub name: String,
     /// The author's nickname.
     pub author: String,
-    /// The message.
+    /// The message, without markup.
     pub text: String,
 }

@@ -186,7 +186,7 @@ impl From<TimelineEntry> for Line {
                 is_me,
             }),
             time_ms: entry.time_ms,
-            text: all(entry.text),
+            text: entry.unformatted.unwrap_or_else(|| all(entry.text)),
             state: match entry.delivery {
                 DeliveryState::Sending => State::Sending,
                 DeliveryState::Stored => State::Stored,

@@ -14,7 +14,6 @@ use chatty_core::session::Fact;
 use super::{Following, View};
 use crate::commands::format;
 use crate::connection;
-use crate::conversations::entry_text;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, RawEntry};
 use crate::model::{AccountState, ConversationId, EntryKind, RequestStatus};
@@ -43,6 +42,7 @@ impl View {
                     self.request_feature(front, RequestPurpose::Nothing, &away);
                 }
                 self.resend_marks(attached.outage.unwrap_or_default());
+                self.retry_unanswered();
                 self.resume_after_login();
             }
             ClientEvent::Lost { server, why } => {
@@ -56,6 +56,7 @@ impl View {
                 self.show_in_active(EntryKind::Error, connection::held(server.as_str(), &why));
             }
             ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
+                self.last_reported = Some(line.key());
                 self.on_entry(&line);
                 self.on_topic(&line);
             }
@@ -95,6 +96,8 @@ impl View {
         self.requests.clear();
         self.saying.clear();
         self.orphaned.clear();
+        (self.refresher, self.typists) = Default::default();
+        (self.jump, self.focus, self.search) = (None, None, None);
         self.save_later();
     }
 
@@ -123,7 +126,7 @@ impl View {
                 self.conversations.get_mut(&ConversationId::Room(pinned.room))
         {
             conversation.pins = pinned.lines;
-        } else {
+        } else if !self.on_message_fact(fact) {
             self.on_account_update(fact);
         }
         self.changed = true;
@@ -131,9 +134,9 @@ impl View {
 
     fn on_entry(&mut self, line: &chatty_core::session::Line) {
         let me = self.me();
-        let id = self.next_entry_id();
-        let Some(mut entry) = entry_text::entry(id, line, Some(me)) else { return };
-        let Some(conv) = self.conversation_of(line) else {
+        let conv = self.conversation_of(line);
+        let Some(mut entry) = self.entry_of(conv.unwrap_or_default(), line) else { return };
+        let Some(conv) = conv else {
             return self.on_nick_changed(line, entry);
         };
         let own = (line.event.actor == me).then(|| self.client.ticket_of(line.event.mid)).flatten();
@@ -166,12 +169,24 @@ impl View {
         let (key, text, by_me) = (line.key(), entry.text.clone(), line.event.actor == me);
         let names_me = entry.mentions_me;
         let is_said = entry.mid.is_some();
+        conversation.add_to_thread(key, &entry);
         let is_new = conversation.lines.insert_live(key, entry);
         conversation.counts.newest = conversation.counts.newest.max(Some(key));
         if is_new && !by_me && conversation.read.is_some_and(|read| key < read) {
             conversation.late = conversation.late.max(Some(key));
         }
         conversation.lines.trim_around(most, lowest);
+        // The entry may quote a message that is not loaded, or have displaced one that is quoted.
+        if conversation.lines.had_replies()
+            || conversation.thread.is_some()
+            || conversation.composer_mode.is_some()
+            || conversation.pins_note.is_some()
+        {
+            self.refresher.check(conv);
+        }
+        if is_said {
+            self.typists.stop(conv, line.event.actor);
+        }
         if !is_new || by_me || !is_said || self.is_ignored(line.event.actor) {
             return;
         }
@@ -192,7 +207,7 @@ impl View {
 
     /// The conversation that shows an entry, or `None` for a nickname change, which belongs to no
     /// room.
-    pub(super) fn conversation_of(
+    pub(crate) fn conversation_of(
         &self,
         line: &chatty_core::session::Line,
     ) -> Option<ConversationId> {

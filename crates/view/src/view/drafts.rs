@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use chatty_core::client::{Note, Ticket};
+use chatty_core::client::{Journal, Ticket, named};
 use chatty_core::id::AccountId;
+use chatty_core::session::Target;
 
 use super::{Output, View};
 use crate::commands::grammar::password_at;
@@ -42,7 +43,7 @@ impl View {
     }
 
     /// Restores the previous run's state and its unsent messages.
-    pub(super) fn restore_state(&mut self, kept: SavedState, left: Vec<Note>) {
+    pub(super) fn restore_state(&mut self, kept: SavedState, journal: &Journal) {
         self.previous_nick = kept.names.me;
         self.closed_directs.extend(kept.closed_directs);
         self.opened_groups.extend(kept.opened_groups);
@@ -58,10 +59,12 @@ impl View {
                 conversation.has_its_id = true;
             }
         }
-        for note in left {
-            if let Note::Said { nth, to, text, .. } = note {
-                self.restore(Ticket::restored(nth), &to, &text);
-            }
+        for (&nth, message) in journal.messages() {
+            let to = match (&message.to, journal.room(nth)) {
+                (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
+                (to, _) => to.clone(),
+            };
+            self.restore(Ticket::restored(nth), &to, &message.text, journal.reply(nth));
         }
         for (account, name) in kept.names.people {
             if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
@@ -82,10 +85,13 @@ impl View {
         let front = self.active.and_then(|front| Some((front, name(&front)?)));
         // Never save a password that is being typed.
         let is_kept = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
-        let drafts = self.conversations.iter().filter(|(_, c)| is_kept(&c.draft));
-        let drafts = drafts.map(|(conv, c)| (*conv, c.name.clone(), c.draft.clone())).collect();
+        let drafts = self.conversations.iter().filter(|(_, c)| is_kept(c.lasting_draft()));
+        let drafts =
+            drafts.map(|(conv, c)| (*conv, c.name.clone(), c.lasting_draft().to_owned())).collect();
         let rooms = self.conversations.iter().filter_map(|(conv, c)| match conv {
-            ConversationId::Room(room) if self.active == Some(*conv) || is_kept(&c.draft) => {
+            ConversationId::Room(room)
+                if self.active == Some(*conv) || is_kept(c.lasting_draft()) =>
+            {
                 c.has_its_id.then_some(*room)
             }
             _ => None,

@@ -55,7 +55,7 @@ impl View {
         let lowest = self.lowest;
         if self.active != Some(conv) {
             conversation.divider = conversation.unread_divider();
-            self.lowest = None;
+            (self.lowest, self.focus) = (None, None);
         }
         if let Some(before) = self.active.replace(conv).filter(|before| *before != conv) {
             self.deactivate(before, lowest);
@@ -73,6 +73,11 @@ impl View {
     /// only to show them why.
     fn deactivate(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
         let is_used = self.is_used(conv);
+        self.close_thread(conv);
+        self.refresher.check(conv);
+        if self.conversations.get(&conv).is_some_and(|c| c.lines.is_detached()) {
+            self.jump_to_latest(conv);
+        }
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         // The entries around the scroll position stay, so that a front end can return to it.
         let below = lowest.map_or(0, |id| conversation.lines.window(0, Some(id), |_| true).newer);

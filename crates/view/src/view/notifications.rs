@@ -25,7 +25,7 @@ impl View {
             conversation: conv,
             name,
             author: who,
-            text,
+            text: crate::markup::plain(&text),
         }));
     }
 

@@ -44,6 +44,10 @@ impl View {
     fn seen_by(&self, lowest: EntryId) -> Option<(ConversationId, Key)> {
         let front = self.active.filter(|front| self.is_seen(*front))?;
         let lines = &self.conversations.get(&front)?.lines;
+        // A marker covers everything before it, also what the user has jumped over.
+        if lines.is_detached() || self.is_jumping() {
+            return None;
+        }
         Some((front, lines.seen_upto(lowest, |entry| self.is_wanted(entry))?))
     }
 
@@ -90,7 +94,7 @@ impl View {
                 conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
             // Servers count everything before a marker as read, so late messages must be seen
             // first.
-            if is_told || conversation.late.is_some() {
+            if is_told || conversation.late.is_some() || conversation.lines.is_detached() {
                 continue;
             }
             let room = room_of(*conv, me);

@@ -8,6 +8,7 @@ mod navigation;
 mod irc_compat;
 mod invitations_and_chat_name;
 mod conversation_list;
+mod messages;
 mod reading;
 mod sending;
 mod topics;
@@ -23,6 +24,8 @@ use chatty_core::chat::features::room::policy::Door;
 use chatty_core::chat::features::timeline::conversations::{
     Conversation as Told, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
+use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::{
     Close, Feature, History, Kick, LegacyRequest, Mark, Nick, Open, Tell, Topic, TopicLine, Who,
 };
@@ -76,7 +79,10 @@ struct TestFrontEnd {
     pages: Vec<Vec<Sent>>,
     /// Page requests that are pending because no page was available.
     reads: Vec<RequestId>,
+    /// Pending reads of particular messages.
+    selections: Vec<(RequestId, Selection)>,
     said: Vec<Send>,
+    replies: Vec<(RequestId, SendReply)>,
     /// Rooms that were opened, and how.
     opens: Vec<(String, Mode)>,
     /// The feature requests that were answered with a plain `Done`.
@@ -146,7 +152,9 @@ impl TestFrontEnd {
             last: vec![],
             pages: vec![],
             reads: vec![],
+            selections: vec![],
             said: vec![],
+            replies: vec![],
             opens: vec![],
             asked: vec![],
             places: vec![],
@@ -238,6 +246,15 @@ impl TestFrontEnd {
                 }
                 let mine = Item::Fact(self.mine.to_fact());
                 self.hold([vec![mine], done(asked.request)].concat())
+            }
+            Request::Feature(asked) if asked.number == ReadMessages::NUMBER => {
+                let read: ReadMessages = postcard::from_bytes(&asked.what).unwrap();
+                self.selections.push((asked.request, read.selection));
+                vec![]
+            }
+            Request::Feature(asked) if asked.number == SendReply::NUMBER => {
+                self.replies.push((asked.request, postcard::from_bytes(&asked.what).unwrap()));
+                vec![]
             }
             // There is nobody to kick.
             Request::Feature(asked) if asked.number == Kick::NUMBER => {

@@ -117,6 +117,12 @@ impl View {
         if self.active != Some(conv) {
             return self.not_found(ahead);
         }
+        // The input is neither an edit nor a reply.
+        while self.composer_mode().is_some()
+            && !(ahead.entered.is_empty() && ahead.draft.is_empty())
+        {
+            self.cancel_composer_mode();
+        }
         for line in ahead.entered {
             // A line may switch to another conversation. The existing draft stays with this one.
             let here = self.active.filter(|_| self.type_ahead_buffer.is_none());

@@ -29,6 +29,8 @@ const fn row(
     Command { usage, what, group, example, also }
 }
 
+/// The heading of the commands that change or find messages.
+pub(crate) const MESSAGES: &str = "Messages";
 /// The heading of the commands for a room's founder and moderators.
 pub(crate) const OPS: &str = "Ops";
 /// The commands under that heading that only the founder can use.
@@ -85,6 +87,32 @@ pub const COMMANDS: &[Command] = &[
         "/topic tea at five",
         &[("t", "topic")],
     ),
+    row(MESSAGES, "/edit [TEXT]", "edit your last message", "/edit tea at six", &[]),
+    row(
+        MESSAGES,
+        "/delete-message [TEXT]",
+        "delete the last message with TEXT",
+        "/delete-message at five",
+        &[],
+    ),
+    row(MESSAGES, "/reply [@NICK] TEXT", "reply to the last message", "/reply @bob yes", &[]),
+    row(
+        MESSAGES,
+        "/react EMOJI [TEXT], /unreact EMOJI",
+        "react to the last one with TEXT",
+        "/react :tada: at five",
+        &[],
+    ),
+    row(MESSAGES, "/thread [TEXT]", "open or close a thread", "/thread at five", &[]),
+    row(MESSAGES, "/permalink [TEXT]", "show the link to a message", "/permalink at five", &[]),
+    row(
+        MESSAGES,
+        "/search WORDS [in:ROOM] [from:NICK]",
+        "search messages",
+        "/search \"at five\" in:tea after:2025-01-31 before:2025-03-01",
+        &[("find", "search"), ("grep", "search"), ("lastlog", "search")],
+    ),
+    row(MESSAGES, "/goto [LINK|N]", "open a link, hit N, or the newest", "/goto 2", &[]),
     row(OPS, "/pin [TEXT], /unpin [TEXT]", "pin the last message with TEXT", "/pin at five", &[]),
     row(
         OPS,
@@ -224,10 +252,6 @@ const UNSUPPORTED_HINTS: &[(&[&str], &str)] = &[
         "chatty connects to an available server automatically. /status lists the servers",
     ),
     (super::IRC_LOGINS, "Use /login NAME PASS to log in"),
-    (
-        &["lastlog", "search", "find", "grep"],
-        "PgUp scrolls back, and `chatty history ROOM` prints a room's messages for searching",
-    ),
     (&["voice", "devoice"], "/quiet NICK makes a user read-only, and /unquiet NICK undoes that"),
     (&["dnd"], "/mute turns off a room's notifications, and /away marks you as away"),
     (

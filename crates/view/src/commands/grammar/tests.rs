@@ -282,12 +282,7 @@ fn unknown_command_error_says_what_to_do() {
             "Unknown command /server. chatty connects to an available server automatically. \
              /status lists the servers. To send it as a message, start with two slashes: //server",
         ),
-        (
-            "/lastlog soup",
-            "Unknown command /lastlog. PgUp scrolls back, and `chatty history ROOM` prints a \
-             room's messages for searching. To send it as a message, start with two slashes: \
-             //lastlog",
-        ),
+        ("/reply @bob", "Usage: /reply [@NICK] TEXT"),
         ("/kick", "Usage: /kick NICK [REASON]"),
         ("/deop @", "Usage: /deop NICK"),
         ("/leave #", "Usage: /leave [ROOM]"),

@@ -17,11 +17,7 @@ fn entry(id: u64, mid: Option<u128>) -> RawEntry {
         kind: EntryKind::Message,
         who: Some((ANN, "ann".into())),
         mid: mid.map(Mid::new),
-        key: None,
-        time_ms: 0,
-        text: String::new(),
-        state: DeliveryState::Replicated,
-        mentions_me: false,
+        ..RawEntry::default()
     }
 }
 

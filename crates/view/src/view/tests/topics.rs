@@ -68,3 +68,14 @@ fn topic_command_shows_author() {
     let by = "Topic of deck, set by cook less than an hour ago: soup";
     assert_eq!(told.as_deref(), Some(by));
 }
+
+#[test]
+fn topic_catches_up_after_reopening_at_a_lagging_server() {
+    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+    assert_eq!(topic(&mut face, sets("deck", 20, "bread")), "bread");
+    face.view.conversations.get_mut(&room("deck")).unwrap().status =
+        crate::conversations::state::ConversationStatus::Listed;
+    face.act(Action::Open(room("deck")));
+    assert_eq!(face.screen().active.unwrap().topic, "soup");
+    assert_eq!(topic(&mut face, sets("deck", 20, "bread")), "bread");
+}

@@ -352,7 +352,7 @@ impl TimelineLayout<'_> {
                 let mark = StyledSpan::new("`", theme.dim);
                 vec![mark.clone(), StyledSpan::new(code, style), mark]
             }
-            other => vec![StyledSpan::new(other.as_str(), style)],
+            other => vec![StyledSpan::new(other.to_plain(), style)],
         }
     }
 

@@ -1,0 +1,79 @@
+//! Emoji by their `:name:`, as on GitHub and Slack.
+//!
+//! The WebAssembly build has no emoji data, so there these functions know no names. The web app loads its own on demand.
+
+/// The maximum number of completions.
+const COMPLETIONS_MAX: usize = 20;
+
+/// An emoji with one of its names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NamedEmoji {
+    /// The emoji, fully qualified.
+    pub emoji: &'static str,
+    /// The name, without colons.
+    pub name: &'static str,
+}
+
+/// The fully qualified form of an emoji, or the emoji with this name. The colons are optional.
+pub fn lookup(typed: &str) -> Option<&'static str> {
+    let name = typed.trim_matches(':').to_lowercase();
+    data::qualified(typed)
+        .or_else(|| data::all().find(|found| found.name == name).map(|found| found.emoji))
+}
+
+/// The emoji whose names contain this text, best match first, each once.
+pub fn complete(typed: &str) -> Vec<NamedEmoji> {
+    let typed = typed.trim_matches(':').to_lowercase();
+    let mut found: Vec<NamedEmoji> =
+        data::all().filter(|found| found.name.contains(&typed)).collect();
+    found.sort_by_key(|found| (found.name != typed, !found.name.starts_with(&typed)));
+    let mut seen = std::collections::BTreeSet::new();
+    found.into_iter().filter(|found| seen.insert(found.emoji)).take(COMPLETIONS_MAX).collect()
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+mod data {
+    use super::NamedEmoji;
+
+    pub(super) fn qualified(emoji: &str) -> Option<&'static str> {
+        emojis::get(emoji).map(emojis::Emoji::as_str)
+    }
+
+    pub(super) fn all() -> impl Iterator<Item = NamedEmoji> {
+        emojis::iter().flat_map(|emoji| {
+            emoji.shortcodes().map(|name| NamedEmoji { emoji: emoji.as_str(), name })
+        })
+    }
+}
+
+#[cfg(target_arch = "wasm32")]
+mod data {
+    pub(super) const fn qualified(_: &str) -> Option<&'static str> {
+        None
+    }
+
+    pub(super) const fn all() -> std::iter::Empty<super::NamedEmoji> {
+        std::iter::empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_and_unqualified_emoji_give_the_qualified_form() {
+        for typed in [":heart:", "Heart", "\u{2764}", "\u{2764}\u{fe0f}"] {
+            assert_eq!(lookup(typed), Some("\u{2764}\u{fe0f}"), "{typed}");
+        }
+        assert_eq!(lookup(":no_such_emoji:"), None);
+    }
+
+    #[test]
+    fn exact_name_completes_first() {
+        assert_eq!(complete(":cat")[0].name, "cat");
+        assert_eq!(complete(":thumbsu")[0].emoji, "👍");
+        assert_eq!(complete("").len(), COMPLETIONS_MAX);
+    }
+}

@@ -1,0 +1,95 @@
+//! Hides from the Markdown parser what must not count as markup.
+
+use std::ops::Range;
+
+use crate::text::{MentionMatcher, Span, spans};
+
+/// Replaces each byte of code and URLs, which then count as words.
+const WORD: u8 = b'x';
+/// Replaces punctuation that would have a meaning.
+const INERT: u8 = b',';
+
+/// The mask of a sanitized text. It has the same length, and every byte that it keeps is at the same offset.
+pub(super) fn of(text: &str) -> String {
+    let mut mask = text.as_bytes().to_vec();
+    for range in code_and_urls(text) {
+        mask.get_mut(range).unwrap_or_default().fill(WORD);
+    }
+    // Only whole characters are replaced.
+    let text = String::from_utf8(mask.clone()).unwrap_or_default();
+    let mut at = 0;
+    while let Some(c) = text[at..].chars().next() {
+        let end = text.len() - text[at..].trim_start_matches(c).len();
+        let is_inert = match c {
+            // HTML, entities, images and unmatched backticks.
+            '<' | '&' | '!' | '`' => true,
+            '*' | '_' | '~' => !is_delimiter(
+                &text[at..end],
+                text[..at].chars().next_back(),
+                text[end..].chars().next(),
+            ),
+            _ => false,
+        };
+        if is_inert {
+            mask[at..end].fill(INERT);
+        }
+        at = end;
+    }
+    String::from_utf8(mask).unwrap_or_default()
+}
+
+/// Whether a run of `*`, `_` or `~` between these characters may start or end emphasis.
+fn is_delimiter(run: &str, before: Option<char>, after: Option<char>) -> bool {
+    // `__init__` and `~/bin` are not formatting.
+    if !matches!(run, "*" | "**" | "***" | "_" | "~~") {
+        return false;
+    }
+    match (before, after) {
+        // Paths, globs, escapes and `¯\_(ツ)_/¯`.
+        (Some('/' | '\\'), _) | (_, Some('/' | '\\')) => false,
+        // Arithmetic. Scripts without spaces have no other place for emphasis than between letters.
+        (Some(before), Some(after)) => {
+            !((before.is_ascii_alphanumeric() || before == ')')
+                && (after.is_ascii_alphanumeric() || after == '('))
+        }
+        _ => true,
+    }
+}
+
+/// Where [`spans`] finds code, with its backticks, and URLs.
+fn code_and_urls(text: &str) -> Vec<Range<usize>> {
+    let (mut ranges, mut at) = (Vec::new(), 0);
+    for span in spans(text, &MentionMatcher::default()) {
+        match &span {
+            Span::Text(part) | Span::Name(part) | Span::Me(part) => at += part.len(),
+            Span::Link(url) => {
+                ranges.push(at..at + url.len());
+                at += url.len();
+            }
+            Span::Code(_) | Span::Block(_) => {
+                let Some(code) = code_from(text, at) else { break };
+                // The line break after a block is in no span.
+                let has_break =
+                    matches!(span, Span::Block(_)) && text[code.end..].starts_with('\n');
+                at = code.end + usize::from(has_break);
+                ranges.push(code);
+            }
+        }
+    }
+    ranges
+}
+
+/// The first backticks from `at` on, up to the end of those that close them.
+fn code_from(text: &str, at: usize) -> Option<Range<usize>> {
+    const FENCE: usize = 3;
+    let run_from = |at: usize| {
+        let start = at + text.get(at..)?.find('`')?;
+        Some(start..text.len() - text[start..].trim_start_matches('`').len())
+    };
+    let opening = run_from(at)?;
+    let mut closing = run_from(opening.end)?;
+    while closing.len().min(FENCE) != opening.len().min(FENCE) {
+        closing = run_from(closing.end)?;
+    }
+    Some(opening.start..closing.end)
+}

@@ -1,0 +1,228 @@
+//! Keeps all copies of a message the same: in the timeline, the thread, quotes, the list of pins and search hits.
+//!
+//! Whatever a server sends about a message is its whole state, and the last one received counts. The exceptions guard
+//! against a lagging server: a deletion is final, and an edit never replaces one with a greater ID.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::Line;
+use chatty_core::time::Key;
+use chatty_core::types::message::{Annotations, MessageRef, MessageUpdate};
+
+use super::composer::Mode;
+use crate::conversations::entry_text;
+use crate::conversations::state::{Conversation, room_of};
+use crate::conversations::timeline::{NewerEntries, RawEntry, Timeline};
+use crate::model::{ConversationId, EntryId, EntryKind};
+use crate::view::View;
+
+/// How many deleted messages are remembered, and how many erased accounts.
+const DELETED_MAX: usize = 16_384;
+
+/// The messages that are known to be deleted.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Deleted {
+    messages: BTreeSet<Identity>,
+    order: VecDeque<Identity>,
+    /// Accounts whose messages were all deleted.
+    accounts: BTreeSet<AccountId>,
+}
+
+impl Deleted {
+    pub(crate) fn contains(&self, message: &Identity) -> bool {
+        self.messages.contains(message) || self.accounts.contains(&message.account)
+    }
+
+    fn insert(&mut self, message: Identity) {
+        if self.messages.insert(message) {
+            self.order.push_back(message);
+        }
+        if self.order.len() > DELETED_MAX
+            && let Some(oldest) = self.order.pop_front()
+        {
+            self.messages.remove(&oldest);
+        }
+    }
+
+    fn insert_account(&mut self, account: AccountId) {
+        if self.accounts.len() >= DELETED_MAX {
+            self.accounts.pop_first();
+        }
+        self.accounts.insert(account);
+    }
+}
+
+/// The messages that a conversation refers to but has in neither its timeline nor its thread. `None` means that the
+/// server did not have it. Messages that nothing refers to any longer are dropped.
+pub(crate) type Referenced = BTreeMap<MessageRef, Option<RawEntry>>;
+
+impl Conversation {
+    /// Its timeline, and that of its open thread.
+    pub(crate) fn timelines(&self) -> impl Iterator<Item = &Timeline> {
+        [&self.lines].into_iter().chain(self.thread.as_ref().map(|thread| &thread.replies))
+    }
+
+    pub(crate) fn timelines_mut(&mut self) -> impl Iterator<Item = &mut Timeline> {
+        [&mut self.lines].into_iter().chain(self.thread.as_mut().map(|thread| &mut thread.replies))
+    }
+
+    /// Any copy of a message.
+    pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
+        let loaded = self.timelines().find_map(|lines| lines.message(message));
+        loaded.or_else(|| self.referenced.get(&message)?.as_ref())
+    }
+
+    /// The entry that a front end refers to.
+    pub(crate) fn entry(&self, id: EntryId) -> Option<&RawEntry> {
+        let loaded = self.timelines().find_map(|lines| lines.get(id));
+        loaded.or_else(|| self.referenced.values().flatten().find(|entry| entry.id == id))
+    }
+
+    /// All stored messages of which it has a copy.
+    pub(crate) fn held(&self) -> BTreeSet<MessageRef> {
+        let loaded = self.timelines().flat_map(Timeline::newest_first);
+        loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()).collect()
+    }
+}
+
+impl View {
+    /// The listed conversation that is stored under this room ID.
+    pub(crate) fn conversation_in(&self, room: RoomId) -> Option<ConversationId> {
+        if self.conversations.contains_key(&ConversationId::Room(room)) {
+            return Some(ConversationId::Room(room));
+        }
+        let directs = self.conversations.range(ConversationId::Person(AccountId::new(0))..);
+        directs.map(|(conv, _)| *conv).find(|conv| room_of(*conv, self.me()) == room)
+    }
+
+    /// The entry for an event, unless users do not see it or it is known to be deleted.
+    pub(crate) fn entry_of(&mut self, conv: ConversationId, line: &Line) -> Option<RawEntry> {
+        if line.identity().is_some_and(|message| self.deleted.contains(&message)) {
+            return None;
+        }
+        let mut entry = entry_text::entry(self.next_entry_id(), line, self.client.account())?;
+        let conversation = self.conversations.get(&conv);
+        if let Some(held) = entry.message().and_then(|message| conversation?.message(message)) {
+            entry.keep_later_edit(held);
+        }
+        Some(entry)
+    }
+
+    /// The entries of a page, whose quotes are then looked up.
+    pub(crate) fn entries_of(
+        &mut self,
+        conv: ConversationId,
+        lines: &[Line],
+    ) -> Vec<(Key, RawEntry)> {
+        self.refresher.check(conv);
+        lines.iter().filter_map(|line| Some((line.key(), self.entry_of(conv, line)?))).collect()
+    }
+
+    /// Updates the copies of a message that the server has sent, for whatever reason.
+    pub(crate) fn absorb(&mut self, line: &Line) {
+        let Some(message) = line.identity() else { return };
+        let annotations = line.event.details().annotations.unwrap_or_default();
+        self.changed |= self.update_hit(message, &annotations);
+        let Some(conv) = self.conversation_of(line) else { return };
+        let conversation = self.conversations.get(&conv);
+        if conversation.is_some_and(|c| c.referenced.get(&message.into()) == Some(&None)) {
+            let entry = self.entry_of(conv, line);
+            if let Some(conversation) = self.conversations.get_mut(&conv) {
+                conversation.referenced.insert(message.into(), entry);
+            }
+            self.changed = true;
+        }
+        self.annotate(conv, message.into(), &annotations);
+    }
+
+    pub(super) fn on_message_update(&mut self, update: &MessageUpdate) {
+        let MessageUpdate { message, annotations, .. } = update;
+        if annotations.is_deleted {
+            return self.on_deleted(*message);
+        }
+        self.update_hit(*message, annotations);
+        let Some(conv) = self.conversation_in(message.room) else { return };
+        self.annotate(conv, (*message).into(), annotations);
+        // After a gap, the client holds back the pages that it has read, and this message may be on one.
+        if self.client.is_rereading() {
+            self.mark_all_stale(conv);
+        }
+    }
+
+    fn annotate(&mut self, conv: ConversationId, message: MessageRef, annotations: &Annotations) {
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        conversation.staleness.settle(message);
+        for lines in conversation.timelines_mut() {
+            if let Some(entry) = lines.message_mut(message.author, message.mid) {
+                self.changed |= entry.annotate(annotations);
+            }
+        }
+        if let Some(Some(entry)) = conversation.referenced.get_mut(&message) {
+            self.changed |= entry.annotate(annotations);
+        }
+    }
+
+    pub(super) fn on_deleted(&mut self, message: Identity) {
+        self.deleted.insert(message);
+        self.drop_deleted_hits();
+        if let Some(conv) = self.conversation_in(message.room) {
+            self.remove_copies(conv, message.into());
+        }
+    }
+
+    /// Removes all messages of an account that was deleted with them.
+    pub(super) fn on_erased(&mut self, account: AccountId) {
+        self.deleted.insert_account(account);
+        self.drop_deleted_hits();
+        let held = self.conversations.iter().flat_map(|(conv, conversation)| {
+            let theirs = conversation.held().into_iter().filter(|held| held.author == account);
+            theirs.map(|message| (*conv, message))
+        });
+        for (conv, message) in Vec::from_iter(held) {
+            self.remove_copies(conv, message);
+        }
+    }
+
+    fn remove_copies(&mut self, conv: ConversationId, message: MessageRef) {
+        let unsent = self.client.ticket_of(message.mid).filter(|_| message.author == self.me());
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        conversation.timelines_mut().for_each(|lines| lines.delete(message));
+        conversation.referenced.remove(&message);
+        conversation.staleness.settle(message);
+        if let Some(ticket) = unsent {
+            conversation.lines.take_outgoing(ticket);
+        }
+        let lines = &conversation.lines;
+        let has_lost_place = lines.below() == NewerEntries::Evicted && lines.newest().is_none();
+        if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == message)
+        {
+            conversation.end_composer_mode();
+            let text = "The message that you were editing was deleted.";
+            self.show_note(conv, EntryKind::Info, text.into());
+        }
+        if has_lost_place {
+            self.jump_to_latest(conv);
+        }
+    }
+
+    /// Shows the pinned messages in a note that follows their edits and deletions. It replaces the previous one.
+    pub(crate) fn show_pins(&mut self, conv: ConversationId, lines: &[Line]) {
+        let entries = self.entries_of(conv, lines);
+        let note =
+            entry_text::note(self.next_entry_id(), EntryKind::Info, String::new(), self.clock_ms());
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let mut pinned = Vec::new();
+        for (_, entry) in entries {
+            if let Some(message) = entry.message() {
+                pinned.push(message);
+                conversation.referenced.insert(message, Some(entry));
+            }
+        }
+        if let Some((previous, _)) = conversation.pins_note.replace((note.id, pinned)) {
+            conversation.lines.remove(previous);
+        }
+        conversation.lines.note(note);
+    }
+}

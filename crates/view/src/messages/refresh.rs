@@ -1,0 +1,234 @@
+//! Reads messages in the background: those that are quoted but not loaded, and those whose updates may have been missed.
+//!
+//! One request is pending at a time, and the active conversation goes first.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::read_messages::{SELECTED_MAX, Selection};
+use chatty_core::client::Failure;
+use chatty_core::session::{Code, Page};
+use chatty_core::time::Time;
+use chatty_core::types::message::MessageRef;
+
+use super::MessageRequest;
+use super::composer::Mode;
+use crate::conversations::state::{Conversation, ConversationStatus, room_of};
+use crate::conversations::timeline::Timeline;
+use crate::model::ConversationId;
+use crate::view::View;
+
+/// The delay before a read is repeated, and the time that the echo of an acknowledged message has to arrive.
+const LATER: Duration = Duration::from_secs(1);
+
+/// Which conversations may have messages to read.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Refresher {
+    due: BTreeSet<ConversationId>,
+    /// Those that are due at `later_at`.
+    later: BTreeSet<ConversationId>,
+    later_at: Option<Time>,
+    is_reading: bool,
+}
+
+impl Refresher {
+    /// Notes that a conversation may have messages to read.
+    pub(crate) fn check(&mut self, conv: ConversationId) {
+        self.due.insert(conv);
+    }
+
+    pub(crate) fn check_later(&mut self, now: Time, conv: ConversationId) {
+        self.later.insert(conv);
+        self.later_at.get_or_insert(now + LATER);
+    }
+
+    pub(crate) const fn deadline(&self) -> Option<Time> {
+        self.later_at
+    }
+
+    pub(crate) fn handle_timeout(&mut self, now: Time) {
+        if self.later_at.take_if(|at| *at <= now).is_some() {
+            self.due.append(&mut self.later);
+        }
+    }
+}
+
+/// Which of a conversation's messages may be outdated. Each check drops those that it no longer holds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Staleness {
+    /// Whether all are that it holds at the next check.
+    is_all: bool,
+    messages: BTreeSet<MessageRef>,
+    /// Those that the current server lacks. It sends them if it gets them, and the next server is asked again.
+    unanswered: BTreeSet<MessageRef>,
+}
+
+impl Staleness {
+    pub(crate) fn insert(&mut self, message: MessageRef) {
+        self.messages.insert(message);
+    }
+
+    /// Records that the server has sent a message's current state.
+    pub(crate) fn settle(&mut self, message: MessageRef) {
+        self.messages.remove(&message);
+        self.unanswered.remove(&message);
+    }
+}
+
+impl Conversation {
+    /// The messages that it shows as a quote, a thread's root or a pin, and that are in neither timeline.
+    fn needed(&self) -> BTreeSet<MessageRef> {
+        let parents = self.timelines().flat_map(Timeline::replies).map(|reply| reply.parent);
+        let answered = match &self.composer_mode {
+            Some(Mode::Reply(reply)) => Some(reply.parent),
+            _ => None,
+        };
+        let root = self.thread.as_ref().map(|thread| thread.root);
+        let pins = self.pins_note.iter().filter(|(note, _)| self.lines.get(*note).is_some());
+        let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
+        let all = parents.chain(answered).chain(root).chain(pins);
+        all.filter(|message| self.timelines().all(|lines| lines.message(*message).is_none()))
+            .collect()
+    }
+
+    /// Marks the messages that it holds now as outdated.
+    fn distrust(&mut self) {
+        self.staleness.messages = self.held();
+        if let Some(thread) = &mut self.thread {
+            thread.is_stale = true;
+        }
+    }
+}
+
+impl View {
+    pub(super) fn on_messages_stale(&mut self, stale: MessagesStale) {
+        if let Some(account) = stale.erased {
+            self.on_erased(account);
+        }
+        let affected = match stale.room {
+            Some(room) => Vec::from_iter(self.conversation_in(room)),
+            None => self.conversations.keys().copied().collect(),
+        };
+        affected.into_iter().for_each(|conv| self.mark_all_stale(conv));
+        self.repeat_search(stale.room);
+    }
+
+    pub(super) fn mark_all_stale(&mut self, conv: ConversationId) {
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.staleness.is_all = true;
+            self.refresher.check(conv);
+        }
+    }
+
+    /// Handles a room that the server has opened. No updates arrived while it was closed.
+    pub(crate) fn on_subscribed(&mut self, conv: ConversationId) {
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.distrust();
+            self.refresher.check(conv);
+        }
+    }
+
+    /// Asks a new server for the messages that the previous one lacked.
+    pub(crate) fn retry_unanswered(&mut self) {
+        for (conv, conversation) in &mut self.conversations {
+            let Staleness { messages, unanswered, .. } = &mut conversation.staleness;
+            if !unanswered.is_empty() {
+                messages.append(unanswered);
+                self.refresher.check(*conv);
+            }
+        }
+    }
+
+    /// Sends the next read, if one is due.
+    pub(crate) fn refresh_messages(&mut self) {
+        if self.refresher.due.is_empty() || !self.has_annotations() || self.client.is_rereading() {
+            return;
+        }
+        while !self.refresher.is_reading {
+            let active = self.active.and_then(|conv| self.refresher.due.take(&conv));
+            let Some(conv) = active.or_else(|| self.refresher.due.pop_first()) else { return };
+            let messages = self.messages_to_read(conv);
+            if !messages.is_empty() {
+                self.refresher.is_reading = true;
+                let selection = Selection::These(messages.clone());
+                self.read_messages(conv, MessageRequest::Refresh(messages), selection);
+            }
+        }
+    }
+
+    /// The next messages to read for a conversation, newest first.
+    fn messages_to_read(&mut self, conv: ConversationId) -> Vec<MessageRef> {
+        let room = room_of(conv, self.me());
+        let Some(c) = self.conversations.get_mut(&conv) else { return Vec::new() };
+        // A room is checked when it opens. Direct conversations always get updates.
+        if matches!(conv, ConversationId::Room(_)) && c.status != ConversationStatus::Open {
+            return Vec::new();
+        }
+        let mut needed = c.needed();
+        c.referenced.retain(|message, _| needed.contains(message));
+        if std::mem::take(&mut c.staleness.is_all) {
+            c.distrust();
+        }
+        if !(c.staleness.messages.is_empty() && c.staleness.unanswered.is_empty()) {
+            let held = c.held();
+            c.staleness.messages.retain(|message| held.contains(message));
+            c.staleness.unanswered.retain(|message| held.contains(message));
+        }
+        needed.retain(|message| {
+            !c.referenced.contains_key(message) && !self.deleted.contains(&message.in_room(room))
+        });
+        needed.extend(&c.staleness.messages);
+        if c.thread.as_ref().is_some_and(|thread| thread.is_stale) {
+            self.load_replies(conv, None);
+        }
+        needed.into_iter().rev().take(SELECTED_MAX).collect()
+    }
+
+    /// Handles the response to a read. The messages in it, and the updates before it, are already applied to the copies.
+    pub(super) fn on_refreshed(
+        &mut self,
+        conv: ConversationId,
+        requested: &[MessageRef],
+        page: Result<&Page, Option<&Failure>>,
+    ) {
+        self.refresher.is_reading = false;
+        if page.is_err_and(|failure| failure.is_some_and(is_temporary)) {
+            return self.refresher.check_later(self.now, conv);
+        }
+        let lines = page.map_or(&[][..], |page| page.lines.as_slice());
+        let (entries, room) = (self.entries_of(conv, lines), room_of(conv, self.me()));
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let mut missing = BTreeSet::from_iter(requested.iter().copied());
+        for (_, entry) in entries {
+            let Some(message) = entry.message().filter(|message| missing.remove(message)) else {
+                continue;
+            };
+            conversation.staleness.settle(message);
+            if conversation.message(message).is_none() {
+                conversation.referenced.insert(message, Some(entry));
+            }
+        }
+        // The page was cut by size, so the others are requested again.
+        if page.is_ok_and(|page| page.more && !page.lines.is_empty()) {
+            return;
+        }
+        for message in missing {
+            conversation.staleness.settle(message);
+            if self.deleted.contains(&message.in_room(room)) {
+                continue;
+            }
+            conversation.staleness.unanswered.insert(message);
+            let copy = conversation.referenced.entry(message).or_default();
+            // Only a server that has caught up knows that a message has expired.
+            if page.is_ok_and(|page| page.complete) {
+                *copy = None;
+            }
+        }
+    }
+}
+
+/// Whether the same request may succeed soon.
+pub(super) fn is_temporary(failure: &Failure) -> bool {
+    matches!(failure, Failure::TimedOut | Failure::Refused(Code::Busy, _))
+}

@@ -1,0 +1,124 @@
+//! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
+
+use chatty_core::types::message::{MessageRef, Reaction};
+
+use super::composer::Mode;
+use super::link;
+use crate::conversations::state::Conversation;
+use crate::conversations::timeline::RawEntry;
+use crate::markup;
+use crate::model::{
+    ComposerMode, ConversationId, DeliveryState, MessageStatus, Quote, ReactionSummary, Thread,
+    TimelineEntry,
+};
+use crate::text::MentionMatcher;
+use crate::view::View;
+
+/// The maximum length of a quote, in characters.
+const QUOTE_CHARS_MAX: usize = 200;
+
+impl View {
+    /// Adds an entry's quote, its reactions and what the user can do with it.
+    pub(crate) fn add_message_details(
+        &self,
+        conv: ConversationId,
+        entry: &RawEntry,
+        shown: &mut TimelineEntry,
+    ) {
+        shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
+        let Some(message) = entry.message() else { return };
+        let summary = |reaction: &Reaction| ReactionSummary {
+            emoji: reaction.emoji.clone(),
+            count: u32::try_from(reaction.count()).unwrap_or(u32::MAX),
+            is_mine: reaction.includes(self.me()),
+            names: reaction.users.iter().map(|(_, nick)| nick.clone()).collect(),
+        };
+        shown.mid = Some(message.mid);
+        shown.link = Some(link::format(self.identity(conv, message)));
+        shown.is_edited = entry.edit.is_some();
+        shown.reactions = entry.reactions.iter().map(summary).collect();
+        shown.reply_count = entry.replies;
+        shown.can_edit = self.can_edit(conv, message);
+        shown.can_delete = self.can_delete(conv, message);
+        shown.can_react = self.removal_reason(conv).is_none();
+        shown.can_reply = self.read_only_reason(conv).is_none();
+    }
+
+    /// A message that something refers to, or why it can't be shown.
+    fn referenced(
+        &self,
+        conv: ConversationId,
+        message: MessageRef,
+    ) -> Result<&RawEntry, MessageStatus> {
+        let conversation = self.conversations.get(&conv).ok_or(MessageStatus::Unavailable)?;
+        match conversation.message(message) {
+            Some(entry) if self.is_wanted(entry) => Ok(entry),
+            Some(_) => Err(MessageStatus::Unavailable),
+            None if self.deleted.contains(&self.identity(conv, message)) => {
+                Err(MessageStatus::Deleted)
+            }
+            None if conversation.referenced.contains_key(&message) => {
+                Err(MessageStatus::Unavailable)
+            }
+            None => Err(MessageStatus::Loading),
+        }
+    }
+
+    fn quote(&self, conv: ConversationId, message: MessageRef) -> Quote {
+        let link = link::format(self.identity(conv, message));
+        let (state, author, text) = match self.referenced(conv, message) {
+            Ok(entry) => (MessageStatus::Loaded, self.author_of(entry), preview(entry)),
+            Err(state @ MessageStatus::Loading) => (state, None, "Loading…".to_owned()),
+            Err(state @ MessageStatus::Deleted) => (state, None, "Message deleted".to_owned()),
+            Err(state) => (state, None, "Message unavailable".to_owned()),
+        };
+        Quote { state, author, text, link }
+    }
+
+    pub(crate) fn render_composer_mode(&self, conv: ConversationId) -> Option<ComposerMode> {
+        Some(match self.composer_mode()? {
+            Mode::Edit(editing) => ComposerMode::Edit(editing.entry),
+            Mode::Reply(reply) => ComposerMode::Reply(self.quote(conv, reply.parent)),
+        })
+    }
+
+    pub(crate) fn render_thread(
+        &self,
+        conv: ConversationId,
+        conversation: &Conversation,
+        names: &MentionMatcher,
+    ) -> Option<Thread> {
+        let (thread, lines) = (conversation.thread.as_ref()?, &conversation.lines);
+        let window = thread.replies.window(usize::MAX, None, |entry| self.is_wanted(entry));
+        let is_in_thread = |entry: &&RawEntry| entry.reply.is_some_and(|r| r.root == thread.root);
+        let render = |entry: &RawEntry| {
+            let mut shown = self.render_entry(conv, entry, names);
+            shown.quote.take_if(|_| entry.reply.is_some_and(|reply| reply.parent == thread.root));
+            // Acknowledgements go to the conversation's timeline.
+            if let Some(message) = entry.message() {
+                let state = lines.message(message).map(|sent| sent.state.clone());
+                shown.delivery = state.unwrap_or(DeliveryState::Replicated);
+            }
+            shown
+        };
+        let replies = window.lines.into_iter().chain(lines.unsent().filter(is_in_thread));
+        let root = self.referenced(conv, thread.root);
+        Some(Thread {
+            root: root.ok().map(|root| self.render_entry(conv, root, names)),
+            root_status: root.err().unwrap_or(MessageStatus::Loaded),
+            replies: replies.map(render).collect(),
+            history: window.older,
+        })
+    }
+}
+
+/// The start of a message, on one line and without markup.
+fn preview(entry: &RawEntry) -> String {
+    let plain = markup::plain_of(&entry.text, entry.markup.as_deref());
+    let mut line = Vec::from_iter(plain.split_whitespace().take(QUOTE_CHARS_MAX)).join(" ");
+    if let Some((end, _)) = line.char_indices().nth(QUOTE_CHARS_MAX) {
+        line.truncate(end);
+        line.push('…');
+    }
+    line
+}

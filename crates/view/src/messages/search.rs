@@ -1,0 +1,220 @@
+//! The open search: its request, its hits and their excerpts.
+
+mod query;
+
+use std::ops::Range;
+
+use chatty_core::chat::features::timeline::search::{Search, SearchHit, SearchResults};
+use chatty_core::client::{Failure, Ticket};
+use chatty_core::event::{Body, Direct, Identity, Msg};
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::session::Target;
+use chatty_core::time::Key;
+use chatty_core::types::message::Annotations;
+
+use super::{MessageRequest, link};
+use crate::model::{Author, ConversationId, RequestStatus, SearchMatch, SearchState, TextSpan};
+use crate::requests::RequestPurpose;
+use crate::text::plain;
+use crate::view::View;
+
+/// The maximum number of hits of one search. Filters narrow it down further.
+const HITS_MAX: usize = 1000;
+/// The length of an excerpt, and how much of it precedes the first match, in characters.
+const EXCERPT_CHARS: usize = 200;
+const LEAD_CHARS: usize = 40;
+
+/// The search that the user has open.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OpenSearch {
+    query: String,
+    request: Search,
+    /// The latest request. Its number is also the search's ID.
+    ticket: Ticket,
+    status: RequestStatus,
+    hits: Vec<Hit>,
+    next: Option<Key>,
+    is_incomplete: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Hit {
+    message: Identity,
+    edit: Option<Mid>,
+    /// The parts of its text that matched, to find them again after an edit.
+    words: Vec<String>,
+    shown: SearchMatch,
+}
+
+impl View {
+    pub(crate) fn start_search(&mut self, query: &str) {
+        let query = query.trim();
+        let mut search = OpenSearch { query: query.to_owned(), ..OpenSearch::default() };
+        match query::parse(query, self.utc_offset_minutes) {
+            _ if query.is_empty() => self.search = None,
+            Ok(mut request) => {
+                if let Some(Target::Room(name)) = &mut request.within
+                    && let conv @ ConversationId::Room(room) = self.room_named(name)
+                    && let Some(conversation) = self.conversations.get(&conv)
+                {
+                    *name = conversation.room_reference(room);
+                }
+                search.request = request;
+                self.search = Some(search);
+                self.request_hits(None);
+            }
+            Err(problem) => {
+                search.status = RequestStatus::Failed(problem);
+                self.search = Some(search);
+            }
+        }
+    }
+
+    pub(crate) fn search_more(&mut self) {
+        let search = self.search.as_ref().filter(|search| search.status != RequestStatus::Pending);
+        if let Some(next) = search.and_then(|search| search.next) {
+            self.request_hits(Some(next));
+        }
+    }
+
+    /// Searches again if hits in this room, or in any, may be outdated.
+    pub(super) fn repeat_search(&mut self, room: Option<RoomId>) {
+        let is_affected = |hit: &Hit| room.is_none_or(|room| hit.message.room == room);
+        if self.search.as_ref().is_some_and(|search| search.hits.iter().any(is_affected)) {
+            self.request_hits(None);
+        }
+    }
+
+    fn request_hits(&mut self, before: Option<Key>) {
+        let ticket = self.ticket();
+        let Some(search) = &mut self.search else { return };
+        (search.ticket, search.status) = (ticket, RequestStatus::Pending);
+        (search.request.id, search.request.before) = (ticket.0, before);
+        let purpose = RequestPurpose::Messages(MessageRequest::Search);
+        self.requests.insert(ticket, (ConversationId::default(), purpose));
+        self.client.ask(self.now, ticket, &search.request);
+    }
+
+    pub(super) fn on_search_results(&mut self, results: SearchResults) {
+        let hits: Vec<Hit> = results.hits.into_iter().filter_map(|hit| self.hit(hit)).collect();
+        let search = self.search.as_mut().filter(|search| search.ticket.0 == results.id);
+        let Some(search) = search else { return };
+        if search.request.before.is_none() {
+            (search.hits, search.is_incomplete) = (Vec::new(), false);
+        }
+        // A request is repeated after a failover, so the same page may arrive twice.
+        for hit in hits {
+            if search.hits.iter().all(|other| other.message != hit.message) {
+                search.hits.push(hit);
+            }
+        }
+        search.is_incomplete |= !results.is_complete;
+        search.next = results.next.filter(|_| search.hits.len() < HITS_MAX);
+    }
+
+    pub(super) fn on_search_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
+        if let Some(search) = self.search.as_mut().filter(|search| search.ticket == ticket) {
+            search.status =
+                failure.map_or(RequestStatus::Done, |why| RequestStatus::Failed(why.to_string()));
+        }
+    }
+
+    fn hit(&self, SearchHit { line, room_name, matches, .. }: SearchHit) -> Option<Hit> {
+        let message = line.identity().filter(|message| !self.deleted.contains(message))?;
+        let conversation = self.conversation_of(&line)?;
+        let (Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. })) =
+            line.event.body()?
+        else {
+            return None;
+        };
+        let shown = SearchMatch {
+            link: link::format(message),
+            conversation,
+            name: room_name.unwrap_or_else(|| self.name_for(conversation, &line)),
+            author: Author { account: message.account, nick, is_me: message.account == self.me() },
+            time_ms: line.event.wall_ms,
+            excerpt: excerpt(&text, &matches),
+        };
+        let mut words = Vec::from_iter(matches.into_iter().filter_map(|range| text.get(range)));
+        words.sort_unstable();
+        words.dedup();
+        let words = words.into_iter().map(str::to_owned).collect();
+        let edit = line.event.details().annotations.and_then(|state| Some(state.edit?.mid));
+        Some(Hit { message, edit, words, shown })
+    }
+
+    /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether there was one.
+    pub(super) fn update_hit(&mut self, message: Identity, annotations: &Annotations) -> bool {
+        let (Some(search), Some(edit)) = (&mut self.search, &annotations.edit) else {
+            return false;
+        };
+        let is_outdated = |hit: &Hit| hit.message == message && hit.edit < Some(edit.mid);
+        let Some(at) = search.hits.iter().position(is_outdated) else { return false };
+        let hit = &mut search.hits[at];
+        let found = hit.words.iter().flat_map(|word| edit.text.match_indices(word.as_str()));
+        let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
+        matches.sort_by_key(|range| range.start);
+        (hit.edit, hit.shown.excerpt) = (Some(edit.mid), excerpt(&edit.text, &matches));
+        if matches.is_empty() && !hit.words.is_empty() {
+            search.hits.remove(at);
+        }
+        true
+    }
+
+    pub(super) fn drop_deleted_hits(&mut self) {
+        if let Some(search) = &mut self.search {
+            search.hits.retain(|hit| !self.deleted.contains(&hit.message));
+        }
+    }
+
+    pub(crate) fn render_search(&self) -> Option<SearchState> {
+        let search = self.search.as_ref()?;
+        let hits = search.hits.iter().filter(|hit| !self.is_ignored(hit.message.account));
+        Some(SearchState {
+            query: search.query.clone(),
+            status: search.status.clone(),
+            hits: hits.map(|hit| hit.shown.clone()).collect(),
+            has_more: search.next.is_some(),
+            is_incomplete: search.is_incomplete,
+        })
+    }
+}
+
+/// The part of a text around its first match. Ranges that overlap or don't fit the text are ignored.
+fn excerpt(text: &str, matches: &[Range<usize>]) -> Vec<TextSpan> {
+    let matches = matches.iter().filter(|range| text.get((*range).clone()).is_some());
+    let first = matches.clone().next().map_or(0, |first| first.start);
+    let start = text[..first].char_indices().nth_back(LEAD_CHARS).map_or(0, |(at, _)| at);
+    let end =
+        text[start..].char_indices().nth(EXCERPT_CHARS).map_or(text.len(), |(at, _)| start + at);
+    let line = |range: Range<usize>| plain(&text[range]).replace('\n', " ");
+    let (mut spans, mut at) = (Vec::new(), start);
+    let mut lead = if start > 0 { "…" } else { "" };
+    for range in matches.take_while(|range| range.start < end) {
+        if at <= range.start {
+            spans.push(TextSpan::Text(
+                std::mem::take(&mut lead).to_owned() + &line(at..range.start),
+            ));
+            at = range.end.min(end);
+            spans.push(TextSpan::Highlight(line(range.start..at)));
+        }
+    }
+    spans.push(TextSpan::Text(line(at..end) + if end < text.len() { "…" } else { "" }));
+    spans.retain(|span| !span.to_plain().is_empty());
+    spans
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn excerpt_surrounds_the_first_match() {
+        let text = format!("{}\nwinch {}", "ä".repeat(100), "ö".repeat(300));
+        // The second range overlaps the first, and the third starts inside a character.
+        let spans = excerpt(&text, &[201..206, 203..205, 208..211, 9000..9001]);
+        let before = TextSpan::Text(format!("…{} ", "ä".repeat(40)));
+        let after = TextSpan::Text(format!(" {}…", "ö".repeat(153)));
+        assert_eq!(spans, [before, TextSpan::Highlight("winch".into()), after]);
+    }
+}

@@ -1,0 +1,100 @@
+//! Typing indicators: tells others that the user is typing, and shows who else is.
+
+use chatty_core::chat::features::timeline::typing::{
+    StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
+};
+use chatty_core::id::AccountId;
+use chatty_core::time::Time;
+use chatty_core::types::strings::invisible::is_invisible;
+
+use super::composer::Mode;
+use crate::conversations::state::{ConversationStatus, room_of};
+use crate::model::ConversationId;
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+/// The maximum number of indicators in all conversations.
+const TYPISTS_MAX: usize = 256;
+
+/// Who is typing.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Typists {
+    /// In the order in which they started.
+    others: Vec<Typist>,
+    /// Where and when the user's own typing was last announced.
+    announced: Option<(ConversationId, Time)>,
+}
+
+#[derive(Clone, Debug)]
+struct Typist {
+    conv: ConversationId,
+    account: AccountId,
+    nick: String,
+    until: Time,
+}
+
+impl Typists {
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        self.others.iter().map(|typist| typist.until).min()
+    }
+
+    /// Hides the indicators that have run out, and returns whether there were any.
+    pub(crate) fn expire(&mut self, now: Time) -> bool {
+        let before = self.others.len();
+        self.others.retain(|typist| now < typist.until);
+        self.others.len() < before
+    }
+
+    /// Hides the indicator of a user whose message has arrived.
+    pub(crate) fn stop(&mut self, conv: ConversationId, account: AccountId) {
+        self.others.retain(|typist| (typist.conv, typist.account) != (conv, account));
+    }
+}
+
+impl View {
+    pub(super) fn on_typing(&mut self, Typing { room, account, nick, .. }: Typing) {
+        let Some(conv) = self.conversation_in(room).filter(|_| account != self.me()) else {
+            return;
+        };
+        let (others, until) = (&mut self.typists.others, self.now + TYPING_LASTS);
+        let has_space = others.len() < TYPISTS_MAX;
+        match others.iter_mut().find(|typist| (typist.conv, typist.account) == (conv, account)) {
+            Some(typist) => (typist.nick, typist.until) = (nick, until),
+            None if has_space => others.push(Typist { conv, account, nick, until }),
+            None => {}
+        }
+    }
+
+    pub(crate) fn typing_in(&self, conv: ConversationId) -> Vec<String> {
+        let here = self.typists.others.iter().filter(|typist| typist.conv == conv);
+        here.filter(|typist| !self.is_ignored(typist.account)).map(|t| t.nick.clone()).collect()
+    }
+
+    /// Announces typing if this new draft will be a new message.
+    pub(crate) fn on_draft_typed(&mut self, draft: &str) {
+        let conversation = self.active.and_then(|conv| self.conversations.get(&conv));
+        let is_edit = conversation.is_some_and(|c| matches!(c.composer_mode, Some(Mode::Edit(_))));
+        let start = draft.trim_start_matches(is_invisible);
+        if !is_edit && draft != self.draft() && !start.is_empty() && !start.starts_with('/') {
+            self.announce_typing();
+        }
+    }
+
+    pub(crate) fn announce_typing(&mut self) {
+        let Some(conv) = self.active else { return };
+        let is_recent =
+            |(of, at): (ConversationId, Time)| of == conv && self.now < at + TYPING_REPEAT;
+        let is_open =
+            self.conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
+        if !self.typists.announced.is_some_and(is_recent)
+            && is_open
+            && self.has_annotations()
+            && self.awaits().is_none()
+            && self.read_only_reason(conv).is_none()
+        {
+            self.typists.announced = Some((conv, self.now));
+            let typing = StartTyping::new(room_of(conv, self.me()));
+            self.request_feature(conv, RequestPurpose::Background, &typing);
+        }
+    }
+}
