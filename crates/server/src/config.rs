@@ -9,6 +9,7 @@ mod log_level;
 mod lookalikes;
 mod monitoring;
 mod proxies;
+mod search;
 mod template;
 mod web;
 
@@ -59,7 +60,7 @@ const WATCHDOG: Duration = Duration::from_secs(30);
 const QUEUE_KIB_MIN: u64 = 64;
 
 /// The top-level keys and sections.
-const KEYS: [&str; 15] = [
+const KEYS: [&str; 16] = [
     "name",
     "listen",
     "data",
@@ -72,6 +73,7 @@ const KEYS: [&str; 15] = [
     "web",
     "limits",
     "retention",
+    "search",
     "log",
     "monitoring",
     "servers",
@@ -143,6 +145,8 @@ pub struct Config {
     pub settled: Duration,
     /// How long the event loop may stall.
     pub watchdog: Duration,
+    /// Whether the server keeps a search index. Without one, each search scans the newest messages.
+    pub has_search_index: bool,
     /// The log settings.
     pub log: LogConfig,
     /// The listener for health checks and metrics.
@@ -372,6 +376,7 @@ fn parse_with(
         settled,
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
         watchdog,
+        has_search_index: search::has_index(&mut top)?,
         log,
         monitoring: monitoring::monitoring(&mut top)?,
     })

@@ -3,7 +3,7 @@
 //!
 //! `lock` is held while a server runs, `identity.toml` records the owner and the layout version,
 //! and `db` is the database. All are created at the first start. A server that has a roster also
-//! keeps it here ([`roster_file`]).
+//! keeps it here ([`roster_file`]). `search` is the search index, which can be deleted.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -249,6 +249,11 @@ pub(crate) fn owner(dir: &Path) -> Result<Option<(ClusterId, ServerId)>, DataDir
 /// Where the database is in a data folder.
 pub fn database(dir: &Path) -> PathBuf {
     dir.join("db")
+}
+
+/// Where the search index is in a data folder.
+pub fn search_index(dir: &Path) -> PathBuf {
+    dir.join("search")
 }
 
 /// Checks that a server with this identity could open the folder now. Changes nothing.

@@ -4,7 +4,8 @@
 //! [`run`] runs a server. Inside a run, one task owns the
 //! replica (`driver`). The tasks in `links` and `gateway` handle the network and reach it through
 //! its inbox. [`store`] is its storage. The operator's commands arrive through [`control`] and are
-//! executed by `operator`. `up` runs a whole cluster on one machine.
+//! executed by `operator`. `up` runs a whole cluster on one machine. `search` indexes the events
+//! that a `follower` reads.
 
 // Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
@@ -26,6 +27,8 @@ mod operator;
 mod purge;
 pub mod identity;
 pub mod backup;
+mod search;
+mod follower;
 mod transport;
 pub mod store;
 pub mod system;

@@ -21,7 +21,7 @@ use crate::commands::check::{self, CheckError};
 use crate::config::{self, Config};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
-use crate::driver::{Clock, Driver, DriverError};
+use crate::driver::{Clock, Disk, Driver, DriverError};
 use crate::enrolment::Enrolments;
 use crate::gateway::{Sessions, quic, web};
 use crate::identity::authority;
@@ -38,6 +38,7 @@ use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
 use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
+use crate::search::{IndexSettings, SearchIndex};
 use crate::store::{self, FjallStore};
 use crate::system::file_owner::as_owner_of;
 use crate::system::random::{self, NoRandomness};
@@ -244,7 +245,8 @@ impl RunningServer {
         let places = config.limits.sessions;
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
         let ownership = OwnerLinks::of(&config, &proof);
-        let monitor = Monitor::new(&config, doors.clone());
+        let search = SearchIndex::start(index_settings(&config), store.reader())?;
+        let monitor = Monitor::new(&config, doors.clone(), search.clone());
         let page = web::WebGateway::new(
             &config,
             &proof,
@@ -264,14 +266,15 @@ impl RunningServer {
             doors.clone(),
         ));
         let purges = PurgeBoard::new(config.name.clone(), links.announcements());
-        let local = LocalPurge { inbox: doors.clone(), store: store.purger() };
+        let local =
+            LocalPurge { inbox: doors.clone(), store: store.purger(), search: search.clone() };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
         let links = (links, state);
         let store = data.with_rosters(disk(store));
         let driver = Driver::start(
             replica,
             clock,
-            store,
+            Disk::start(store, search, &doors)?,
             links,
             (doors.clone(), inbox),
             pulse,
@@ -369,6 +372,14 @@ fn core_config(
         },
         limits: config.limits.clone(),
         retention: config.retention,
+    }
+}
+
+fn index_settings(config: &Config) -> IndexSettings {
+    IndexSettings {
+        folder: data_dir::search_index(&config.data),
+        is_enabled: config.has_search_index,
+        disk_reserve: config.disk_reserve,
     }
 }
 

@@ -12,3 +12,4 @@ mod removals;
 mod retention;
 mod room_access;
 mod room_names;
+mod search;

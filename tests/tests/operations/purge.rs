@@ -62,7 +62,15 @@ fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
     compress(&cluster.server("s3").data());
     let in_tables = sent.find_in(&cluster.server("s3").data().join("db/keyspaces"));
     assert!(in_tables.iter().any(|(_, how)| *how == Encoding::CompressedTable), "{in_tables:?}");
+    // A server without a search index builds one at once.
+    let index = cluster.server("s3").data().join("search");
+    let _ = std::fs::remove_dir_all(&index);
     cluster.start_all();
+    eventually("s3 has indexed the edit", LONG, || {
+        let is_indexed = index.exists()
+            && edited.find_in(&index).iter().any(|(_, how)| *how == Encoding::SearchTerm);
+        if is_indexed { Ok(()) } else { Err("it is in no segment".into()) }
+    });
 
     ann.ok(&["delete-message", ROOM, &mid]);
     ann.ok(&["delete-message", "@bob", &direct_mid]);

@@ -294,7 +294,8 @@ impl Rooms {
 
     /// The ID and name of every room, excluding direct conversations.
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
-        self.registers.iter().filter_map(|(key, value)| match (key, value) {
+        let all = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
+        self.registers.range(all).filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Room(room), Register::Room { name, .. }) => {
                 Some((*room, self.room_names.name(*room, name)?))
             }

@@ -100,13 +100,6 @@ fn position_of(line: &Line) -> Position {
     (line.event.seq, line.event.kind != SECOND_UPDATE)
 }
 
-/// The access changes that an entry and its annotations name.
-fn dependencies(line: &Line) -> Vec<EventId> {
-    let (annotations, mut access) = line.event.annotations_and_access();
-    access.extend(annotations.and_then(|state| state.access).into_iter().flat_map(|(_, all)| all));
-    access
-}
-
 /// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct WithheldEntry {
@@ -150,6 +143,11 @@ impl Withheld {
         self.logs.is_empty() && self.overflow.is_empty()
     }
 
+    /// The access changes that are no longer waited for, because no server has them.
+    pub(crate) const fn lost(&self) -> &Vector {
+        &self.lost
+    }
+
     /// Whether an entry is withheld, including one that did not fit.
     pub(crate) fn has(&self, node: &Node, line: &Line) -> bool {
         let event = line.key().event();
@@ -175,7 +173,7 @@ impl Withheld {
 
     /// Whether an entry names a change that is not in effect here yet.
     fn lacks(&self, node: &Node, line: &Line) -> bool {
-        !self.has_all(node, &dependencies(line))
+        !self.has_all(node, &line.event.access_dependencies())
     }
 
     /// Whether these annotations can be shown.
@@ -301,7 +299,7 @@ impl Withheld {
         let mut ready = Vec::new();
         for lines in self.logs.values_mut() {
             while let Some(first) = lines.first_entry() {
-                let mut missing = dependencies(&first.get().line);
+                let mut missing = first.get().line.event.access_dependencies();
                 missing.retain(|event| !durable.covers(*event) && !lost.covers(*event));
                 if !missing.is_empty() && !has_all {
                     break;

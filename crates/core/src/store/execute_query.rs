@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::annotations::AnnotationReader;
 use super::selection::{lines_of, select};
-use super::{Query, Rows, View, count, cutoff_of, is_retained};
+use super::{Query, Rows, View, count, cutoff_of, is_retained, search};
 use crate::bugs::bug;
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
@@ -33,6 +33,7 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         }
         Query::Lines(messages) => Rows::Page(lines_of(view, messages.iter().copied())?, false),
         Query::Select { room, selection, within } => select(view, *room, selection, within)?,
+        Query::Search(query) => Rows::Searched(search::scan(view, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             since(view, cursor, within, rooms, (*scan_max, *bytes_max))?
         }

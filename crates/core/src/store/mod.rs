@@ -9,6 +9,7 @@
 pub mod annotations;
 pub mod register;
 pub mod scrub;
+pub mod search;
 mod execute_query;
 mod count;
 mod plan;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -61,6 +62,8 @@ pub enum Query {
         /// The durable events.
         within: Arc<Vector>,
     },
+    /// The messages that match a search.
+    Search(Arc<SearchQuery>),
     /// Direct messages that an account has not seen.
     Waiting {
         /// The recipient. Their own messages are excluded.
@@ -117,6 +120,10 @@ pub enum Rows {
     Counted(RetentionCount),
     /// The result of [`Query::Scrub`].
     Scrubbed(scrub::ScrubStep),
+    /// The result of [`Query::Search`].
+    Searched(Found),
+    /// The result of [`Query::Search`] if too many searches are waiting.
+    Busy,
     /// The read failed. Carries a description of the damage.
     Failed(String),
 }

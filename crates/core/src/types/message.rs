@@ -337,6 +337,15 @@ impl Event {
         }
     }
 
+    /// The access changes that a message or an update names, including those of its annotations.
+    pub(crate) fn access_dependencies(&self) -> Vec<EventId> {
+        let (annotations, mut access) = self.annotations_and_access();
+        access.extend(
+            annotations.and_then(|state| state.access).into_iter().flat_map(|(_, all)| all),
+        );
+        access
+    }
+
     /// A message or an update with these annotations. A deleted message becomes an update.
     pub(crate) fn refreshed(&self, key: Key, annotations: &Annotations) -> Arc<Self> {
         if let Some(mut update) = self.update() {

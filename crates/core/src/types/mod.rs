@@ -8,6 +8,7 @@ pub mod secret_link;
 pub mod message;
 pub mod message_style;
 pub mod password;
+pub mod pattern;
 pub mod problem;
 pub mod rng;
 pub mod roster;

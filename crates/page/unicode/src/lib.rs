@@ -16,6 +16,9 @@ pub trait UnicodeNormalization {
 
     /// Compatibility composition (NFKC), which also unifies presentation variants.
     fn nfkc(&self) -> IntoIter<char>;
+
+    /// Compatibility decomposition (NFKD).
+    fn nfkd(&self) -> IntoIter<char>;
 }
 
 impl UnicodeNormalization for str {
@@ -25,6 +28,10 @@ impl UnicodeNormalization for str {
 
     fn nfkc(&self) -> IntoIter<char> {
         normalized(self, "NFKC")
+    }
+
+    fn nfkd(&self) -> IntoIter<char> {
+        normalized(self, "NFKD")
     }
 }
 

@@ -1,10 +1,11 @@
 //! The threads that do blocking disk I/O.
 //!
 //! One thread writes; a commit can take long while the database rotates its journal. Two threads
-//! read. A failed write is retried indefinitely, since a full disk may be cleared, and nothing is
-//! acknowledged meanwhile. Damage ends the run, and is repaired before the next.
+//! read, and one more searches, so that searches never delay history. A failed write is retried
+//! indefinitely, since a full disk may be cleared, and nothing is acknowledged meanwhile. Damage
+//! ends the run, and is repaired before the next.
 
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -18,6 +19,8 @@ use crate::runtime::inbox::{InboxEvent, InboxSender};
 use crate::store::guarded;
 
 const READERS: usize = 2;
+/// The maximum number of waiting searches.
+const SEARCHES_MAX: usize = 64;
 /// The first retry delay of a failed write. It doubles each time.
 const RETRY_MIN: Duration = Duration::from_millis(100);
 /// The maximum retry delay.
@@ -30,9 +33,11 @@ type Write = (PersistToken, Arc<Batch>);
 type Read = (ReadToken, Query);
 
 /// A handle to the disk threads.
-pub(super) struct Disk {
+pub(crate) struct Disk {
     writes: Sender<Write>,
     reads: Sender<Read>,
+    searches: SyncSender<Read>,
+    inbox: InboxSender,
     writer: JoinHandle<()>,
 }
 
@@ -40,9 +45,10 @@ pub(super) struct Disk {
 pub(super) struct ThreadGone;
 
 impl Disk {
-    /// Starts the threads.
-    pub(super) fn start<S: Store + Send + 'static>(
+    /// Starts the threads. `searcher` answers searches.
+    pub(crate) fn start<S: Store + Send + 'static>(
         store: S,
+        searcher: impl Reader,
         doors: &InboxSender,
     ) -> std::io::Result<Self> {
         let (reads, to_read) = mpsc::channel();
@@ -54,11 +60,15 @@ impl Disk {
             let run = move || read(&reader, &to_read, &writing, &doors);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
+        let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
+        let (inbox, is_writing) = (doors.clone(), writing.clone());
+        let run = move || read(&searcher, &Mutex::new(to_search), &is_writing, &inbox);
+        thread::Builder::new().name("search".into()).spawn(run)?;
         let (writes, to_write) = mpsc::channel();
-        let doors = doors.clone();
+        let (inbox, doors) = (doors.clone(), doors.clone());
         let run = move || write(store, &to_write, &writing, &doors);
         let writer = thread::Builder::new().name("disk-write".into()).spawn(run)?;
-        Ok(Self { writes, reads, writer })
+        Ok(Self { writes, reads, searches, inbox, writer })
     }
 
     /// Queues a batch. `Persisted` follows once it is durable.
@@ -68,13 +78,23 @@ impl Disk {
 
     /// Queues a query. `ReadDone` follows.
     pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), ThreadGone> {
-        self.reads.send((token, query)).map_err(|_| ThreadGone)
+        if !matches!(query, Query::Search(_)) {
+            return self.reads.send((token, query)).map_err(|_| ThreadGone);
+        }
+        match self.searches.try_send((token, query)) {
+            Ok(()) => {}
+            Err(TrySendError::Full(_)) => {
+                self.inbox.send(InboxEvent::Input(Input::ReadDone(token, Rows::Busy)));
+            }
+            Err(TrySendError::Disconnected(_)) => return Err(ThreadGone),
+        }
+        Ok(())
     }
 
     /// Finishes the submitted writes, stops the threads and closes the database.
     pub(super) fn stop(self) {
-        let Self { writes, reads, writer } = self;
-        drop((writes, reads));
+        let Self { writes, reads, searches, writer, .. } = self;
+        drop((writes, reads, searches));
         // This fails only if the thread panicked, which was already reported.
         let _ = writer.join();
     }
@@ -170,6 +190,7 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doo
 mod tests {
     use chatty_core::id::RoomId;
     use chatty_core::store::scrub::{ChecksumMismatch, RoomPosition, ScrubPosition};
+    use chatty_core::store::search::SearchQuery;
     use chatty_core::store::{Committed, LoadedState};
     use chatty_core::time::Key;
 
@@ -222,7 +243,7 @@ mod tests {
     async fn miscount_is_reported_after_the_write_in_progress() {
         let ((begun, begins), (end, ends)) = (mpsc::channel(), mpsc::channel());
         let (doors, mut inbox) = inbox();
-        let disk = Disk::start(Slow(begun, ends), &doors).unwrap();
+        let disk = Disk::start(Slow(begun, ends), Miscounting, &doors).unwrap();
         assert!(disk.write(PersistToken(1), Arc::default()).is_ok());
         begins.recv().unwrap();
 
@@ -238,5 +259,45 @@ mod tests {
 
         assert_eq!([next(&mut inbox).await, next(&mut inbox).await], ["written", "read 0"]);
         disk.stop();
+    }
+
+    /// A reader that signals when a read starts, and finishes it on command.
+    #[derive(Clone)]
+    struct SlowReader(Sender<()>, Arc<Mutex<Receiver<()>>>);
+
+    impl Reader for SlowReader {
+        fn read(&self, _: &Query) -> Result<Rows, StoreError> {
+            let _ = self.0.send(());
+            let _ = lock(&self.1).recv();
+            Ok(Rows::Events(Vec::new()))
+        }
+    }
+
+    #[tokio::test]
+    async fn waiting_searches_are_bounded_and_delay_no_other_read() {
+        let ((begun, begins), (_end, ends)) = (mpsc::channel(), mpsc::channel());
+        let store = Slow(begun.clone(), mpsc::channel().1);
+        let (sender, mut inbox) = inbox();
+        let disk = Disk::start(store, SlowReader(begun, Arc::new(ends.into())), &sender).unwrap();
+        let search = Query::Search(Arc::new(SearchQuery {
+            pattern: Default::default(),
+            rooms: Default::default(),
+            author: None,
+            keys: Key::MIN..Key::MAX,
+            limit: 1,
+            within: Arc::default(),
+            lost: Default::default(),
+        }));
+        assert!(disk.read(ReadToken(0), search.clone()).is_ok());
+        begins.recv().unwrap();
+        let last = SEARCHES_MAX as u64 + 1;
+        assert!((1..=last).all(|nth| disk.read(ReadToken(nth), search.clone()).is_ok()));
+        assert!(disk.read(ReadToken(100), Query::Lines(Vec::new())).is_ok());
+
+        let refused = inbox.next().await.0;
+        assert!(
+            matches!(refused, InboxEvent::Input(Input::ReadDone(token, Rows::Busy)) if token.0 == last)
+        );
+        assert_eq!(next(&mut inbox).await, "read 100");
     }
 }

@@ -19,7 +19,6 @@ use chatty_core::id::{Origin, SessionId, Slot};
 use chatty_core::io::{Input, Output, Severity, Standing};
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
-use chatty_core::store::Store;
 use chatty_core::time::{Now, Time};
 use chatty_core::wire::frame::Frame as CoreFrame;
 
@@ -36,7 +35,7 @@ use crate::transport::close::{DONE, REFUSED};
 use crate::transport::encode::{TooLong, encode};
 use crate::transport::send_queue::{EncodedFrame, Hold, SendQueue};
 use activity::{input_activity, output_activity};
-use disk::Disk;
+pub(crate) use disk::Disk;
 use fanout_batch::Bundle;
 use pacing::Pacer;
 
@@ -144,17 +143,16 @@ enum Stage {
 }
 
 impl Driver {
-    /// Starts the disk's threads.
-    pub(crate) fn start<S: Store + Send + 'static>(
+    /// Starts the password worker.
+    pub(crate) fn start(
         replica: Replica,
         clock: Clock,
-        store: S,
+        disk: Disk,
         (links, cluster): (Links, watch::Sender<ClusterState>),
         (doors, inbox): (InboxSender, Inbox),
         pulse: Heartbeat,
         probe: Probe,
     ) -> std::io::Result<Self> {
-        let disk = Disk::start(store, &doors)?;
         let passwords = PasswordWorker::start(&doors)?;
         Ok(Self {
             replica,

@@ -38,6 +38,7 @@ codes! {
     JoinStuck = "join_stuck",
     ChangeStuck = "change_stuck",
     UpgradeNeeded = "upgrade_needed",
+    SearchIndexBehind = "search_index_behind",
 }
 
 #[cfg(test)]

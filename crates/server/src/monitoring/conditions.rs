@@ -16,6 +16,7 @@ use chatty_core::wire::frame::SERVER_MINOR;
 
 use super::code::Code;
 use super::host::Host;
+use crate::search::UNINDEXED_MAX;
 use crate::system::wall_clock::unix_ms;
 
 /// Enough for servers that start together to link and compare their clocks.
@@ -26,7 +27,8 @@ const RESTART_GRACE: Duration = Duration::from_secs(5);
 const WRITE_LIMIT: Duration = Duration::from_secs(30);
 /// Enough for a repair, or for a change of voters to be closed or reverted.
 const RECOVERY_GRACE: Duration = Duration::from_secs(120);
-/// Enough for a linked newcomer to fetch the cluster's data, and for an ACME order to be retried.
+/// Enough for a linked newcomer to fetch the cluster's data, for an ACME order to be retried, and
+/// for the search index to be rebuilt.
 const TRANSFER_GRACE: Duration = Duration::from_mins(30);
 /// A disk is nearly full with less than this above its reserve, or with less than a tenth of its
 /// size if that is smaller.
@@ -57,6 +59,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.certificates(host);
     search.roster();
     search.versions();
+    search.search_index(host);
     search.found
 }
 
@@ -135,6 +138,15 @@ impl Search<'_> {
                 self.how_to_replace()
             );
             self.add(Code::DiskFailing, format!("The disk of {me} fails to write."), action);
+        }
+    }
+
+    fn search_index(&mut self, host: &Host) {
+        let me = self.me;
+        if host.search_index_lag.is_some_and(|lag| lag > UNINDEXED_MAX) {
+            let summary = format!("The search index of {me} is far behind, so searches are slow.");
+            let action = format!("Read the log of {me}. It may be out of space or overloaded.");
+            self.add(Code::SearchIndexBehind, summary, action).grace = TRANSFER_GRACE;
         }
     }
 

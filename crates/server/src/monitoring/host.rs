@@ -9,6 +9,8 @@ pub(super) struct Host {
     /// `None` if the system does not say.
     pub(super) disk: Option<DiskSpace>,
     pub(super) web_certificate: WebCertificate,
+    /// The number of events that the search index lacks, unless it is turned off.
+    pub(super) search_index_lag: Option<u64>,
 }
 
 /// The space on the data volume, in bytes.

@@ -140,6 +140,9 @@ impl Metrics {
             let help = "Free space below which messages are rejected";
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
+        if let Some(lag) = host.search_index_lag {
+            self.gauge("search_index_lag_events", "Events that the search index lacks", lag);
+        }
         let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
         let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
         let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));

@@ -18,6 +18,7 @@ use chatty_core::types::problem::Problem;
 
 use crate::config::Config;
 use crate::runtime::inbox::InboxSender;
+use crate::search::SearchIndex;
 use code::Code;
 use host::{DiskSpace, Host};
 use measurements::Measurements;
@@ -36,6 +37,7 @@ pub(crate) struct Monitor {
     inbox: InboxSender,
     data: PathBuf,
     disk_reserve: u64,
+    search: SearchIndex,
     measurements: Measurements,
     last_check: Arc<Mutex<Check>>,
 }
@@ -49,11 +51,12 @@ struct Check {
 }
 
 impl Monitor {
-    pub(crate) fn new(config: &Config, inbox: InboxSender) -> Self {
+    pub(crate) fn new(config: &Config, inbox: InboxSender, search: SearchIndex) -> Self {
         Self {
             inbox,
             data: config.data.clone(),
             disk_reserve: config.disk_reserve,
+            search,
             measurements: Measurements::default(),
             last_check: Arc::default(),
         }
@@ -74,7 +77,11 @@ impl Monitor {
         loop {
             let (data, reserve) = (self.data.clone(), self.disk_reserve);
             let disk = tokio::task::spawn_blocking(move || DiskSpace::of(&data, reserve)).await;
-            let host = Host { disk: disk.ok().flatten(), web_certificate: web_certificate() };
+            let host = Host {
+                disk: disk.ok().flatten(),
+                web_certificate: web_certificate(),
+                search_index_lag: self.search.lag(),
+            };
             let Some(server) = self.inbox.ask(|replica, now| replica.observe(now)).await else {
                 return;
             };

@@ -10,6 +10,7 @@ use chatty_core::time::Now;
 
 use super::protocol::Outcome;
 use crate::runtime::inbox::{InboxEvent, InboxSender};
+use crate::search::SearchIndex;
 use crate::store::purge::{PurgeError, PurgeSummary, Purger};
 use crate::system::file_owner::as_owner_of;
 
@@ -25,6 +26,7 @@ const SCAN_LIMIT: Duration = Duration::from_mins(30);
 pub(crate) struct LocalPurge {
     pub(crate) inbox: InboxSender,
     pub(crate) store: Purger,
+    pub(crate) search: SearchIndex,
 }
 
 impl LocalPurge {
@@ -51,7 +53,15 @@ impl LocalPurge {
         let began = Instant::now();
         self.on_disk(|store| store.check_space()).await?;
         let is_all_erased = self.erase().await?;
-        let PurgeSummary { bytes, pause } = self.on_disk(|store| store.begin()?.finish()).await?;
+        let search = self.search.clone();
+        let rewrite = move |store: &Purger| {
+            let copy = store.begin()?;
+            // After the snapshot, so that it covers the same deletions, and before the swap, which
+            // records that no purge is needed.
+            search.purge().map_err(PurgeError::Delete)?;
+            copy.finish()
+        };
+        let PurgeSummary { bytes, pause } = self.on_disk(rewrite).await?;
         let done = format!(
             "purged in {:.1} s; the database has {:.1} MiB, and writes paused for {} ms",
             began.elapsed().as_secs_f64(),

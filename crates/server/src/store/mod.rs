@@ -38,8 +38,10 @@ use chatty_core::store::{
     Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, Reader, Row, Rows, Store,
     StoreError, answer, plan,
 };
+use chatty_core::vector::Vector;
 use chatty_core::wire::frame::SERVER_MINOR;
 use fjall::{PersistMode, Readable};
+use tokio::sync::watch;
 
 pub use decode_row::{DecodedRow, Table, read_row};
 pub use repair::quarantine::{mark_recovered, unrecovered};
@@ -77,6 +79,8 @@ pub struct FjallStore {
     stagger: usize,
     shared: Shared,
     heads: BTreeMap<Log, LoadedLog>,
+    /// The length of each log, for followers.
+    durable: watch::Sender<Vector>,
     write_state: WriteState,
     high_water: HighWaterMark,
     recent_ids: RefCell<RecentIds>,
@@ -173,6 +177,7 @@ impl FjallStore {
             folder: folder.to_owned(),
             stagger: turn,
             shared: Arc::new(RwLock::new(Some(tables))),
+            durable: watch::Sender::new(heads.values().map(|head| (head.log, head.upto)).collect()),
             heads,
             write_state: WriteState::Healthy,
             high_water: high,
@@ -317,6 +322,10 @@ impl FjallStore {
         if let Err(error) = written {
             return Err(self.failed(error, unsure));
         }
+        self.durable.send_if_modified(|durable| {
+            unsure.heads.values().for_each(|head| _ = durable.raise(head.log, head.upto));
+            !unsure.heads.is_empty()
+        });
         self.heads.extend(unsure.heads);
         self.reopened = false;
         let _ = self.high_water.set(event_count(&self.heads));
@@ -440,7 +449,7 @@ impl Store for FjallStore {
     }
 
     fn reader(&self) -> FjallReader {
-        FjallReader { shared: self.shared.clone() }
+        FjallReader { shared: self.shared.clone(), durable: self.durable.subscribe() }
     }
 }
 
@@ -455,11 +464,32 @@ impl Drop for FjallStore {
 #[derive(Clone)]
 pub struct FjallReader {
     shared: Shared,
+    durable: watch::Receiver<Vector>,
+}
+
+impl FjallReader {
+    /// Watches the durable events. Borrow the value only briefly, because the writer waits for it.
+    pub(crate) fn durable(&self) -> watch::Receiver<Vector> {
+        self.durable.clone()
+    }
+
+    /// The last event of each log.
+    pub(crate) fn heads(&self) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
+        with_tables(&self.shared, read_heads)
+    }
+
+    /// Runs lookups on one snapshot of the database.
+    pub(crate) fn with_view<T>(
+        &self,
+        run: impl FnOnce(&SnapshotView<'_>) -> Result<T, StoreError>,
+    ) -> Result<T, StoreError> {
+        with_tables(&self.shared, |tables| run(&SnapshotView::now(tables)))
+    }
 }
 
 impl Reader for FjallReader {
     fn read(&self, query: &Query) -> Result<Rows, StoreError> {
-        with_tables(&self.shared, |tables| answer(&SnapshotView::now(tables), query))
+        self.with_view(|view| answer(view, query))
     }
 }
 

@@ -22,7 +22,7 @@ use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
 
 /// The database as it was at one moment.
-pub(super) struct SnapshotView<'a> {
+pub(crate) struct SnapshotView<'a> {
     tables: &'a Tables,
     at: Snapshot,
     /// Only set for the writer, which alone knows everything that was written.

@@ -163,6 +163,8 @@ impl Broadcast {
             | Rows::Waiting(..)
             | Rows::Message(_)
             | Rows::Counted(_)
+            | Rows::Searched(_)
+            | Rows::Busy
             | Rows::Scrubbed(_) => Vec::new(),
             Rows::Failed(why) => {
                 let what = format!("could not read log {} from {}: {why}", active.log, active.next);

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::sessions::request::search;
 use crate::types::time::Key;
-use crate::wire::session::{Line, Target, Why};
+use crate::wire::session::{Line, Target};
 
 /// The maximum length of a query in bytes.
 pub const QUERY_BYTES_MAX: usize = 512;
@@ -73,8 +74,8 @@ pub struct SearchResults {
     pub hits: Vec<SearchHit>,
     /// Where to continue, if there may be older hits.
     pub next: Option<Key>,
-    /// Whether all history was searched. It is not while the server builds its index or lacks
-    /// messages that other servers have.
+    /// Whether all history was searched. It is not if the server lacks messages that other servers
+    /// have, or stopped early at `next`, as it does while it builds its index.
     pub is_complete: bool,
 }
 
@@ -90,14 +91,19 @@ impl FeatureHandler for Search {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        vec![TextField { what: "query", text: &self.query, max: QUERY_BYTES_MAX }]
+        let mut texts = vec![TextField { what: "query", text: &self.query, max: QUERY_BYTES_MAX }];
+        if let Some(Target::Room(name) | Target::Nick(name)) = &self.within {
+            texts.push(TextField::name(name));
+        }
+        texts.extend(self.from.as_deref().map(TextField::name));
+        texts
     }
 
     fn has_long_response(&self) -> bool {
         true
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((Why::UnknownRequest, "this server can't search".into()))
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        search::start(context, self)
     }
 }

@@ -100,6 +100,8 @@ impl Chat {
             | Rows::Page(..)
             | Rows::Message(_)
             | Rows::Counted(_)
+            | Rows::Searched(_)
+            | Rows::Busy
             | Rows::Scrubbed(_) => {}
         }
         self.go_live(node, now, id, &cursor, place);

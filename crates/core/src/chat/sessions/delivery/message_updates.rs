@@ -15,6 +15,7 @@ use crate::chat::register_kinds::ERASED_ACCOUNT;
 use crate::chat::sessions::Sessions;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
+use crate::store::search::Found;
 use crate::store::{Entry, Outcome, Rows};
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::Identity;
@@ -48,7 +49,11 @@ impl Sessions {
     /// `place` on. The client ignored those for messages that it did not have yet. Returns `false`
     /// if they are no longer cached.
     pub(crate) fn refresh_rows(&self, place: u64, rows: &mut Rows) -> bool {
-        let (Rows::Page(lines, _) | Rows::Since(lines) | Rows::Waiting(lines, _)) = rows else {
+        let (Rows::Page(lines, _)
+        | Rows::Since(lines)
+        | Rows::Waiting(lines, _)
+        | Rows::Searched(Found { lines, .. })) = rows
+        else {
             return true;
         };
         let Some(updated) = self.recent.lines.updated_since(place) else { return lines.is_empty() };

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::context::MessageLookup;
 use super::dispatch::request_id;
 use super::refuse::{BUSY_MS, busy, refusal};
+use super::search::PendingSearch;
 use super::verify::Verifying;
 use crate::chat::Chat;
 use crate::chat::features::{Open, feature};
@@ -35,6 +36,8 @@ pub(crate) enum ReadPurpose {
         /// Whether the history was complete at the time of the request.
         complete: bool,
     },
+    /// A search.
+    Search(Box<PendingSearch>),
     /// To check whether a message is a duplicate.
     Message(session::Send, Option<Reply>),
     /// To check whether a requested change was already applied.
@@ -173,6 +176,13 @@ impl Chat {
                     Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),
                 }
             }
+            (ReadPurpose::Search(search), Rows::Searched(found)) if is_current => {
+                search.finish(self, node, now, id, found);
+            }
+            (ReadPurpose::Search(search), Rows::Searched(_) | Rows::Busy) => {
+                let why = "the server is too busy to search; try again";
+                self.refuse(node, id, busy(search.request, why, BUSY_MS));
+            }
             (ReadPurpose::Message(send, reply), Rows::Message(found)) => {
                 self.send_looked_up(node, now, id, (&send, reply), found);
             }
@@ -203,6 +213,7 @@ impl Chat {
             ReadPurpose::Missed => RequestId(0),
             ReadPurpose::Open(open, ..) => open.request,
             ReadPurpose::Page { request, .. } => *request,
+            ReadPurpose::Search(search) => search.request,
             ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)
             | ReadPurpose::Line(request)

@@ -9,6 +9,7 @@ pub(crate) mod inbox;
 pub(crate) mod rate_limit;
 pub(crate) mod refuse;
 pub(crate) mod responses;
+pub(crate) mod search;
 pub(crate) mod size;
 pub(crate) mod stale_retries;
 pub(crate) mod uncommitted;

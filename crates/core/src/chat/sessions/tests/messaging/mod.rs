@@ -5,5 +5,6 @@ pub(crate) mod long_term_reads;
 pub(crate) mod pages;
 pub(crate) mod pins;
 pub(crate) mod read_markers;
+pub(crate) mod search;
 pub(crate) mod send;
 pub(crate) mod unattended;

@@ -1,0 +1,149 @@
+//! Handles a search: decides which conversations to read, and checks the hits again when the read
+//! ends.
+//!
+//! As in history, messages of blocked users are included, and clients hide them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::context::RequestContext;
+use super::disk_reads::ReadPurpose;
+use crate::chat::Chat;
+use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility};
+use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit, SearchResults};
+use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::node::Node;
+use crate::store::search::{Found, SearchQuery};
+use crate::store::{Query, is_retained};
+use crate::types::id::{AccountId, Origin, RequestId, RoomId, SessionId};
+use crate::types::pattern::Pattern;
+use crate::types::time::{Hlc, Key, Now};
+use crate::wire::session::{Item, Line, Plain, Request, Target, Why};
+
+/// A search whose disk read is in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PendingSearch {
+    pub(super) request: RequestId,
+    /// The whole request, in case it has to be executed again.
+    raw_request: Request,
+    /// The client's ID of the search.
+    id: u64,
+    query: Arc<SearchQuery>,
+    /// Whether the history was complete at the time of the request.
+    was_complete: bool,
+}
+
+/// Starts the read for a search.
+pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result<(), Refusal> {
+    let pattern = Pattern::parse(&search.query);
+    let has_filter = search.within.is_some()
+        || search.from.is_some()
+        || search.since_ms.or(search.until_ms).is_some();
+    if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
+        return Err((Why::Invalid, "enter a word to search for; punctuation is ignored".into()));
+    }
+    let author = search.from.as_deref().map(|nick| context.account_named(nick)).transpose()?;
+    let (account, now_ms) = (context.account(), context.clock_ms());
+    let mut rooms = match &search.within {
+        Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
+        Some(Target::Nick(nick)) => [RoomId::direct(account, context.account_named(nick)?)].into(),
+        Some(Target::Account(other)) => [RoomId::direct(account, *other)].into(),
+        None => {
+            if !context.pay_list(context.rooms().count()) {
+                return Ok(());
+            }
+            visible_conversations(context.chat, account)
+        }
+    };
+    rooms.retain(|room| may_read(context.chat, now_ms, account, *room));
+    let until = search.until_ms.map_or(Key::MAX, first_key_at);
+    let query = Arc::new(SearchQuery {
+        pattern,
+        rooms,
+        author,
+        keys: first_key_at(search.since_ms.unwrap_or(0))..until.min(search.before.unwrap_or(until)),
+        limit: search.limit.clamp(1, HITS_MAX) as usize,
+        within: Arc::clone(context.node.broadcast.durable()),
+        lost: context.chat.withheld.lost().clone(),
+    });
+    let purpose = ReadPurpose::Search(Box::new(PendingSearch {
+        request: context.request,
+        raw_request: context.raw_request.clone(),
+        id: search.id,
+        query: Arc::clone(&query),
+        was_complete: context.chat.is_complete(context.node, context.now),
+    }));
+    context.chat.sessions.read(context.node, context.id, purpose, Query::Search(query));
+    Ok(())
+}
+
+/// The smallest key of a Unix millisecond.
+fn first_key_at(ms: u64) -> Key {
+    let hlc = Hlc::at_ms(ms.min(Key::MAX.hlc.ms()));
+    Key { hlc, origin: Origin::new(0), seq: 0 }
+}
+
+/// A user's direct conversations, and the rooms that the directory shows them. Anyone may read an
+/// unlisted public room, but a search must not reveal it.
+fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
+    let rooms = chat.rooms.rooms().map(|(room, _)| room);
+    let is_visible = |room: &RoomId| {
+        directory_visibility(&chat.rooms, account, *room) == DirectoryVisibility::All
+    };
+    rooms.filter(is_visible).chain(chat.rooms.directs(account)).collect()
+}
+
+fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
+    chat.rooms.direct_with(room, account).is_some()
+        || (chat.rooms.name(room).is_some()
+            && chat.check_access(now_ms, (account, room), Permission::Read).is_ok())
+}
+
+impl PendingSearch {
+    /// Responds with what was found, which must reflect the updates delivered during the read.
+    pub(super) fn finish(
+        self,
+        chat: &mut Chat,
+        node: &mut Node,
+        now: Now,
+        session: SessionId,
+        found: Found,
+    ) {
+        let (account, now_ms) = (chat.sessions.account(session), node.clock.client_time_ms(now));
+        if !self.query.rooms.iter().all(|room| may_read(chat, now_ms, account, *room)) {
+            // Dropping that room's hits is not enough, because `next` would still reveal them.
+            return chat.sessions.requeue_front(session, self.raw_request);
+        }
+        let is_complete = self.was_complete && !found.is_cut && chat.is_complete(node, now);
+        let mut results =
+            SearchResults { id: self.id, hits: Vec::new(), next: found.next, is_complete };
+        let mut bytes = 0;
+        for line in chat.withheld.filter_visible(node, found.lines) {
+            let Some(hit) = self.hit(chat, line) else { continue };
+            bytes += hit.line.event.cost() + size_of_val(hit.matches.as_slice());
+            if let Some(last) = results.hits.last().filter(|_| bytes > PAGE_BYTES_MAX) {
+                results.next = Some(last.line.key());
+                break;
+            }
+            results.hits.push(hit);
+        }
+        let lines: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
+        chat.cover_with_token(node, session, &lines);
+        chat.answer(node, session, Item::Fact(results.to_fact()));
+        chat.answer(node, session, Item::Done(Plain { request: self.request }));
+    }
+
+    /// The hit for a message, unless it was deleted, expired or stopped matching during the read.
+    fn hit(&self, chat: &Chat, line: Line) -> Option<SearchHit> {
+        let event = &line.event;
+        let erasure = chat.rooms.feature(ERASED_ACCOUNT, RoomId::cluster(), event.actor.bits());
+        if erasure.is_some() || !is_retained(event, chat.rooms.cutoff_ms(event.room)) {
+            return None;
+        }
+        let matches = self.query.pattern.find(event.text()?)?;
+        let room_name = chat.rooms.name(event.room).map(str::to_owned);
+        Some(SearchHit::new(line, room_name, matches))
+    }
+}

@@ -1,0 +1,151 @@
+//! The clients of `scripts/bench-search`.
+
+mod corpus;
+
+use std::time::{Duration, Instant};
+
+use chatty_client::{Chat, Cluster, Options, Search, Target};
+use chatty_core::session::Level;
+use clap::{Parser, Subcommand};
+use tokio::task::JoinSet;
+
+use corpus::{Corpus, QUERIES};
+
+type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+/// The number of rooms, and of the clients that fill them.
+const ROOMS: usize = 100;
+/// How often each kind of query is measured.
+const REPEATS: usize = 40;
+/// The rate at which messages are sent while the delay is measured, and for how long.
+const RATE: u32 = 200;
+const SECONDS: u32 = 12;
+/// Every so many of those messages are searched for.
+const SAMPLE_EVERY: u32 = 20;
+/// How long to keep searching for one.
+const DELAY_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Parser)]
+#[command(about = "Measures search on a running cluster. scripts/bench-search runs it.")]
+struct Arguments {
+    /// The cluster's folder or URL.
+    cluster: String,
+    #[command(subcommand)]
+    step: Step,
+}
+
+#[derive(Subcommand)]
+enum Step {
+    /// Send this many generated messages.
+    Fill { messages: usize },
+    /// Measure the latency of searches.
+    Latency,
+    /// Measure the time from sending a message until a search finds it.
+    Delay,
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<(), Failure> {
+    let arguments = Arguments::parse();
+    let cluster = Cluster::open(&arguments.cluster)?;
+    match arguments.step {
+        Step::Fill { messages } => fill(&cluster, messages).await,
+        Step::Latency => latency(&cluster).await,
+        Step::Delay => delay(&cluster).await,
+    }
+}
+
+async fn connect(cluster: &Cluster, nick: String) -> Result<Chat, Failure> {
+    let options = Options { nick: Some(nick), ..Options::default() };
+    let (chat, mut events) = Chat::connect(cluster, options).await?;
+    tokio::spawn(async move { while events.next().await.is_some() {} });
+    Ok(chat)
+}
+
+fn room(nth: usize) -> Target {
+    Target::Room(format!("room-{nth}"))
+}
+
+async fn fill(cluster: &Cluster, messages: usize) -> Result<(), Failure> {
+    /// The number of messages that each client has in flight.
+    const WINDOW: usize = 32;
+    let mut senders = JoinSet::new();
+    for client in 0..ROOMS {
+        let chat = connect(cluster, format!("writer-{client}")).await?;
+        for sender in (0..WINDOW).map(|nth| nth * ROOMS + client) {
+            let (chat, mut corpus) = (chat.clone(), Corpus::new(sender as u64));
+            senders.spawn(async move {
+                for _ in (sender..messages).step_by(ROOMS * WINDOW) {
+                    chat.say(room(client), &corpus.message(), Level::Stored).await?;
+                }
+                Ok::<(), Failure>(())
+            });
+        }
+    }
+    senders.join_all().await.into_iter().collect()
+}
+
+async fn latency(cluster: &Cluster) -> Result<(), Failure> {
+    let (chat, mut corpus) = (connect(cluster, "reader".into()).await?, Corpus::new(u64::MAX));
+    let mut all = Vec::new();
+    for (kind, query) in QUERIES {
+        let (mut times, mut hits) = (Vec::new(), 0);
+        for nth in 0..REPEATS {
+            let mut search = Search::new(query(&mut corpus));
+            match nth % 8 {
+                0 => search.within = Some(room(corpus.below(ROOMS))),
+                1 => search.from = Some(format!("writer-{}", corpus.below(ROOMS))),
+                _ => {}
+            }
+            // A session may search 100 times a second.
+            tokio::time::sleep(Duration::from_millis(10)).await;
+            let began = Instant::now();
+            let found = chat.search(search).await?;
+            times.push(began.elapsed());
+            hits += found.matches.len();
+            if !found.is_complete {
+                return Err("a search was incomplete: the index is behind".into());
+            }
+        }
+        all.extend(&times);
+        println!("{kind:<26} {}, {} hits on average", summary(times), hits / REPEATS);
+    }
+    println!("{:<26} {}", "all searches", summary(all));
+    Ok(())
+}
+
+async fn delay(cluster: &Cluster) -> Result<(), Failure> {
+    let writer = connect(cluster, "steady-writer".into()).await?;
+    let reader = connect(cluster, "steady-reader".into()).await?;
+    let (mut corpus, mut searches) = (Corpus::new(u64::MAX - 1), JoinSet::new());
+    let mut ticks = tokio::time::interval(Duration::from_secs(1) / RATE);
+    for nth in 0..RATE * SECONDS {
+        ticks.tick().await;
+        let (marker, sent) = (format!("marker{nth}x"), Instant::now());
+        let text = format!("{} {marker}", corpus.message());
+        writer.submit(room(corpus.below(ROOMS)), &text, Level::Stored).await?;
+        if nth % SAMPLE_EVERY == 0 {
+            searches.spawn(time_until_found(reader.clone(), marker, sent));
+        }
+    }
+    let times = searches.join_all().await.into_iter().collect::<Result<_, _>>()?;
+    println!("from sending until found, at {RATE} messages a second: {}", summary(times));
+    Ok(())
+}
+
+async fn time_until_found(chat: Chat, word: String, sent: Instant) -> Result<Duration, Failure> {
+    while sent.elapsed() < DELAY_MAX {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        if !chat.search(Search::new(word.clone())).await?.matches.is_empty() {
+            return Ok(sent.elapsed());
+        }
+    }
+    Err(format!("{word} was not found within {DELAY_MAX:?}").into())
+}
+
+fn summary(mut times: Vec<Duration>) -> String {
+    times.sort_unstable();
+    let [p50, p95, max] = [50, 95, 100]
+        .map(|percent| times[(times.len() * percent).div_ceil(100) - 1].as_secs_f64() * 1e3);
+    format!("p50 {p50:5.1} ms, p95 {p95:5.1} ms, max {max:5.1} ms")
+}
