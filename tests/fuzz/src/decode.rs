@@ -9,6 +9,7 @@ use chatty_core::chat::features;
 use chatty_core::event::{Body, Event, VOID};
 use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, Slot};
 use chatty_core::session::{Item, Request, check_nick, check_room, check_text};
+use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::write_of;
 use chatty_core::time::{Hlc, Key};
 use chatty_core::token::{Token, TokenKey};
@@ -71,6 +72,14 @@ pub(crate) fn event(bytes: &[u8]) {
 fn check_event(event: &Event) {
     let log = Log::of(Origin::new(1));
     let _ = (event.cost(), event.identity(), event.mid.unix_ms(), event.hlc.ms());
+    let _ = (event.text(), event.details());
+    if let Some((_, nick, annotation)) = event.annotation() {
+        let (mut record, key) = (AnnotationRecord::default(), event.key(log.origin));
+        record.merge(event, key, nick.clone(), annotation.kind.clone());
+        let once = record.clone();
+        record.merge(event, key, nick, annotation.kind);
+        assert_eq!(record, once, "merging an annotation again changes nothing");
+    }
     let written = write_of(log, event);
     if event.identity().is_some() {
         assert!(!matches!(event.body(), Some(Body::Boot(_))), "a message is no boot");

@@ -1,6 +1,7 @@
 //! Deleted text leaves every file of every server, on command and by itself.
 
 use std::path::Path;
+use std::process::Stdio;
 
 use chatty_tests::{
     Encoding, LONG, Load, Marker, Release, TestCluster, TestUser, eventually, text, texts,
@@ -144,7 +145,8 @@ fn restored_server_keeps_annotations_and_erases_again() {
 
     // Without a majority, the text is hidden but cannot be erased.
     cluster.ok(&["stop", "s2", "s3"]);
-    let mut deleting = ann.command(&["delete-message", ROOM, &mid]).spawn().expect("chatty runs");
+    let mut delete = ann.command(&["delete-message", ROOM, &mid]);
+    let mut deleting = delete.stdout(Stdio::null()).spawn().expect("chatty runs");
     ann.reads_soon(ROOM, &["hello"]);
     deleting.kill().and_then(|()| deleting.wait()).expect("our child");
     let config = cluster.server("s1").config();

@@ -6,7 +6,8 @@ use chatty_core::event::{
     Body, Boot, Change, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Merge, Msg, Nick,
     Retention, Role, RoomCreate, Topic, VOID,
 };
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{Mid, ServerId, Slot};
+use chatty_core::types::annotation::{Annotation, AnnotationKind};
 
 use super::{Kind, LOG, RANKS, account, count, event, event_of, every, text, vector};
 
@@ -24,6 +25,10 @@ pub(super) fn values() -> Vec<Kind> {
     }
     let changes = MERGES.iter().map(|merge| change(1, *merge));
     named.extend(changes.map(|event| (name_of(event.kind), write(&event))));
+    let edit = AnnotationKind::Edit { text: text("hello"), salt: [7; 16] };
+    for kind in [edit, AnnotationKind::Tombstone { root: None }, reaction()] {
+        named.push((name_of(Change::KIND), write(&annotation(1, kind))));
+    }
     named.push((name_of(VOID), write(&event(1).void())));
     let newer = Event { kind: u16::MAX, body: vec![1, 2, 3], ..event(1) };
     named.push((name_of(newer.kind), write(&newer)));
@@ -74,6 +79,17 @@ fn write_body(body: &Body) -> Vec<u8> {
 pub(super) fn change(seq: u64, merge: Merge) -> Event {
     let change = Change { nick: text("ann"), feature: 7, about: 8, merge, value: vec![1, 2] };
     Event { kind: Change::KIND, body: change.encode(), ..event(seq) }
+}
+
+/// An edit, a tombstone or a reaction.
+pub(super) fn annotation(seq: u64, kind: AnnotationKind) -> Event {
+    let annotation = Annotation { author: account(), peer: None, access: Vec::new(), kind };
+    let change = annotation.to_change(text("ann"), Mid::at(9, 6));
+    Event { kind: Change::KIND, body: change.encode(), ..event(seq) }
+}
+
+pub(super) fn reaction() -> AnnotationKind {
+    AnnotationKind::Reaction { emoji: text("👍"), added: true }
 }
 
 pub(super) fn bodies() -> Vec<Body> {
