@@ -8,7 +8,8 @@ use super::io::Output;
 use crate::chat::features::Tell as _;
 use crate::chat::features::timeline::annotations::MessagesStale;
 use crate::types::event::Identity;
-use crate::types::message::MessageUpdate;
+use crate::types::id::{AccountId, Mid};
+use crate::types::message::{Annotations, MessageUpdate};
 use crate::wire::session::{Fact, Line};
 
 /// How many actions and deleted messages are remembered. A server replays fewer than this.
@@ -17,7 +18,7 @@ const REMEMBERED_MAX: usize = 16_384;
 /// What the client remembers of earlier updates.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SeenUpdates {
-    /// The identities of reported actions and of deleted messages.
+    /// The identities of reported actions, deleted messages and erased accounts.
     seen: BTreeSet<Identity>,
     order: VecDeque<Identity>,
     /// Whether the current server lacked events that the client had seen.
@@ -39,25 +40,44 @@ impl SeenUpdates {
         is_new
     }
 
-    /// Whether this is a message whose deletion was reported.
-    pub(super) fn is_deleted(&self, line: &Line) -> bool {
-        line.identity().is_some_and(|message| self.seen.contains(&message))
+    fn knows_deletion(&self, message: &Identity) -> bool {
+        self.seen.contains(message) || self.seen.contains(&erasure_of(message.account))
     }
 
-    /// Records an update, and removes its cause if that was reported before.
-    pub(super) fn deduplicate(&mut self, fact: Fact) -> Fact {
-        let Some(mut update) = MessageUpdate::read(&fact) else { return fact };
+    /// Whether this is a message whose deletion was reported.
+    pub(super) fn is_deleted(&self, line: &Line) -> bool {
+        line.identity().is_some_and(|message| self.knows_deletion(&message))
+    }
+
+    /// Records an update, and removes what was reported before or precedes a reported deletion.
+    fn deduplicate(&mut self, update: &mut MessageUpdate) {
         if update.annotations.is_deleted {
             self.insert(update.message);
+        } else if self.knows_deletion(&update.message) {
+            (update.annotations, update.cause) = (Annotations::deleted(), None);
         }
-        let repeated = update
-            .cause
-            .take_if(|cause| !self.insert(Identity::of_change(cause.account, cause.mid)));
-        if repeated.is_some() { update.to_fact() } else { fact }
+        update.cause.take_if(|cause| !self.insert(Identity::of_change(cause.account, cause.mid)));
     }
 }
 
+/// Stands for all messages of an account. No action has this ID.
+const fn erasure_of(account: AccountId) -> Identity {
+    Identity::of_change(account, Mid::new(0))
+}
+
 impl Client {
+    /// Passes a fact on to the application.
+    pub(super) fn tell(&mut self, mut fact: Fact) {
+        if let Some(mut update) = MessageUpdate::read(&fact) {
+            self.updates.deduplicate(&mut update);
+            self.rereads.apply(&update);
+            fact = update.to_fact();
+        } else if let Some(account) = MessagesStale::read(&fact).and_then(|stale| stale.erased) {
+            self.updates.insert(erasure_of(account));
+        }
+        self.outputs.push_back(Output::Tell(fact));
+    }
+
     /// Reports that shown messages may be outdated after a failover. A server that was behind may
     /// have sent older states than the cursor covers, and no server replays updates for a room that
     /// has to be reopened.

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use crate::chat::features::History;
 use crate::types::id::{RequestId, RoomId};
+use crate::types::message::MessageUpdate;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::{Line, PAGE_LINES_MAX, Page, Target};
@@ -111,6 +112,16 @@ impl Refetches {
         match reread.map(|reread| reread.of) {
             Some(Target::Room(name)) => name,
             Some(Target::Nick(_) | Target::Account(_)) | None => "a direct conversation".into(),
+        }
+    }
+
+    /// Applies an update to a message that is refetched but not delivered yet, because the
+    /// application ignores it. Delivery skips deleted messages.
+    pub(super) fn apply(&mut self, update: &MessageUpdate) {
+        let MessageUpdate { message, annotations, .. } = update;
+        let Some(reread) = self.rooms.get_mut(&message.room) else { return };
+        for line in &mut reread.lines {
+            line.refresh(|of| (of == message && !annotations.is_deleted).then_some(annotations));
         }
     }
 

@@ -202,14 +202,18 @@ impl Client {
                     self.emit_progress(now, settled);
                 }
             }
-            Item::RoomOpened(opened) => self.on_room_opened(opened),
+            Item::RoomOpened(mut opened) => {
+                opened.lines.retain(|line| !self.updates.is_deleted(line));
+                self.on_room_opened(opened);
+            }
             Item::RoomClosed(closed) => self.on_room_closed(closed),
             Item::Event(shown) => self.on_shown(now, shown),
             Item::Moved(moved) => self.on_moved(now, moved),
-            Item::Page(page) => {
+            Item::Page(mut page) => {
                 if self.rereads.expects(page.request) {
                     self.on_refetch_page(now, page);
                 } else {
+                    page.lines.retain(|line| !self.updates.is_deleted(line));
                     self.answer(page.request, Answer::Page(page));
                 }
             }
@@ -233,7 +237,7 @@ impl Client {
                 Some(told) => self.refused_for = Some(told),
                 None => {
                     self.rooms.on_update(&fact);
-                    self.outputs.push_back(Output::Tell(self.updates.deduplicate(fact)));
+                    self.tell(fact);
                 }
             },
             // Only requested without an account.

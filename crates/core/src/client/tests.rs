@@ -25,6 +25,7 @@ mod no_writable_server;
 mod journal;
 mod delivery;
 mod login;
+mod message_updates;
 mod model;
 mod outbox;
 mod api;

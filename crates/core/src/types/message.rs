@@ -286,8 +286,12 @@ impl Event {
     #[must_use]
     pub fn with_annotations(&self, annotations: &Annotations) -> Self {
         let mut annotations = annotations.clone();
-        let held = self.details().annotations.and_then(|held| held.edit);
-        annotations.edit = annotations.edit.into_iter().chain(held).max_by_key(|edit| edit.mid);
+        let held = self.details().annotations.unwrap_or_default();
+        let mid = |edit: &Option<Edit>| edit.as_ref().map(|edit| edit.mid);
+        if mid(&held.edit) > mid(&annotations.edit) {
+            // The newer edit stays, and so do the access changes that withhold it.
+            (annotations.edit, annotations.access) = (held.edit, held.access);
+        }
         // The body has the text, so it is not sent twice.
         let text = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.text));
         self.rewritten(text, Some(annotations))
@@ -365,6 +369,7 @@ impl Event {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::types::id::Origin;
     use crate::types::time::Hlc;
 
     fn message(text: &str, reply: Option<Reply>) -> Event {
@@ -395,7 +400,9 @@ mod tests {
 
     #[test]
     fn older_edit_does_not_replace_a_newer_one() {
-        let event = message("a", None).with_annotations(&edited(3, "c"));
+        let key = message("a", None).key(Origin::new(1));
+        let newer = Annotations { access: Some((key, vec![key.event()])), ..edited(3, "c") };
+        let event = message("a", None).with_annotations(&newer);
         for older in [edited(2, "b"), Annotations::default()] {
             assert_eq!(event.with_annotations(&older), event);
         }

@@ -80,7 +80,7 @@ impl RoomRules {
     ///
     /// A group ID makes the room private by default, so it stays private even if its server crashes
     /// after replicating only the room's creation.
-    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
+    pub fn of(rooms: &Rooms, room: RoomId) -> Self {
         let is_shut = room.is_group() && !bug!(GroupsBeginOpen);
         let mut door = if is_shut { Door::Invited } else { Door::Open };
         let (mut listing, mut writers) = (None, Writers::All);

@@ -179,11 +179,6 @@ impl FeatureHandler for React {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
-        let has_reacted = same.is_some_and(|reaction| reaction.includes(context.account()));
-        if has_reacted == self.add && context.is_caught_up() {
-            context.done();
-            return Ok(());
-        }
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
             let why = format!(
                 "this message has reached the limit of {EMOJI_PER_MESSAGE_MAX} different emoji; \
@@ -195,6 +190,7 @@ impl FeatureHandler for React {
             let why = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
             return Err((Why::Full, why));
         }
+        // It is written even if it changes nothing, because an earlier request may still arrive.
         let (emoji, added) = (self.emoji.clone(), self.add);
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }

@@ -77,8 +77,9 @@ impl RequestContext<'_> {
         let rate = node.config.limits.room_rate;
         chat.sessions.rates.room(now.time, room, rate).force_take(now.time, 1);
         let peer = chat.rooms.direct_with(room, account);
-        let mut access =
-            chat.withheld.newest_changes(&chat.rooms, node, peer.is_none().then_some(room));
+        // Its effect is also shown with earlier events, so it names this log's changes too.
+        let in_room = peer.is_none().then_some(room);
+        let mut access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
         if bug!(EditUnguarded) {
             access.clear();
         }

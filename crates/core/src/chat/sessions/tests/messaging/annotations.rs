@@ -201,6 +201,19 @@ fn reactions_are_counted_once_per_user_and_limited() {
 }
 
 #[test]
+fn reaction_that_arrives_after_its_removal_does_not_count() {
+    let mut lobby = lobby();
+    let message = lobby.send(lobby.ann, 1, "tea", None);
+    for (id, add) in [(3, false), (2, true)] {
+        let (request, react) = (lobby.world.request(), React::new(message, "👍".into(), add));
+        let request = crate::kit::feature_request(request, Mid::at(WALL_MS, id), &react);
+        lobby.world.ask(lobby.bob.session, request);
+        assert_eq!(refused(&lobby.world.take(lobby.bob.session)), []);
+    }
+    assert_eq!(lobby.history(), ["tea"]);
+}
+
+#[test]
 fn replies_stay_in_the_timeline_and_form_a_thread() {
     let mut lobby = lobby();
     let root = lobby.send(lobby.ann, 1, "tea?", None);
