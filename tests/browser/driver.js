@@ -74,6 +74,9 @@ const deeds = {
   presses: (tab, key) => tabs[tab].keyboard.press(key.replace("-", "+")),
   clicks: (tab, button) => tabs[tab].getByRole("button", { name: button, exact: true }).click(),
   taps: (tab, selector) => tabs[tab].locator(selector).click(),
+  hovers: (tab, selector) => tabs[tab].locator(selector).hover(),
+  /** Waits until exactly one element matches and is visible. */
+  finds: (tab, selector) => tabs[tab].locator(selector).waitFor(),
   reads: (tab, field) => tabs[tab].getByLabel(field, { exact: true }).inputValue(),
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
   /** Returns the page's content once it differs from `before`. */

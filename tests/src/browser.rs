@@ -190,6 +190,18 @@ impl Page<'_> {
         self.command("taps", &[selector]);
     }
 
+    /// Moves the mouse over the element that matches a Playwright selector.
+    #[track_caller]
+    pub fn hover(&self, selector: &str) {
+        self.command("hovers", &[selector]);
+    }
+
+    /// Waits until the element that matches a Playwright selector is visible.
+    #[track_caller]
+    pub fn wait_for_selector(&self, selector: &str) {
+        self.command("finds", &[selector]);
+    }
+
     /// The text in the field with that label, once the field is there.
     #[track_caller]
     pub fn value_of(&self, field: &str) -> String {

@@ -19,6 +19,8 @@ import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 
 import { build } from "esbuild";
 
+import { emojiData } from "./emoji-data.js";
+
 const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, "../../..");
 const { values: options } = parseArgs({
@@ -83,7 +85,7 @@ const common = {
 };
 
 /** Builds one HTML page with its script and style sheet. */
-async function build_page(name, machine) {
+async function build_page(name, machine, emoji) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles } = await build({
     ...common,
@@ -91,7 +93,7 @@ async function build_page(name, machine) {
     outdir: to,
     jsx: "automatic",
     jsxImportSource: "preact",
-    define: { MACHINE: JSON.stringify(machine) },
+    define: { MACHINE: JSON.stringify(machine), EMOJI: JSON.stringify(emoji) },
   });
   const tags = outputFiles.map(({ path, contents }) => {
     const file = write(hashed(basename(path).replace("main", name), contents), contents);
@@ -106,8 +108,11 @@ async function build_page(name, machine) {
   write(`${name}.html`, html.replace("<!-- files -->", tags.join("\n    ")));
 }
 
-/** Builds the service worker with its cache lists: the app's files except the PNG icons, and the files of `/live`. */
-async function build_worker() {
+/**
+ * Builds the service worker with its cache lists: the app's files except the PNG icons, the files of `/live`, and the
+ * emoji data.
+ */
+async function build_worker(emoji) {
   const files = readdirSync(to)
     .filter((file) => !file.endsWith(".png"))
     .sort();
@@ -121,14 +126,15 @@ async function build_worker() {
     format: "iife",
     define: {
       BUILD: JSON.stringify(all.digest("hex").slice(0, 8)),
-      FILES: JSON.stringify(paths.filter((path) => !is_of_live(path))),
+      FILES: JSON.stringify(paths.filter((path) => !is_of_live(path) && path !== emoji)),
       LIVE: JSON.stringify(paths.filter(is_of_live)),
+      EMOJI: JSON.stringify(emoji),
     },
   });
   write("worker.js", outputFiles[0].contents);
 }
 
-/** The size budget after brotli. `/live` doesn't count, because it is only fetched when opened. */
+/** The size budget after brotli. `/live` and the emoji data don't count, because they are fetched on demand. */
 const BYTES_MAX = 400_000;
 /** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
 const MACHINE = {
@@ -147,12 +153,12 @@ function compress() {
       write(`${file}.gz`, gz);
     }
     console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
-    if (file.startsWith("live")) continue;
+    if (file.startsWith("live") || file.startsWith("emoji")) continue;
     sizes.br += br.length;
     sizes.gz += gz.length;
   }
   console.log(
-    `${String(sizes.br).padStart(8)} ${String(sizes.gz).padStart(8)}  bytes without /live, in brotli and in gzip`,
+    `${String(sizes.br).padStart(8)} ${String(sizes.gz).padStart(8)}  bytes in the first load, in brotli and in gzip`,
   );
   if (sizes.br > BYTES_MAX) throw new Error(`the web app may be ${String(BYTES_MAX)} bytes at most`);
 }
@@ -169,7 +175,9 @@ rmSync(to, { recursive: true, force: true });
 mkdirSync(to, { recursive: true });
 cpSync(join(here, "static"), to, { recursive: true });
 const name = write(hashed("machine.wasm", code), code);
-await build_page("index", name);
-await build_page("live", name);
-await build_worker();
+const emoji_json = emojiData();
+const emoji = write(hashed("emoji.json", emoji_json), emoji_json);
+await build_page("index", name, emoji);
+await build_page("live", name, emoji);
+await build_worker(emoji);
 compress();

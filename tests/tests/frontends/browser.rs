@@ -15,6 +15,7 @@ mod invitations;
 mod rooms;
 mod composer;
 mod health;
+mod messages;
 mod passwords;
 mod slow_link;
 

@@ -70,6 +70,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "reply": [EntryId, string] }
   | { "delete_message": EntryId }
   | { "toggle_reaction": [EntryId, string] }
+  | { "pin": EntryId }
   | { "open_thread": EntryId } | "close_thread" | "load_older_replies"
   | { "reply_in_thread": string } | "submit_in_thread" | "typing"
   | { "open_message": string }

@@ -17,6 +17,7 @@ use crate::commands::grammar::{self, ParsedInput};
 use crate::commands::help;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
+use crate::messages::actions::PINNED;
 use crate::model::{Action, ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::view::View;
@@ -80,6 +81,7 @@ impl View {
             Action::SubmitInThread => self.submit_in_thread(),
             Action::Typing => self.announce_typing(),
             Action::OpenMessage(link) => self.open_message(&link),
+            Action::Pin(id) => self.pin_entry(id),
             Action::ShowLink(id) => self.show_link(id),
             Action::JumpToLatest => self.jump_to_latest(self.active.unwrap_or_default()),
             Action::Search(query) => self.start_search(&query),
@@ -301,7 +303,7 @@ impl View {
                     return self.show_note(front, EntryKind::Error, text.into());
                 };
                 let (place, text) = match switch {
-                    Switch::On => (Place::Up, "Message pinned. /pins lists all pins."),
+                    Switch::On => (Place::Up, PINNED),
                     Switch::Off => (Place::Down, "Message unpinned."),
                 };
                 let pin = Pin { room: id, author, line, place };

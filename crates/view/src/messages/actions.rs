@@ -3,6 +3,7 @@
 //! A change is shown when the server's update arrives, so the screen never shows a state that no server has.
 
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_core::chat::features::timeline::pins::{Pin, Place};
 use chatty_core::client::Failure;
 use chatty_core::event::{Identity, Rank, TEXT_BYTES_MAX};
 use chatty_core::types::annotation::check_emoji;
@@ -16,6 +17,9 @@ use crate::emoji;
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::view::View;
+
+/// The confirmation of a pin.
+pub(crate) const PINNED: &str = "Message pinned. /pins lists all pins.";
 
 /// A change to a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,6 +122,13 @@ impl View {
     pub(crate) fn delete_entry(&mut self, id: EntryId) {
         if let Some((conv, message, _)) = self.target(id) {
             self.change(conv, message, Change::Delete);
+        }
+    }
+
+    pub(crate) fn pin_entry(&mut self, id: EntryId) {
+        if let Some((conv @ ConversationId::Room(room), message, _)) = self.target(id) {
+            let pin = Pin { room, author: message.author, line: message.mid, place: Place::Up };
+            self.request_feature(conv, RequestPurpose::Done(PINNED.into()), &pin);
         }
     }
 

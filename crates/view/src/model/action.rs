@@ -61,6 +61,8 @@ pub enum Action {
     DeleteMessage(EntryId),
     /// Adds the user's reaction with this emoji, or removes it if it is there.
     ToggleReaction(EntryId, String),
+    /// Pins a message of a room.
+    Pin(EntryId),
     /// Opens the thread that this entry starts or belongs to.
     OpenThread(EntryId),
     /// Closes the thread.

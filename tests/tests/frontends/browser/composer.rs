@@ -20,7 +20,7 @@ fn composer_masks_passwords_and_confirms_long_paste() {
         ann.press("Enter");
         ann.wait_for_text(error);
         ann.fill("Message to lobby", "");
-        ann.press("ArrowUp");
+        ann.press("Control-ArrowUp");
         assert_eq!(
             [ann.evaluate(TEXT), ann.evaluate(MASK)],
             ["Good evening.", "none"],

@@ -1,14 +1,21 @@
-// The root component: sidebar, conversation, member list and the open dialog. It renders the session's snapshot and
+// The root component: sidebar, conversation, side panel and the open dialog. It renders the session's snapshot and
 // holds only view state.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Action, Snapshot } from "../types";
+import type { Action, ActiveConversation, Snapshot } from "../types";
 import { useBack } from "./input/back-button";
 import { Composer } from "./composer/composer";
 import { notify, shouldOfferNotifications, showMentionCount } from "./notifications";
 import { MemberPanel } from "./layout/member-list";
 import { ConversationHeader } from "./layout/conversation-header";
-import { useOnScreenKeyboard, useShortcuts, useMedia, useOutage, useTick } from "./util/hooks";
+import {
+  useAfterRender,
+  useOnScreenKeyboard,
+  useShortcuts,
+  useMedia,
+  useOutage,
+  useTick,
+} from "./util/hooks";
 import type { Shortcut } from "./input/shortcuts";
 import { Sidebar } from "./layout/sidebar";
 import { Timeline } from "./timeline/timeline";
@@ -19,6 +26,15 @@ import { type DialogState, ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
 import { PasswordReminder } from "./auth/password-reminder";
+import { TypingIndicator } from "./composer/composer-bars";
+import type { MessageField } from "./composer/message-field";
+import { editedEntry, isInThread } from "./messages/message-actions";
+import { focusLastVisible } from "./messages/message-focus";
+import { useMessageActions } from "./messages/use-message-actions";
+import { SearchPanel } from "./search/search-panel";
+import { ThreadComposer } from "./thread/thread-composer";
+import { ThreadPanel } from "./thread/thread-panel";
+import { clickedMessage } from "./util/links";
 import type { ChatSession } from "./chat-session";
 
 interface Props {
@@ -32,13 +48,20 @@ interface Props {
 export function App({ session, leave, isNewOwner = false }: Props) {
   const [, redraw] = useReducer((drawn: number) => drawn + 1, 0);
   const draw = useCallback(() => redraw(undefined), []);
+  const afterRender = useAfterRender();
   const messageWindow = useMemo(() => new MessageWindow(session), [session]);
   const timeline = useRef<Timeline>(null);
   const composer = useRef<Composer>(null);
+  /** The composer that replaces the thread's own while one of its messages is edited. */
+  const threadEditor = useRef<Composer>(null);
+  const threadField = useRef<MessageField>(null);
+  const searchField = useRef<HTMLInputElement>(null);
+  /** Whether the search is shown. While it is hidden, the session keeps its results. */
+  const [isSearching, setSearching] = useState(false);
   const [open, setOpen] = useState<DialogState | null>(null);
   const [hasOffer, setOffer] = useState(false);
   const hasSidebar = useMedia("(min-width: 641px)");
-  const hasMemberPanel = useMedia("(min-width: 1001px)");
+  const isWide = useMedia("(min-width: 1001px)");
   const hasKeys = useMedia("(hover: hover)");
 
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
@@ -46,30 +69,81 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   snapshot.me ||= localSettings.name;
   const { active: conversation, conversations: list, me, connection: connectionState } = snapshot;
   const mentions = totalMentions(list);
+  const hasThread = Boolean(conversation?.thread);
+  // The search takes the thread's place until it is closed.
+  if (conversation && isSearching) conversation.thread = null;
+  const thread = conversation?.thread ?? null;
+  const hasPanel = isSearching || thread !== null;
+  const hasMemberPanel = isWide && !hasPanel;
+  const isCovered = hasPanel && !isWide;
+  const isEditingInThread =
+    conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
+  const selected = open !== null && typeof open === "object" && "entry" in open ? open.entry : null;
   const outage = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 
   const act = useCallback(
     (act: Action) => {
       composer.current?.flush();
+      threadEditor.current?.flush();
       session.act(act);
       draw();
     },
     [session],
   );
+  const focusField = (isInThread: boolean) =>
+    (isInThread ? (threadEditor.current ?? threadField.current) : composer.current)?.focus();
   // Only with a hardware keyboard: an on-screen one would cover half of the messages.
   const focusComposer = () => {
     if (hasKeys) composer.current?.focus();
   };
   const go = (to: Action) => {
     setOpen(null);
+    if (isCovered) setSearching(false);
     act(to);
-    // Wait until the dialog has restored the focus.
-    requestAnimationFrame(focusComposer);
+    afterRender(focusComposer);
   };
   const run = (text: string) => {
     act({ run_command: text });
-    timeline.current?.toNewest();
+    timeline.current?.toEnd();
+  };
+  const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
+    setOpen({ what: "person", beside: beside.getBoundingClientRect(), account, nick });
+  const { actions, toast, threadParent, clearThreadParent } = useMessageActions({
+    conversation,
+    act,
+    openUserCard,
+    openDialog: setOpen,
+    focusComposer: focusField,
+    onThreadOpened: () => {
+      setSearching(false);
+      if (hasKeys) afterRender(() => threadField.current?.focus());
+    },
+  });
+  const parent = thread?.replies.find(({ id }) => id === threadParent);
+
+  const openSearch = () => {
+    setSearching(true);
+    afterRender(() => {
+      if (hasKeys || !snapshot.search) searchField.current?.focus();
+      searchField.current?.select();
+    });
+  };
+  const closePanel = () => {
+    if (isEditingInThread) act("cancel_composer_mode");
+    act(isSearching ? "close_search" : "close_thread");
+    setSearching(false);
+    afterRender(focusComposer);
+  };
+  const followLink = (event: MouseEvent) => {
+    const link = clickedMessage(event, (origin) => session.hasOrigin(origin));
+    if (link === null) return;
+    event.preventDefault();
+    if (isCovered) {
+      setSearching(false);
+      act("close_thread");
+    }
+    act({ open_message: link });
   };
 
   useOnScreenKeyboard();
@@ -95,6 +169,18 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       if (shouldOfferNotifications()) setOffer(true);
     });
   }, [session]);
+  // A slash command can start a search or open a thread, too.
+  useLayoutEffect(() => {
+    if (snapshot.search) setSearching(true);
+  }, [snapshot.search?.query]);
+  useLayoutEffect(() => {
+    if (hasThread) setSearching(false);
+  }, [hasThread]);
+  const wasEditingInThread = useRef(false);
+  useLayoutEffect(() => {
+    if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadField.current?.focus();
+    wasEditingInThread.current = isEditingInThread;
+  }, [isEditingInThread]);
   useShortcuts((what) => runShortcut(what, snapshot));
 
   function runShortcut(what: Shortcut, { conversations: list }: Snapshot) {
@@ -102,7 +188,10 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     else if (what === "next_unread") act("next_unread");
     else if (what === "first_unread") timeline.current?.toFirstUnread();
     else if (what === "newest") timeline.current?.toNewest();
-    else if (what === "write") composer.current?.focus();
+    else if (what === "search") openSearch();
+    else if (what === "select_message") selectMessage();
+    else if (what === "escape") escape();
+    else if (what === "write") focusField(isCovered || isEditingInThread);
     else if ("scroll" in what) timeline.current?.scroll(what.scroll);
     else {
       const to = "nth" in what ? what.nth - 1 : list.findIndex((entry) => entry.is_active) + what.by;
@@ -111,8 +200,41 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     }
   }
 
-  const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
-    setOpen({ what: "person", beside: beside.getBoundingClientRect(), account, nick });
+  /** Selects a message of the thread if the user is in it, or else of the conversation. */
+  function selectMessage() {
+    const list =
+      document.querySelector(isCovered ? ".thread" : ".panel:focus-within .thread") ??
+      document.querySelector(".log");
+    if (list) focusLastVisible(list);
+  }
+
+  /** Undoes the most specific thing first. */
+  function escape() {
+    const focused = document.activeElement;
+    const isInPanel = isCovered || Boolean(focused?.closest(".panel"));
+    if (hasKeys && focused?.closest(".message") && focused.matches(":focus-visible")) focusField(isInPanel);
+    else if (isEditingInThread) threadEditor.current?.cancelMode();
+    else if (isInPanel && parent) clearThreadParent();
+    else if (!isInPanel && conversation?.composer_mode) composer.current?.cancelMode();
+    else if (hasPanel) closePanel();
+    else timeline.current?.toNewest();
+  }
+
+  const composerOf = (
+    conversation: ActiveConversation,
+    id: string,
+    handle: typeof composer,
+    onMount: () => void,
+  ) => (
+    <Composer
+      {...{ handle, id, conversation, session, onMount }}
+      redraw={draw}
+      onSent={() => timeline.current?.toEnd()}
+      onKeys={() => setOpen("keys")}
+      onPassword={(intent) => setOpen({ what: "account", intent })}
+      onEmptyEdit={(entry) => setOpen({ what: "delete_message", entry, beside: new DOMRect() })}
+    />
+  );
   const rooms = (
     <Sidebar
       snapshot={snapshot}
@@ -134,16 +256,17 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   );
 
   return (
-    <div class="app">
+    <div class="app" onClick={followLink}>
       {hasSidebar && rooms}
-      <main>
+      <main inert={isCovered}>
         {conversation && (
           <ConversationHeader
             conversation={conversation}
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             list={list}
             openSidebar={() => setOpen("list")}
-            openMembers={() => setOpen("members")}
+            openMembers={hasMemberPanel ? null : () => setOpen("members")}
+            openSearch={openSearch}
             openRoom={(beside) => setOpen({ what: "room", beside: beside.getBoundingClientRect() })}
             pins={() => run("/pins")}
           />
@@ -162,34 +285,57 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             messageWindow={messageWindow}
             session={session}
             redraw={draw}
-            actions={{
-              openUserCard,
-              retry: (id) => act({ retry: id }),
-              dismiss: (id) => act({ dismiss: id }),
-            }}
+            actions={actions}
+            selected={selected}
+            isCovered={isCovered}
           />
         )}
         {conversation && (
-          <Composer
-            handle={composer}
-            conversation={conversation}
-            session={session}
-            onMount={focusComposer}
-            onSent={() => timeline.current?.toNewest()}
-            onKeys={() => setOpen("keys")}
-            onPassword={(intent) => setOpen({ what: "account", intent })}
-          />
+          <div class="composer-slot" inert={isEditingInThread}>
+            {composerOf(conversation, "composer", composer, focusComposer)}
+            <TypingIndicator names={conversation.typing} />
+          </div>
         )}
         {!conversation && <p class="waiting">Loading…</p>}
       </main>
       {hasMemberPanel && memberList && (
         <aside aria-label={`Members of ${conversation.name}`}>{memberList}</aside>
       )}
+      {isSearching && (
+        <SearchPanel
+          field={searchField}
+          snapshot={snapshot}
+          act={act}
+          isCovering={isCovered}
+          onClose={closePanel}
+        />
+      )}
+      {conversation && thread && (
+        <ThreadPanel
+          {...{ conversation, thread, selected, actions }}
+          isCovering={isCovered}
+          onClose={closePanel}
+        >
+          {isEditingInThread &&
+            composerOf(conversation, "thread-editor", threadEditor, () => threadEditor.current?.focus())}
+          <div hidden={isEditingInThread}>
+            <ThreadComposer
+              handle={threadField}
+              {...{ conversation, session, actions, parent }}
+              clearParent={clearThreadParent}
+            />
+          </div>
+        </ThreadPanel>
+      )}
+      <p class="toast" role="status">
+        {toast}
+      </p>
       {open &&
         !((open === "list" || open === "home") && hasSidebar) &&
         !(open === "members" && (hasMemberPanel || !memberList)) && (
           <ActiveDialog
             {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
+            messageActions={actions}
           />
         )}
     </div>

@@ -9,6 +9,10 @@ export interface ChatSession {
   /** Whether people without an invitation can join at this address. False while that is unknown. */
   allowsGuests(): boolean;
   complete(before: string): string[];
+  /** Whether one of this chat's servers has this web address. */
+  hasOrigin(origin: string): boolean;
+  /** Downloads one of the web app's JSON files from any server. */
+  fetchJson(path: string): Promise<unknown>;
   onChange(then: () => void): () => void;
   onNotification(then: (notification: ChatNotification) => void): () => void;
 }

@@ -87,6 +87,20 @@ export const localSettings = {
     // Notify `theme.js`. The browser only fires this event in other tabs.
     dispatchEvent(new Event("storage"));
   },
+  /** The emoji that the user chose most recently, newest first. */
+  get recentEmoji() {
+    return read("recent_emoji").split(" ").filter(Boolean);
+  },
+  set recentEmoji(emoji: string[]) {
+    write("recent_emoji", emoji.join(" "));
+  },
+  /** The skin tone of emoji: 0 for the default, or from 1 for light to 5 for dark. */
+  get skinTone() {
+    return Number(read("skin_tone"));
+  },
+  set skinTone(tone: number) {
+    write("skin_tone", String(tone));
+  },
   get hasSound() {
     return read("sound") === "on";
   },

@@ -182,6 +182,7 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
   // Commands only work once the first conversation is open.
   await until(session, () => snapshot().active !== null);
   if ("room" in link) session.act({ open_by_name: link.room });
+  else if ("message" in link) session.act({ open_message: link.message });
   else session.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
 }
 

@@ -1,6 +1,7 @@
 // Fixtures for the fake session: the conversations of a ship's crew.
 
-import type { ConversationId, TimelineEntry, Member, TextSpan } from "../types";
+import type { ComposerMode, ConversationId, Focus, TimelineEntry, Member, Quote, TextSpan } from "../types";
+import { plainText } from "../app/timeline/message-text";
 
 export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
 export const MINUTE = 60_000;
@@ -14,6 +15,13 @@ export interface FakeConversation {
   entries: TimelineEntry[];
   /** Older entries that haven't been loaded yet. */
   unloaded: TimelineEntry[];
+  /** Newer entries that haven't been loaded, after a jump to an old message. */
+  unloadedNewer: TimelineEntry[];
+  focus: Focus | null;
+  mode: ComposerMode | null;
+  /** The first entry of the open thread. */
+  threadRoot: number | null;
+  typing: string[];
   people: Member[];
   draft: string;
   unread: number;
@@ -39,8 +47,10 @@ export function entry(
   minutesAgo = 0,
 ): TimelineEntry {
   const spans = typeof text === "string" ? spansOf(text) : text;
+  const id = ++lastId;
+  const isMessage = ["message", "emote", "notice"].includes(kind);
   return {
-    id: ++lastId,
+    id,
     kind,
     author: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun" } : null,
     time_ms: NOW - minutesAgo * MINUTE,
@@ -48,7 +58,62 @@ export function entry(
     delivery: "replicated",
     mentions_me: nick !== "bosun" && spans.some((span) => "highlight" in span),
     is_first_unread: false,
+    mid: isMessage ? String(id) : null,
+    link: isMessage ? `message/${String(id)}` : null,
+    is_edited: false,
+    quote: null,
+    reactions: [],
+    reply_count: 0,
+    can_edit: isMessage && nick === "bosun",
+    can_delete: isMessage && nick === "bosun",
+    can_react: isMessage,
+    can_reply: isMessage,
   };
+}
+
+export const quoteOf = ({ author, text, link }: TimelineEntry): Quote => ({
+  state: "loaded",
+  author,
+  text: plainText(text),
+  link: link ?? "",
+});
+
+/** A conversation with reactions, a thread, an edit and every kind of formatting. */
+export function discussion(): TimelineEntry[] {
+  const root = entry(
+    "message",
+    "skipper",
+    [
+      { text: "Wind turns " },
+      { bold: [{ text: "south-west" }] },
+      { text: " tonight. Second anchor before dinner, please." },
+    ],
+    92,
+  );
+  root.reply_count = 2;
+  root.reactions = [
+    { emoji: "👍", count: 3, is_mine: true, names: ["cook", "radio", "bosun"] },
+    { emoji: "⚓", count: 12, is_mine: false, names: ["mate", "cook"] },
+  ];
+  const formatted: TextSpan[] = [
+    { block_quote: [{ text: "Gale warning, " }, { italic: [{ text: "imminent" }] }] },
+    { list: { start: null, items: [[{ strikethrough: [{ text: "Swim" }] }], [{ text: "Reef" }]] } },
+    { list: { start: 3, items: [[{ text: "Close the hatches" }]] } },
+    { text: "See " },
+    { labelled_link: { label: [{ text: "the forecast" }], url: "https://example.org/gale" } },
+  ];
+  return [
+    root,
+    { ...entry("message", "bosun", "Sixty metres of chain?", 89), quote: quoteOf(root) },
+    entry("message", "radio", formatted, 74),
+    {
+      ...entry("message", "engineer", "The port winch still slips. Use gear `2` only.", 70),
+      quote: quoteOf(root),
+      is_edited: true,
+    },
+    entry("message", "cook", "@bosun dinner is at seven.", 3),
+    entry("message", "bosun", "Anchor is out.", 1),
+  ];
 }
 
 /** Approximates how the view splits a text into spans. */
@@ -99,6 +164,11 @@ export function place(
     pins: 0,
     entries: [],
     unloaded: [],
+    unloadedNewer: [],
+    focus: null,
+    mode: null,
+    threadRoot: null,
+    typing: [],
     people: "room" in conversationId ? CREW : [],
     draft: "",
     unread: 0,

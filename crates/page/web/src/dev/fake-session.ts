@@ -12,6 +12,7 @@ import type {
   ActiveConversation,
   TimelineEntry,
   Viewport,
+  Quote,
   Role,
   Snapshot,
   ConnectionState,
@@ -29,6 +30,7 @@ import {
   spansOf,
 } from "./conversation-fixtures";
 import { users, rooms, devices, directory } from "./account-fixtures";
+import { FakeMessages, rootOf, threadOf } from "./fake-messages";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
 /** How many older entries are loaded at a time. */
@@ -75,6 +77,12 @@ export class FakeSession implements ChatSession {
   readOnly = ["account-radio"];
   /** The names of rooms that the user was just added to. */
   added: string[] = [];
+  readonly messages = new FakeMessages({
+    conversations: () => this.#conversations,
+    active: () => this.#active,
+    open: (conversation) => this.#go(conversation),
+    send: (text, quote) => this.#send(spansOf(text), "message", quote),
+  });
   #accountState: AccountState = {
     status: "idle",
     devices: [],
@@ -115,6 +123,7 @@ export class FakeSession implements ChatSession {
         this.#conversations.find((p) => p.mentions > 0) ??
           this.#conversations.find((p) => p.unread > 0 && !p.isMuted),
       );
+    else if (typeof act === "string") this.messages.act(act);
     else if ("set_draft" in act) {
       if (conversation) conversation.draft = act.set_draft;
       return;
@@ -135,11 +144,12 @@ export class FakeSession implements ChatSession {
       if (place) place.isMuted = "mute" in act;
     } else if ("mark_read" in act) {
       if (conversation) conversation.unread = conversation.mentions = 0;
-      return;
+      if (!conversation || !this.messages.loadNewer(conversation, act.mark_read)) return;
     } else if ("retry" in act) {
       const again = this.#take(act.retry);
       if (again) this.#send(again.text);
     } else if ("dismiss" in act) this.#take(act.dismiss);
+    else this.messages.act(act);
     this.changed();
   }
 
@@ -153,6 +163,7 @@ export class FakeSession implements ChatSession {
       problems: this.problems,
       conversations: this.#conversations.map((place) => this.#entry(place)),
       active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
+      search: this.messages.search(),
       clock_ms: NOW,
     });
   }
@@ -176,6 +187,14 @@ export class FakeSession implements ChatSession {
               word.startsWith("@") ? `@${nick}` : nick,
             );
     return word ? names.filter((name) => name.startsWith(word.toLowerCase())) : [];
+  }
+
+  hasOrigin(origin: string): boolean {
+    return origin === location.origin;
+  }
+
+  async fetchJson(path: string): Promise<unknown> {
+    return (await fetch(path)).json();
   }
 
   onChange(then: () => void): () => void {
@@ -247,7 +266,9 @@ export class FakeSession implements ChatSession {
   }
 
   #go(place: FakeConversation | undefined): void {
-    if (place) this.#active = place;
+    if (!place || place === this.#active) return;
+    if (this.#active) Object.assign(this.#active, { focus: null, threadRoot: null });
+    this.#active = place;
   }
 
   #find(name: string): void {
@@ -288,7 +309,7 @@ export class FakeSession implements ChatSession {
   #submit(): void {
     const conversation = this.#active;
     const draft = conversation?.draft.trim();
-    if (!conversation || !draft) return;
+    if (!conversation || !draft || this.messages.submit(conversation)) return;
     conversation.draft = "";
     if (!this.#execute(draft)) conversation.draft = draft;
   }
@@ -384,9 +405,14 @@ export class FakeSession implements ChatSession {
     this.changed();
   }
 
-  #send(text: TimelineEntry["text"], kind: TimelineEntry["kind"] = "message"): void {
-    const sent: TimelineEntry = { ...entry(kind, this.me, text), delivery: "sending" };
+  #send(
+    text: TimelineEntry["text"],
+    kind: TimelineEntry["kind"] = "message",
+    quote: Quote | null = null,
+  ): void {
+    const sent: TimelineEntry = { ...entry(kind, this.me, text), quote, delivery: "sending" };
     if (sent.author) sent.author.is_me = true;
+    if (quote) rootOf(this.#active?.entries ?? [], sent).reply_count += 1;
     this.put(sent);
     if (this.connectionState !== "connected") return;
     setTimeout(() => {
@@ -422,6 +448,11 @@ function activeConversationOf(place: FakeConversation, viewport: Viewport, role:
     history:
       start > 0 ? "loaded" : place.isLoading ? "loading" : place.unloaded.length ? "unloaded" : "complete",
     newer: place.entries.length - end,
+    has_unloaded_newer: place.unloadedNewer.length > 0,
+    focus: place.focus,
+    thread: threadOf(place),
+    typing: place.typing,
+    composer_mode: place.mode,
     first_unread: place.entries[firstUnread]?.id ?? null,
     has_unread_above:
       place.unloaded.some((entry) => entry.is_first_unread) || (firstUnread >= 0 && firstUnread < start),

@@ -5,7 +5,8 @@ import { render } from "preact";
 import { App } from "../app/app";
 import { guardComposition } from "../app/input/ime-guard";
 import { LoginScreen } from "../app/auth/login-screen";
-import { FakeSession, entry } from "./fake-session";
+import { discussion } from "./conversation-fixtures";
+import { FakeSession, entry, room } from "./fake-session";
 import { InvitationScreen } from "../app/auth/invitation-screen";
 import { linkOf } from "../app/util/links";
 
@@ -45,6 +46,10 @@ switch (asked.get("scene")) {
     break;
   case "owner":
     fake.own();
+    void open();
+    break;
+  case "discussion":
+    Object.assign(fake.place(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
     void open();
     break;
   case "trouble":

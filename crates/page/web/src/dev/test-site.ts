@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { type BrowserContextOptions, type Page, type ViewportSize, chromium } from "playwright-core";
 import { inject } from "vitest";
+import { emojiData } from "../../emoji-data.js";
 
 const WEB = fileURLToPath(new URL("../..", import.meta.url));
 const POLICY =
@@ -23,6 +24,9 @@ const TYPES: Record<string, string> = {
   ".json": "application/json",
   ".webmanifest": "application/manifest+json",
 };
+
+/** The path of the emoji data. */
+export const EMOJI = "/emoji.json";
 
 /** The default viewport. */
 const DESK = { width: 1280, height: 800 };
@@ -54,6 +58,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
     format: "esm",
     jsx: "automatic",
     jsxImportSource: "preact",
+    define: { EMOJI: JSON.stringify(EMOJI) },
   });
   const files = new Map<string, Uint8Array | string>(
     built.outputFiles.map((file) => [file.path, file.contents]),
@@ -63,6 +68,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   const answers = new Map<string, (query: string) => string | null>();
   const respond = async ({ url = "/" }: IncomingMessage, response: ServerResponse) => {
     const { pathname: path, search } = new URL(url, "http://localhost");
+    if (path === EMOJI && !files.has(path)) files.set(path, emojiData());
     const said = answers.get(path)?.(search);
     if (said === null) {
       response.destroy();

@@ -12,6 +12,8 @@ declare const BUILD: string;
 declare const FILES: string[];
 /** The files that only `/live` needs. They are cached on first use. */
 declare const LIVE: string[];
+/** The emoji data, which is also cached on first use. */
+declare const EMOJI: string;
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
@@ -64,6 +66,7 @@ self.addEventListener("fetch", (event) => {
   if (request.method !== "GET" || origin !== self.location.origin) return;
   const page = PAGES[pathname];
   if (request.mode === "navigate" && page !== undefined) event.respondWith(serve_page(event, page));
+  else if (pathname === EMOJI) event.respondWith(serve_on_demand(event));
   else if (FILES.includes(pathname) || pathname.match(HASHED)) event.respondWith(serve_file(request));
 });
 
@@ -103,6 +106,17 @@ async function update_policy(page: string, answer: Response): Promise<void> {
 async function serve_file(request: Request): Promise<Response> {
   const cached = await (await caches.open(NAME + BUILD)).match(request);
   return cached ?? (await caches.match(request)) ?? fetch(request);
+}
+
+/** Serves a file that is not installed with the others, and caches it. */
+async function serve_on_demand(event: FetchEvent): Promise<Response> {
+  const cache = await caches.open(NAME + BUILD);
+  const cached = await cache.match(event.request);
+  if (cached !== undefined) return cached;
+  const answer = await serve_file(event.request);
+  // The file is still served if caching fails.
+  if (answer.ok) event.waitUntil(cache.put(event.request, answer.clone()).catch(() => undefined));
+  return answer;
 }
 
 /** On Android only the worker can show notifications. */

@@ -41,6 +41,8 @@ const PAGES_MS = 5000;
  * early would give its user a new account.
  */
 const STORAGE_MS = 10_000;
+/** How long one server has to deliver a file that is loaded on demand. */
+const FILE_MS = 15_000;
 
 export class Session {
   readonly #env: BrowserEnv;
@@ -137,6 +139,24 @@ export class Session {
   /** Returns completions for the word before the cursor. */
   complete(before: string): string[] {
     return this.#machine.complete(before);
+  }
+
+  /** Whether one of this chat's servers has this web address. */
+  hasOrigin(origin: string): boolean {
+    return (this.#new_pages ?? []).includes(origin) || this.#pages.includes(origin);
+  }
+
+  /** Downloads one of the web app's JSON files. If this tab's own server fails, the others are tried. */
+  async fetchJson(path: string): Promise<unknown> {
+    for (const page of this.#pages) {
+      try {
+        const answer = await this.#env.fetch(page + path, { signal: AbortSignal.timeout(FILE_MS) });
+        if (answer.ok) return await answer.json();
+      } catch {
+        // Try the next server.
+      }
+    }
+    throw new Error(`no server has ${path}`);
   }
 
   /** Calls back when the snapshot has changed, at most once per frame. Returns a function that unsubscribes. */

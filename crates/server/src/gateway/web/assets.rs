@@ -9,8 +9,9 @@ use std::{env, fs, io};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::header::{
-    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
-    HeaderName, HeaderValue, IF_NONE_MATCH, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+    ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, CONTENT_ENCODING,
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, IF_NONE_MATCH,
+    REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
 };
 use hyper::{HeaderMap, Response, StatusCode};
 
@@ -96,6 +97,10 @@ impl Assets {
         // the web app.
         set_header(&mut answer, CACHE_CONTROL, "no-cache");
         set_header(&mut answer, VARY, "accept-encoding");
+        // The emoji data is loaded on demand, when the server that served the page may be down.
+        if name.starts_with("emoji-") {
+            set_header(&mut answer, ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        }
         Some(answer)
     }
 }

@@ -119,6 +119,7 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
 }
 
 function Welcome({ link }: { link: Link | null }) {
+  if (link && "message" in link) return <>Join or log in to see this message.</>;
   if (!link || !("room" in link)) return <>Chat that does not go down.</>;
   return (
     <>

@@ -13,7 +13,7 @@ export const wordOf = ({ text, at }: TextAndCursor) => /\S*$/.exec(text.slice(0,
 export function applyCompletion(typed: TextAndCursor, name: string): TextAndCursor {
   const word = wordOf(typed);
   const from = typed.at - word.length;
-  const isAddressed = !typed.text.slice(0, from).trim() && !/^[/#@]/.test(word);
+  const isAddressed = !typed.text.slice(0, from).trim() && !/^[/#@:]/.test(word);
   const put = name + (isAddressed ? ": " : " ");
   const rest = typed.text.slice(typed.at).replace(/^ /, "");
   return { text: typed.text.slice(0, from) + put + rest, at: from + put.length };

@@ -1,4 +1,4 @@
-// The composer's input history, which the arrow keys step through as in the terminal client.
+// The composer's input history, which Ctrl-Up and Ctrl-Down step through as in the terminal client.
 
 /** The most entries that are remembered. */
 const ENTRIES_MAX = 200;

@@ -13,6 +13,8 @@ import { ShortcutsDialog } from "./shortcuts-help";
 import { ProfileMenu } from "./profile-menu";
 import { AdminDialog } from "./admin";
 import { Dialog } from "../components/dialog";
+import type { MessageActions, MessageDialog } from "../messages/message-actions";
+import { MessageDialogs } from "../messages/message-dialogs";
 import type { ChatSession } from "../chat-session";
 
 export type DialogState =
@@ -34,7 +36,8 @@ export type DialogState =
   | { what: "account"; intent?: PasswordIntent }
   | { what: "me"; beside: DOMRect }
   | { what: "room"; beside: DOMRect }
-  | { what: "person"; beside: DOMRect; account: string; nick: string };
+  | { what: "person"; beside: DOMRect; account: string; nick: string }
+  | MessageDialog;
 
 interface Props {
   open: DialogState;
@@ -47,6 +50,7 @@ interface Props {
   act: (act: Action) => void;
   /** Closes the dialog and performs an action that switches conversations. */
   go: (act: Action) => void;
+  messageActions: MessageActions;
   command: (text: string) => void;
   setOpen: (open: DialogState | null) => void;
 }
@@ -90,6 +94,8 @@ export function ActiveDialog(props: Props) {
       </Dialog>
     );
   }
+  if ("entry" in open)
+    return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;
   if (open.what === "account")
     return <AccountDialog {...{ session, me, now, leave, onClose }} intent={open.intent} />;
   const { people } = conversation.members;

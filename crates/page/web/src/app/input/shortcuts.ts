@@ -16,6 +16,10 @@ export type Shortcut =
   | "next_unread"
   | "first_unread"
   | "newest"
+  | "search"
+  | "select_message"
+  /** Cancels an edit or a reply, closes the side panel, or jumps to the newest message. */
+  | "escape"
   | { nth: number }
   | { by: -1 | 1 }
   | { scroll: ScrollStep }
@@ -24,26 +28,29 @@ export type Shortcut =
 
 /** Where a key was pressed. */
 export interface KeyContext {
-  /** Whether the focus is in the composer. */
+  /** Whether the focus is in a composer or another field. */
   isText: boolean;
-  /** Whether the composer is empty. */
+  /** Whether it is an empty composer. */
   isEmpty: boolean;
 }
 
 /** All shortcuts and their descriptions, for the help dialog. */
 export const SHORTCUTS: [string, string][] = [
   ["Ctrl K", "Jump to a conversation, or join a room"],
+  ["Ctrl F", "Search messages"],
   ["Alt A", "Next unread conversation"],
   ["Alt U", "First unread message"],
   ["Alt 1…9", "Conversation 1 to 9 in the sidebar"],
   ["Alt ↑ ↓", "Previous or next conversation"],
   ["Page ↑ ↓", "Scroll up or down one page"],
   ["Home, End", "Oldest or newest message, if the message field is empty"],
-  ["Esc", "Close a dialog, or jump to the newest message"],
+  ["Alt M", "Select a message. ↑ ↓ select another, Enter opens its menu, and Tab reaches its buttons"],
+  ["Esc", "Cancel an edit or reply, close a dialog or panel, or jump to the newest message"],
   ["Enter", "Send the message"],
   ["Shift Enter", "Start a new line"],
-  ["↑ ↓", "Recall messages you sent, from the start or end of the text"],
-  ["Tab", "Complete a name or command"],
+  ["↑", "Edit your last message, if the message field is empty"],
+  ["Ctrl ↑ ↓", "Recall messages and commands that you sent"],
+  ["Tab", "Complete a name, a command or an :emoji:"],
 ];
 
 /** The slash commands that open that dialog. */
@@ -58,6 +65,7 @@ function shortcutOf(event: KeyboardEvent): Shortcut | null {
   const letter = letterOf(event);
   if (letter === "a") return "next_unread";
   if (letter === "u") return "first_unread";
+  if (letter === "m") return "select_message";
   return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;
 }
 
@@ -66,6 +74,8 @@ export function shortcutFor(event: KeyboardEvent, { isText, isEmpty }: KeyContex
   if (event.ctrlKey || event.metaKey) {
     if (altKey || shiftKey) return null;
     if (letterOf(event) === "k") return "jump";
+    // On a Mac, Control-F moves the cursor.
+    if (letterOf(event) === "f" && event.metaKey === isMac()) return "search";
     if (!isMac() || event.metaKey) return null;
     const shortcut = shortcutOf(event);
     // In a draft, Control with a letter is an editing key.
@@ -78,7 +88,7 @@ export function shortcutFor(event: KeyboardEvent, { isText, isEmpty }: KeyContex
     const isTyping = isMac() || key === "@" || key === "#";
     if (!isTyping) return shortcutOf(event);
   }
-  if (key === "Escape") return "newest";
+  if (key === "Escape") return "escape";
   if (key === "PageUp" || key === "PageDown") return { scroll: key === "PageUp" ? "page_up" : "page_down" };
   if (isEmpty || !isText) {
     if (shiftKey && (key === "ArrowUp" || key === "ArrowDown"))

@@ -1,7 +1,7 @@
-// The header with the conversation's name and topic. On narrow screens it has buttons for the sidebar and members.
+// The header with the conversation's name and topic. It has buttons for the sidebar and the members if those are hidden.
 
 import type { ActiveConversation, ConversationSummary } from "../../types";
-import { Icon } from "../components/icon";
+import { Icon, IconButton } from "../components/icon";
 import { PrivateIcon } from "./sidebar";
 import { totalMentions, formatCount } from "../util/unread-counts";
 
@@ -10,7 +10,9 @@ interface Props {
   isMuted: boolean;
   list: ConversationSummary[];
   openSidebar: () => void;
-  openMembers: () => void;
+  /** Null if the members are already shown. */
+  openMembers: (() => void) | null;
+  openSearch: () => void;
   openRoom: (beside: Element) => void;
   pins: () => void;
 }
@@ -21,6 +23,7 @@ export function ConversationHeader({
   list,
   openSidebar,
   openMembers,
+  openSearch,
   openRoom,
   pins,
 }: Props) {
@@ -41,23 +44,19 @@ export function ConversationHeader({
           {conversation.pins} {conversation.pins === 1 ? "pin" : "pins"}
         </button>
       )}
-      {isRoom && (
-        <button
-          class="link to-crowd"
-          onClick={openMembers}
-          aria-label={`Members, ${String(conversation.members.online)} online`}
-        >
-          {conversation.members.online} online
-        </button>
-      )}
-      <button
-        class="quiet"
-        onClick={(event) => openRoom(event.currentTarget)}
-        aria-label={`About ${conversation.name}`}
-        aria-haspopup="dialog"
-      >
-        ⋯
+      <button class="to-search" onClick={openSearch} aria-label="Search">
+        <Icon name="search" />
+        <span>Search</span>
       </button>
+      {isRoom && openMembers && (
+        <IconButton
+          icon="people"
+          label={`Members, ${String(conversation.members.online)} online`}
+          opensDialog
+          onClick={openMembers}
+        />
+      )}
+      <IconButton icon="more" label={`About ${conversation.name}`} opensDialog onClick={openRoom} />
     </header>
   );
 }

@@ -152,16 +152,23 @@ test.each([
   ["a user's card", "/?scene=owner", "cook > Moderate"],
   ["the account dialog", "/?scene=owner", "bosun profile and settings > My account > Change password"],
   ["the admin dialog", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
+  ["a selected message among reactions, quotes and formatting", "/?scene=discussion", "Alt+m"],
+  ["a message's menu", "/?scene=discussion", "Anchor is out > More actions"],
+  ["the emoji picker", "/?scene=discussion", "Insert emoji > Flags"],
+  ["an edit", "/?scene=discussion", "Anchor is out > Edit"],
+  ["a thread", "/?scene=discussion", "2 replies > Sixty metres > Reply"],
+  ["search results", "/?scene=discussion", "Control+f > Key+w > Key+Enter > Filters > still slips"],
 ])("axe finds no violations in %s, light or dark", async (_, path, way) => {
   const page = await chatty.open(path);
   for (const step of way.split(" > ").filter(Boolean)) {
-    if (step.startsWith("Control")) await page.keyboard.press(step);
+    if (/^(Control|Alt|Key)\+/.test(step)) await page.keyboard.press(step.replace("Key+", ""));
     else
       await page
         .getByText(step)
         .or(page.getByRole("button", { name: step }))
         .last()
         .click();
+    await rendered(page);
   }
   await page.evaluate(axe.source);
   expect(await axeViolations(page)).toEqual([]);

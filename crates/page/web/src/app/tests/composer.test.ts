@@ -85,7 +85,7 @@ test("a 100 KB draft is not synced on every keystroke, and is sent in full", asy
   expect((await texts(page)).at(-1)?.startsWith(long + "!".repeat(20))).toBe(true);
 });
 
-test("the arrow keys recall sent messages and return to the draft", async () => {
+test("Ctrl and the arrow keys recall sent messages and return to the draft", async () => {
   const page = await chatty.open();
   const values: string[] = [];
   await composer(page).focus();
@@ -95,7 +95,7 @@ test("the arrow keys recall sent messages and return to the draft", async () => 
   }
   await page.keyboard.type("thr");
   for (const key of ["ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown", "ArrowDown"]) {
-    await page.keyboard.press(key);
+    await page.keyboard.press(`Control+${key}`);
     values.push(await composer(page).inputValue());
   }
   expect(values).toEqual(["two", "one", "one", "two", "thr"]);
@@ -119,7 +119,7 @@ test("an invalid command stays out of the history, because it may contain a pass
   await page.keyboard.press("Enter");
   await page.getByText("Unknown command /logni").waitFor();
   await composer(page).fill("");
-  await page.keyboard.press("ArrowUp");
+  await page.keyboard.press("Control+ArrowUp");
   expect(await composer(page).inputValue()).toBe("");
 });
 
@@ -135,7 +135,9 @@ test("Tab completes a name, suggestions can be selected, and otherwise Tab moves
   expect(await composer(page).inputValue()).toBe("cook: ask @skipper ");
   await page.keyboard.press("Tab");
   expect(
-    await page.getByRole("button", { name: "Send" }).evaluate((say) => say === document.activeElement),
+    await page
+      .getByRole("button", { name: "Insert emoji" })
+      .evaluate((next) => next === document.activeElement),
   ).toBe(true);
 });
 

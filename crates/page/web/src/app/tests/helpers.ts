@@ -1,6 +1,6 @@
 // Shared helpers for the UI tests: a site per test file, and common locators.
 
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, expect } from "vitest";
 import type { ConversationId } from "../../types";
 import type { FakeSession } from "../../dev/fake-session";
@@ -30,6 +30,18 @@ export const composer = (page: Page) => page.getByRole("textbox", { name: /^Mess
 export const timeline = (page: Page) => page.getByRole("log");
 export const heading = (page: Page) => page.getByRole("heading", { level: 1 }).textContent();
 export const texts = (page: Page) => page.locator(".line .text").allTextContents();
+/** The message in the conversation that has this text, and not only in its quote. */
+export const message = (page: Page, text: string) =>
+  page.locator(".log .message").filter({ has: page.locator(".text", { hasText: text }) });
+export const button = (within: Page | Locator, name: string | RegExp) =>
+  within.getByRole("button", { name, exact: true });
+/** Clicks a button in a message's action bar. */
+export async function clickAction(row: Locator, name: string): Promise<void> {
+  await row.hover();
+  await button(row, name).click();
+}
+/** Waits until an element has the focus. */
+export const focused = (element: Locator) => element.and(element.page().locator(":focus")).waitFor();
 /** The actions that the UI sent to the session. */
 export const sentActions = (page: Page) => page.evaluate(() => window.fake.sentActions);
 /** Delivers a message from the user `cook`. */

@@ -36,6 +36,23 @@ test("the scroll position holds while messages are added above and below", async
   expect(Math.abs(after.top - before.top)).toBeLessThanOrEqual(1);
 });
 
+test("the scroll position holds when the topmost visible message is deleted", async () => {
+  const page = await chatty.open("/?history=300&delay=0");
+  await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
+  await timeline(page).evaluate((timeline) => (timeline.scrollTop -= 500));
+  await rendered(page);
+  const [first, second] = await timeline(page).evaluate((timeline) =>
+    [...timeline.querySelectorAll<HTMLElement>("[data-line]")]
+      .filter((entry) => entry.getBoundingClientRect().bottom > timeline.getBoundingClientRect().top)
+      .map((entry) => Number(entry.dataset.line)),
+  );
+  const top = async () => (await page.locator(`[data-line="${String(second)}"]`).boundingBox())?.y ?? NaN;
+  const before = await top();
+  await page.evaluate((id) => window.fake.act({ delete_message: id }), first ?? 0);
+  await rendered(page);
+  expect(Math.abs((await top()) - before)).toBeLessThanOrEqual(1);
+});
+
 test("the timeline stays at the bottom as messages arrive", async () => {
   const page = await chatty.open("/?history=100");
   for (let n = 0; n < 5; n++) await receive(page, `${String(n)}\n\n\n`);

@@ -96,6 +96,13 @@ test("links to users, rooms and invitations are told apart", () => {
   ]);
 });
 
+test("a link to a message is not mistaken for a room", () => {
+  expect(["#message/a/b", "#message%2Fa"].map(linkOf)).toEqual([
+    { message: "message/a/b" },
+    { room: "message/a" },
+  ]);
+});
+
 test("completion extends to the common prefix, and a leading nickname gets a colon", () => {
   expect(commonPrefix("en", ["engine-room", "Engineer"])).toBe("engine");
   expect(commonPrefix("x", [])).toBe("x");

@@ -35,9 +35,10 @@ export function groupMessages(entries: TimelineEntry[], now: number): Row[] {
   return rows;
 }
 
-function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): boolean {
+/** Whether an entry is shown under the heading of the one before it. */
+export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): boolean {
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
   const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < GROUP_MS;
-  return isOneSpeaker && isSoon;
+  return isOneSpeaker && isSoon && entry.quote === null;
 }

@@ -1,99 +1,162 @@
 // One entry of the timeline. A message shows its delivery state until it is replicated.
 
-import { Component } from "preact";
-import type { TimelineEntry, Author } from "../../types";
+import { Component, createRef } from "preact";
+import type { TimelineEntry, Author, Quote } from "../../types";
 import { ConfirmButton } from "../components/confirm";
+import { longPress } from "../input/long-press";
+import { ActionBar } from "../messages/action-bar";
+import {
+  type MessageActions,
+  type MessageDialog,
+  type RowHighlight,
+  isMessage,
+} from "../messages/message-actions";
+import { Reactions } from "../messages/reactions";
 import { nickColorClass } from "../util/nick-color";
 import { localSettings } from "../local-settings";
 import { deepEqual } from "../util/deep-equal";
 import { MessageText, directionOf } from "./message-text";
 import { formatIso, formatTime, formatDateTime } from "../util/time-format";
 
-export interface MessageActions {
-  /** Called when an author's name is clicked. */
-  openUserCard: (who: Author, beside: Element) => void;
-  retry: (id: number) => void;
-  dismiss: (id: number) => void;
-}
-
 interface Props {
   entry: TimelineEntry;
   isContinuation: boolean;
+  isInThread?: boolean;
+  highlight: RowHighlight | null;
   actions: MessageActions;
 }
 
+interface State {
+  hasPointer: boolean;
+  hasKeyboardFocus: boolean;
+}
+
 /** A timeline entry. It only renders again if it has changed, which few do. */
-export class MessageRow extends Component<Props> {
-  override shouldComponentUpdate(next: Props) {
-    return next.isContinuation !== this.props.isContinuation || !deepEqual(next.entry, this.props.entry);
+export class MessageRow extends Component<Props, State> {
+  override state = { hasPointer: false, hasKeyboardFocus: false };
+  #row = createRef<HTMLDivElement>();
+
+  override shouldComponentUpdate(next: Props, state: State) {
+    const { isContinuation, highlight, entry } = this.props;
+    return (
+      next.isContinuation !== isContinuation ||
+      next.highlight !== highlight ||
+      !deepEqual(state, this.state) ||
+      !deepEqual(next.entry, entry)
+    );
   }
 
-  override render(props: Props) {
-    return draw(props);
+  #open = (what: MessageDialog["what"], beside: Element) => {
+    const dialog = { what, entry: this.props.entry.id, beside: beside.getBoundingClientRect() };
+    // The action bar is gone when the dialog closes, so the focus must return to the row.
+    if (this.state.hasKeyboardFocus) this.#row.current?.focus();
+    this.props.actions.openDialog(dialog);
+  };
+
+  #handlers = {
+    ...longPress((target) => this.#open(target.closest(".reaction") ? "reactions" : "message_menu", target)),
+    onPointerEnter: ({ pointerType }: PointerEvent) => this.setState({ hasPointer: pointerType !== "touch" }),
+    onPointerLeave: () => this.setState({ hasPointer: false }),
+    onFocusIn: ({ target }: FocusEvent) =>
+      this.setState({ hasKeyboardFocus: target instanceof Element && target.matches(":focus-visible") }),
+    onFocusOut: ({ relatedTarget: next }: FocusEvent) => {
+      if (!(next instanceof Node && this.#row.current?.contains(next)))
+        this.setState({ hasKeyboardFocus: false });
+    },
+    onKeyDown: (event: KeyboardEvent) => {
+      const row = this.#row.current;
+      if (!row || event.target !== row || (event.key !== "Enter" && event.key !== "ContextMenu")) return;
+      event.preventDefault();
+      this.#open("message_menu", row.querySelector(".actions") ?? row);
+    },
+  };
+
+  override render(
+    { entry, isContinuation, isInThread, highlight, actions }: Props,
+    { hasPointer, hasKeyboardFocus }: State,
+  ) {
+    if (!isMessage(entry)) return <Note entry={entry} actions={actions} />;
+    const { kind, author, quote } = entry;
+    const name = author && <Name who={author} actions={actions} />;
+    const isInline = kind !== "message";
+    const layout = isInline ? (kind === "emote" ? "done" : "done told") : isContinuation ? "more" : "said";
+    const isActive = hasPointer || hasKeyboardFocus;
+    const tabIndex = hasKeyboardFocus ? 0 : -1;
+    return (
+      <div
+        ref={this.#row}
+        class={["line message", layout, highlight, isActive && "active"].filter(Boolean).join(" ")}
+        data-line={entry.id}
+        role="article"
+        tabIndex={-1}
+        {...this.#handlers}
+      >
+        {layout === "said" ? (
+          <>
+            <Avatar nick={author ? nameOf(author) : "?"} />
+            <div class="head-line">
+              {name}
+              <Time ms={entry.time_ms} />
+            </div>
+          </>
+        ) : (
+          <Time ms={entry.time_ms} />
+        )}
+        {layout === "more" && <span class="unseen">{author && nameOf(author)}: </span>}
+        {quote && <QuoteLine quote={quote} tabIndex={tabIndex} />}
+        <div class="text" dir={directionOf(entry.text)}>
+          {isInline && name}
+          {isInline && (kind === "emote" ? " " : ": ")}
+          <MessageText text={entry.text} />
+          {entry.is_edited && <span class="edited"> (edited)</span>}
+          <DeliveryStatus entry={entry} actions={actions} />
+        </div>
+        <Reactions entry={entry} actions={actions} showsReplies={!isInThread} tabIndex={tabIndex} />
+        {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}
+      </div>
+    );
   }
 }
 
-function draw({ entry, isContinuation, actions }: Props) {
-  const body = (
-    <div class="text" dir={directionOf(entry.text)}>
-      <MessageText text={entry.text} />
-      <DeliveryStatus entry={entry} actions={actions} />
+/** An event, or the output of a command. */
+function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageActions }) {
+  const { id, kind, text } = entry;
+  return (
+    <div class={`line ${kind === "event" ? "fact" : kind === "info" ? "answer" : "trouble"}`} data-line={id}>
+      <div class="text" dir={directionOf(text)}>
+        <MessageText text={text} />
+        <DeliveryStatus entry={entry} actions={actions} />
+      </div>
+      {kind !== "event" && (
+        <button
+          class="quiet"
+          onClick={() => actions.act({ dismiss: id })}
+          aria-label="Dismiss"
+          title="Only visible to you. Dismiss"
+        >
+          ×
+        </button>
+      )}
     </div>
   );
-  const attributes = { "data-line": entry.id };
-  switch (entry.kind) {
-    case "event":
-      return (
-        <div class="line fact" {...attributes}>
-          {body}
-        </div>
-      );
-    case "info":
-    case "error":
-      return (
-        <div class={entry.kind === "info" ? "line answer" : "line trouble"} {...attributes}>
-          {body}
-          <button
-            class="quiet"
-            onClick={() => actions.dismiss(entry.id)}
-            aria-label="Dismiss"
-            title="Only visible to you. Dismiss"
-          >
-            ×
-          </button>
-        </div>
-      );
-    case "emote":
-    case "notice":
-      return (
-        <div class={entry.kind === "emote" ? "line done" : "line done told"} {...attributes}>
-          <Time ms={entry.time_ms} />
-          <div class="text" dir={directionOf(entry.text)}>
-            {entry.author && <Name who={entry.author} actions={actions} />}
-            {entry.kind === "emote" ? " " : ": "}
-            <MessageText text={entry.text} />
-            <DeliveryStatus entry={entry} actions={actions} />
-          </div>
-        </div>
-      );
-    case "message":
-      return isContinuation ? (
-        <div class="line more" {...attributes}>
-          <Time ms={entry.time_ms} />
-          <span class="unseen">{entry.author && nameOf(entry.author)}: </span>
-          {body}
-        </div>
-      ) : (
-        <div class="line said" {...attributes}>
-          <Avatar nick={entry.author ? nameOf(entry.author) : "?"} />
-          <div class="head-line">
-            {entry.author && <Name who={entry.author} actions={actions} />}
-            <Time ms={entry.time_ms} />
-          </div>
-          {body}
-        </div>
-      );
-  }
+}
+
+/** The message that a reply answers, as a link to it. */
+function QuoteLine({ quote: { author, text, link }, tabIndex }: { quote: Quote; tabIndex: number }) {
+  if (!author) return <p class="quote missing">{text}</p>;
+  return (
+    <a
+      class={`quote ${nickColorClass(author.nick)}`}
+      href={`#${link}`}
+      tabIndex={tabIndex}
+      aria-label={`In reply to ${author.nick}: ${text}`}
+    >
+      <b>
+        <bdi>{author.nick}</bdi>
+      </b>{" "}
+      <bdi>{text}</bdi>
+    </a>
+  );
 }
 
 /** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
@@ -156,13 +219,13 @@ function DeliveryStatus({
         {reason && ": "}
         <bdi>{reason}</bdi>
       </span>
-      <button onClick={() => actions.retry(id)}>retry</button>
+      <button onClick={() => actions.act({ retry: id })}>retry</button>
       <ConfirmButton
         title="Discard this message?"
         action="Discard"
         label="discard…"
         variant=""
-        onConfirm={() => actions.dismiss(id)}
+        onConfirm={() => actions.act({ dismiss: id })}
       >
         Its text is removed from this device, so you can't send it again.
       </ConfirmButton>

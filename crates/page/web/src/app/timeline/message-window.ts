@@ -18,6 +18,8 @@ const hasPosition = (entry: TimelineEntry) => entry.delivery !== "sending";
 export interface ScrollAnchor {
   id: number;
   top: number;
+  /** The message below it, in case this one is deleted. */
+  next?: ScrollAnchor;
 }
 
 export class MessageWindow {
@@ -32,6 +34,9 @@ export class MessageWindow {
   /** The conversation whose first unread entry is being loaded. */
   #seeksIn: string | null = null;
   #hasFound = false;
+  /** The serial number of the latest jump to a message, and its entry until the timeline has scrolled there. */
+  #focusSerial: number | null = null;
+  #target: number | null = null;
   /** The scroll position of each conversation that the user left while scrolled up. */
   #positions = new Map<string, ScrollAnchor>();
 
@@ -41,7 +46,7 @@ export class MessageWindow {
 
   /** Whether the window follows new entries. */
   get isAtNewest(): boolean {
-    return this.#lastId === null;
+    return this.#lastId === null && !this.#active?.has_unloaded_newer;
   }
 
   /**
@@ -54,7 +59,19 @@ export class MessageWindow {
     const key = snapshot.active ? conversationKey(snapshot.active.id) : "";
     const isGone = this.#lastId !== null && snapshot.active?.entries.at(-1)?.id !== this.#lastId;
     const firstUnread = key === this.#seeksIn ? (snapshot.active?.first_unread ?? null) : null;
-    if (firstUnread !== null) {
+    const focus = snapshot.active?.focus;
+    if (anchor !== null && !this.#has(anchor)) {
+      // If the entry above it is still in the window, it was deleted.
+      const above = before[before.findIndex((entry) => entry.id === anchor) - 1];
+      if (above && this.#has(above.id)) anchor = above.id;
+    }
+    if (focus && (focus.serial !== this.#focusSerial || key !== this.#conversationKey)) {
+      this.#conversationKey = key;
+      this.#focusSerial = focus.serial;
+      this.#target = focus.entry;
+      this.#goTo(focus.entry);
+      snapshot = this.#refresh();
+    } else if (firstUnread !== null) {
       this.#hasFound = true;
       this.#goTo(firstUnread);
       snapshot = this.#refresh();
@@ -63,7 +80,9 @@ export class MessageWindow {
       this.#restore();
       snapshot = this.#refresh();
     } else if (isGone) {
-      this.newest();
+      if (anchor !== null) this.#goTo(anchor);
+      this.#refresh();
+      if (anchor === null || !this.#has(anchor)) this.newest();
       snapshot = this.#refresh();
     } else if (this.#lastId === null && anchor !== null) {
       while (!this.#has(anchor) && this.#count < ENTRIES_MAX && this.#active?.history === "loaded") {
@@ -127,6 +146,13 @@ export class MessageWindow {
     const hasFound = this.#hasFound;
     this.#hasFound = false;
     return hasFound;
+  }
+
+  /** The entry that a link led to since the last call. */
+  takeTarget(): number | null {
+    const target = this.#target;
+    this.#target = null;
+    return target;
   }
 
   /** Notes where the user left a conversation. `null` means at its end. */

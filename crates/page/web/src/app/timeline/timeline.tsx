@@ -2,8 +2,10 @@
 // messages while the user is at the bottom.
 
 import { Component, createRef } from "preact";
-import type { ActiveConversation, TimelineEntry } from "../../types";
-import { type MessageActions, MessageRow } from "./message-row";
+import type { ActiveConversation, EntryId, TimelineEntry } from "../../types";
+import { type MessageActions, highlightOf } from "../messages/message-actions";
+import { moveMessageFocus } from "../messages/message-focus";
+import { MessageRow } from "./message-row";
 import type { ScrollAnchor, MessageWindow } from "./message-window";
 import { groupMessages } from "./message-grouping";
 import { deepEqual } from "../util/deep-equal";
@@ -26,6 +28,10 @@ interface Props {
   messageWindow: MessageWindow;
   session: ChatSession;
   actions: MessageActions;
+  /** The entry whose dialog is open. */
+  selected: EntryId | null;
+  /** Whether a panel hides the timeline, so that nothing in it is read. */
+  isCovered: boolean;
   redraw: () => void;
 }
 
@@ -56,8 +62,15 @@ export class Timeline extends Component<Props, State> {
     return this.#isAtEnd ? null : (this.#measure()?.id ?? null);
   }
 
-  /** Scrolls to the newest message. */
+  /** Scrolls to the newest message, also from an old part of the history. */
   toNewest = () => {
+    const { conversation, session } = this.props;
+    if (conversation.has_unloaded_newer || conversation.focus) session.act("jump_to_latest");
+    this.toEnd();
+  };
+
+  /** Scrolls to the last loaded entry. */
+  toEnd = () => {
     this.#isAtEnd = true;
     this.#top = this.#scroller.current?.scrollTop ?? 0;
     this.props.messageWindow.newest();
@@ -132,18 +145,30 @@ export class Timeline extends Component<Props, State> {
   #restoreScroll(scrollAnchor: ScrollAnchor | null) {
     const scroller = this.#scroller.current;
     if (!scroller) return;
-    if (!this.#isPlaced && this.props.conversation.entries.length) {
+    const { conversation, messageWindow } = this.props;
+    const target = this.#rowOf(messageWindow.takeTarget());
+    if (target) {
+      this.#isPlaced = true;
+      this.#isAtEnd = false;
+      this.#lastRead = 0;
+      const above = Math.max(CONTEXT_PX / 2, (scroller.clientHeight - target.offsetHeight) / 2);
+      scroller.scrollTop += this.#topOf(target) - above;
+    } else if (!this.#isPlaced && conversation.entries.length) {
       this.#isPlaced = true;
       const fresh = scroller.querySelector<HTMLElement>(".new");
       // If the unread messages don't fit, start at the first of them.
       const fits = !fresh || scroller.scrollHeight - fresh.offsetTop + CONTEXT_PX < scroller.clientHeight;
-      this.#isAtEnd = fits && this.props.messageWindow.isAtNewest;
+      this.#isAtEnd = fits && messageWindow.isAtNewest;
       if (fresh) scroller.scrollTop = fresh.offsetTop - CONTEXT_PX;
     } else if (scrollAnchor && !this.#isAtEnd) {
-      const entry = scroller.querySelector(`[data-line="${String(scrollAnchor.id)}"]`);
-      if (entry) scroller.scrollTop += this.#topOf(entry) - scrollAnchor.top;
+      const { id, top } = this.#rowOf(scrollAnchor.id) ? scrollAnchor : (scrollAnchor.next ?? scrollAnchor);
+      const entry = this.#rowOf(id);
+      if (entry) scroller.scrollTop += this.#topOf(entry) - top;
     }
     if (this.#isAtEnd) scroller.scrollTop = scroller.scrollHeight;
+    // Following the end of an old part of the history would load page after page.
+    if (conversation.has_unloaded_newer) this.#isAtEnd = false;
+    else if (messageWindow.isAtNewest && this.#distanceToEnd(scroller) < AT_END_PX) this.#isAtEnd = true;
     this.#top = scroller.scrollTop;
     this.#reportVisible("still");
   }
@@ -163,7 +188,7 @@ export class Timeline extends Component<Props, State> {
 
   /** Marks visible messages as read, and moves the message window before the user reaches its edge. */
   #reportVisible(way: "up" | "down" | "still") {
-    const { conversation, messageWindow, session, redraw } = this.props;
+    const { conversation, messageWindow, session, isCovered, redraw } = this.props;
     const scroller = this.#scroller.current;
     if (!scroller?.clientHeight) return;
     this.#scrollAnchor = this.#measure();
@@ -171,7 +196,7 @@ export class Timeline extends Component<Props, State> {
     const end = scroller.getBoundingClientRect().bottom + 2;
     const seen = partitionPoint(entries, (entry) => entry.getBoundingClientRect().bottom > end);
     const placed = conversation.entries.slice(0, seen).findLast((entry) => entry.delivery !== "sending");
-    if (placed && placed.id !== this.#lastRead && document.visibilityState === "visible") {
+    if (placed && placed.id !== this.#lastRead && !isCovered && document.visibilityState === "visible") {
       this.#lastRead = placed.id;
       session.act({ mark_read: placed.id });
     }
@@ -200,6 +225,10 @@ export class Timeline extends Component<Props, State> {
     return scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight;
   }
 
+  #rowOf(id: EntryId | null): HTMLElement | null {
+    return this.#scroller.current?.querySelector(`[data-line="${String(id)}"]`) ?? null;
+  }
+
   #topOf(entry: Element): number {
     return entry.getBoundingClientRect().top - (this.#scroller.current?.getBoundingClientRect().top ?? 0);
   }
@@ -209,8 +238,7 @@ export class Timeline extends Component<Props, State> {
    * contents of a newly opened conversation.
    */
   #shouldAnnounce(entries: TimelineEntry[]): boolean {
-    const isHere = (entry: TimelineEntry | undefined) =>
-      entry !== undefined && this.#scroller.current?.querySelector(`[data-line="${String(entry.id)}"]`);
+    const isHere = (entry: TimelineEntry | undefined) => entry !== undefined && this.#rowOf(entry.id);
     if (!isHere(entries[0])) this.#isAnnouncing = false;
     else if (!isHere(entries.at(-1))) this.#isAnnouncing = true;
     return this.#isAnnouncing;
@@ -218,11 +246,14 @@ export class Timeline extends Component<Props, State> {
 
   #measure(): ScrollAnchor | null {
     const entries = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-line]") ?? [])];
-    const entry = entries[partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0)];
-    return entry ? { id: Number(entry.dataset.line), top: this.#topOf(entry) } : null;
+    const at = partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0);
+    const [first, next] = entries
+      .slice(at, at + 2)
+      .map((entry) => ({ id: Number(entry.dataset.line), top: this.#topOf(entry) }));
+    return first ? { ...first, ...(next && { next }) } : null;
   }
 
-  override render({ conversation, now, actions }: Props) {
+  override render({ conversation, now, actions, selected }: Props) {
     const { below, isNewAbove, isLive } = this.state;
     return (
       <div class="talk">
@@ -235,6 +266,7 @@ export class Timeline extends Component<Props, State> {
           aria-live={this.#shouldAnnounce(conversation.entries) && isLive ? "polite" : "off"}
           tabIndex={0}
           onScroll={this.#onScroll}
+          onKeyDown={moveMessageFocus}
         >
           <HistoryStart
             older={conversation.history}
@@ -259,6 +291,7 @@ export class Timeline extends Component<Props, State> {
                 key={row.entry.id}
                 entry={row.entry}
                 isContinuation={row.isContinuation}
+                highlight={highlightOf(conversation, row.entry.id, selected)}
                 actions={actions}
               />
             );
@@ -269,9 +302,9 @@ export class Timeline extends Component<Props, State> {
             Jump to first unread
           </button>
         )}
-        {below > 0 && (
+        {(below > 0 || conversation.has_unloaded_newer) && (
           <button class="below" onClick={this.toNewest}>
-            {below} more below
+            {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
           </button>
         )}
       </div>

@@ -1,6 +1,6 @@
 // Hooks that several components share.
 
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ConnectionState } from "../../types";
 import { type Shortcut, shortcutFor, shortcutKey } from "../input/shortcuts";
 
@@ -27,9 +27,12 @@ export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
       document.body.classList.toggle("has-alt", event.type === "keydown" && event.key === shortcutKey());
       if (event.type === "keyup" || event.defaultPrevented) return;
       if (document.querySelector("dialog[open]")) return;
-      const field = event.target instanceof HTMLTextAreaElement ? event.target : null;
-      const what = shortcutFor(event, { isText: field !== null, isEmpty: !field?.value });
-      if (!what) return;
+      const { target } = event;
+      const isText = target instanceof Element && target.matches("textarea, input, select");
+      const isEmpty = target instanceof HTMLTextAreaElement ? !target.value : !isText;
+      const what = shortcutFor(event, { isText, isEmpty });
+      // Pressed again in the search form, Ctrl-F opens the browser's own search.
+      if (!what || (what === "search" && isText && target.closest("[role=search]"))) return;
       if (what !== "write") event.preventDefault();
       latest.current(what);
     };
@@ -57,6 +60,16 @@ export function useOnScreenKeyboard(): void {
     seen?.addEventListener("resize", fit);
     return () => seen?.removeEventListener("resize", fit);
   }, []);
+}
+
+/**
+ * Returns a function that calls back after the component's next render. A closed dialog has restored the focus by then,
+ * and no keystroke can come in between. iOS also still counts it as part of the tap, and so opens its keyboard.
+ */
+export function useAfterRender(): (then: () => void) => void {
+  const [pending, setPending] = useState<{ then: () => void } | null>(null);
+  useLayoutEffect(() => pending?.then(), [pending]);
+  return useCallback((then) => setPending({ then }), []);
 }
 
 /** Renders every `ms`, to keep displayed durations current. */

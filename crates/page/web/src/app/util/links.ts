@@ -1,9 +1,11 @@
-// Parses and builds links. The URL fragment names a room, a user's account, an invitation or an owner's secret.
-// Browsers don't send fragments, so they never appear in server logs.
+// Parses and builds links. The URL fragment names a room, a user's account, a message, an invitation or an owner's
+// secret. Browsers don't send fragments, so they never appear in server logs.
 
-export type Link = { room: string } | { person: string } | { join: string } | { own: string };
+export type Link =
+  { room: string } | { person: string } | { message: string } | { join: string } | { own: string };
 
 export function linkOf(hash: string): Link | null {
+  if (hash.startsWith("#message/")) return { message: hash.slice(1) };
   const [, person] = /^#person\/([\w-]+)$/.exec(hash) ?? [];
   if (person !== undefined) return { person };
   const [, purpose, secret] = /^#(join|own)\/(\w+)$/.exec(hash) ?? [];
@@ -25,6 +27,20 @@ export const linkTo = (room: string) => `${location.origin}/#${encodeURIComponen
 
 /** The link to a user. It survives nickname changes. */
 export const linkToPerson = (account: string) => `${location.origin}/#person/${account}`;
+
+/** The web address of a message, given its `link` in the timeline. */
+export const linkToMessage = (link: string) => `${location.origin}/#${link}`;
+
+/**
+ * The message that a click on a link should open in this tab, if any. `isOwn` tells whether an origin is one of this
+ * chat's. Browsers keep a separate account for each of those, so a new tab might not be logged in.
+ */
+export function clickedMessage(event: MouseEvent, isOwn: (origin: string) => boolean): string | null {
+  if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return null;
+  const anchor = event.target instanceof Element ? event.target.closest("a") : null;
+  const link = anchor?.pathname === "/" && isOwn(anchor.origin) ? linkOf(anchor.hash) : null;
+  return link && "message" in link ? link.message : null;
+}
 
 /**
  * The link to share, given those that the server returned. Browsers keep a separate account for each address, so it

@@ -12,6 +12,8 @@ const dayAndYear = new Intl.DateTimeFormat("en-GB", {
   month: "long",
   year: "numeric",
 });
+const shortDay = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+const shortDayAndYear = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
 const whole = new Intl.DateTimeFormat("en-GB", { dateStyle: "full", timeStyle: "medium" });
 
 /** Clamps the time, because a server's clock may be outside the range of `Date`. */
@@ -30,6 +32,12 @@ export function dayNumber(ms: number): number {
 export function formatDay(ms: number, now: number): string {
   const isThisYear = !now || date(ms).getFullYear() === date(now).getFullYear();
   return (isThisYear ? day : dayAndYear).format(date(ms)).replace(/^(\w+) /, "$1, ");
+}
+
+/** `today` or `18 Dec`, with the year if it isn't the current one. */
+export function formatShortDay(ms: number, now: number): string {
+  if (dayNumber(ms) === dayNumber(now)) return "today";
+  return (date(ms).getFullYear() === date(now).getFullYear() ? shortDay : shortDayAndYear).format(date(ms));
 }
 
 /** The full date and time, for tooltips. */

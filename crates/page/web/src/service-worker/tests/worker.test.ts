@@ -50,6 +50,7 @@ beforeAll(async () => {
   vi.stubGlobal("BUILD", "1");
   vi.stubGlobal("FILES", ["/index.html", "/index-11111111.js"]);
   vi.stubGlobal("LIVE", ["/live-11111111.js", "/live.html"]);
+  vi.stubGlobal("EMOJI", "/emoji-11111111.json");
   vi.stubGlobal("caches", caches);
   vi.stubGlobal("fetch", () =>
     served ? Promise.resolve(served.clone()) : Promise.reject(new TypeError("Failed to fetch")),
@@ -125,6 +126,15 @@ test("/live is cached only after it has been opened", async () => {
   expect(kept()).toEqual(["/live-11111111.js", "/live.html"]);
   served = undefined;
   expect(await (await ask("/live"))?.text()).toBe("page");
+});
+
+test("the emoji data is cached only after it has been used", async () => {
+  await install("page");
+  expect(builds.get("page 1")?.has("/emoji-11111111.json")).toBe(false);
+  served = new Response("emoji");
+  await ask("/emoji-11111111.json", "cors");
+  served = undefined;
+  expect(await (await ask("/emoji-11111111.json", "cors"))?.text()).toBe("emoji");
 });
 
 test("installation fails if the page belongs to another build", async () => {

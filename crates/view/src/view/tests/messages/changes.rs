@@ -3,6 +3,7 @@
 use chatty_core::chat::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
+use chatty_core::chat::features::timeline::pins::{self, Pin};
 use chatty_core::chat::features::timeline::typing::{StartTyping, Typing};
 use chatty_core::client::Journal;
 
@@ -125,6 +126,15 @@ fn editing_sets_the_draft_aside() {
     face.act(Action::StartEditLast);
     face.updates(&mine, Annotations::deleted());
     assert_eq!((face.view.draft(), face.active().composer_mode), ("half", None));
+}
+
+#[test]
+fn pin_names_the_chosen_message_among_equal_texts() {
+    let lines = [1, 2].map(|at| message(at, COOK, "soup", None));
+    let mut face = in_deck(&lines);
+    face.act(Action::Pin(face.entry("soup").id));
+    let Identity { room, account: author, mid: line } = id(&lines[0]);
+    assert_eq!(face.asked::<Pin>(), [Pin { room, author, line, place: pins::Place::Up }]);
 }
 
 #[test]

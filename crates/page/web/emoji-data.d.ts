@@ -1,0 +1,2 @@
+/** Returns the emoji data as JSON. */
+export function emojiData(): string;

@@ -1,0 +1,28 @@
+// The panel next to the conversation, for a thread or a search. In a narrow window it covers the conversation.
+
+import type { ComponentChildren } from "preact";
+import { useBack } from "../input/back-button";
+import { IconButton } from "./icon";
+
+interface Props {
+  /** The accessible name. */
+  name: string;
+  title: ComponentChildren;
+  /** Whether it covers the conversation. It is then the page's main content, and Back closes it. */
+  isCovering: boolean;
+  onClose: () => void;
+  children: ComponentChildren;
+}
+
+export function SidePanel({ name, title, isCovering, onClose, children }: Props) {
+  useBack(isCovering ? onClose : null);
+  return (
+    <div class="panel" role={isCovering ? "main" : "complementary"} aria-label={name}>
+      <div class="panel-head">
+        <h2 aria-level={isCovering ? 1 : 2}>{title}</h2>
+        <IconButton icon="close" label={`Close ${name.toLowerCase()}`} onClick={onClose} />
+      </div>
+      {children}
+    </div>
+  );
+}

@@ -1,0 +1,64 @@
+// The lines above and below a composer's text: what the draft edits or replies to, and who is typing.
+
+import type { Author } from "../../types";
+import { Icon, IconButton } from "../components/icon";
+
+export function EditBar({ onCancel }: { onCancel: () => void }) {
+  return (
+    <div class="composer-mode">
+      <Icon name="edit" />
+      <p role="status">
+        <b>Editing message</b> <span class="key-hint">Esc to cancel</span>
+      </p>
+      <IconButton icon="close" label="Cancel editing" keepsFocus onClick={onCancel} />
+    </div>
+  );
+}
+
+export function ReplyBar({
+  author,
+  text,
+  onCancel,
+}: {
+  author: Author | null;
+  text: string;
+  onCancel: () => void;
+}) {
+  return (
+    <div class="composer-mode">
+      <Icon name="reply" />
+      <p role="status">
+        <b>
+          Replying to <bdi>{author?.nick ?? "a message"}</bdi>
+        </b>{" "}
+        <bdi>{text}</bdi>
+      </p>
+      <IconButton icon="close" label="Cancel reply" keepsFocus onClick={onCancel} />
+    </div>
+  );
+}
+
+/** Why the draft can't be sent. */
+export function ReadOnlyNote({ reason }: { reason: string }) {
+  return (
+    <p class="silence">
+      <bdi>{reason}</bdi>
+    </p>
+  );
+}
+
+/** Who is typing. The line is always there, so that nothing moves when its text appears. */
+export function TypingIndicator({ names }: { names: string[] }) {
+  const [first, second] = names.map((name) => <bdi key={name}>{name}</bdi>);
+  return (
+    <p class="typing">
+      {names.length === 1 && <>{first} is typing…</>}
+      {names.length === 2 && (
+        <>
+          {first} and {second} are typing…
+        </>
+      )}
+      {names.length > 2 && "Several people are typing…"}
+    </p>
+  );
+}

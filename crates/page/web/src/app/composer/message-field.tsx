@@ -1,0 +1,369 @@
+// The text box that every composer is built on: it completes names and emoji, and submits on Enter. The text is never
+// changed during IME composition.
+
+import { Component, type ComponentChildren, createPortal, createRef } from "preact";
+import type { ChatSession } from "../chat-session";
+import { IconButton } from "../components/icon";
+import { hasShortcode, loadEmoji, loadedEmoji, rememberEmoji, withSkinTone } from "../emoji/emoji";
+import { EmojiPicker } from "../emoji/emoji-picker";
+import { isMac } from "../input/shortcuts";
+import { type TextAndCursor, applyCompletion, commonPrefix, wordOf } from "./completion";
+
+/** In a text longer than this, nothing is suggested. */
+const SUGGEST_LENGTH = 20_000;
+/** The longest insertion that is made undoable. */
+const UNDOABLE_LENGTH = 2000;
+/** The most suggestions that are shown. */
+const SUGGESTIONS_MAX = 30;
+/** The start of an emoji's name. It takes two characters, so that `:D` and `:p` stay as typed. */
+const EMOJI_PREFIX = /^:[a-z+-][a-z0-9_+-]+$/;
+
+interface Props {
+  /** Receives this component's instance. */
+  handle: { current: MessageField | null };
+  /** Distinguishes the element IDs of several fields. */
+  id: string;
+  session: ChatSession;
+  label: string;
+  placeholder: string;
+  submitLabel: string;
+  /** Whether to complete slash commands. */
+  hasCommands: boolean;
+  onInput: () => void;
+  onSubmit: () => void;
+  /** Called for Arrow Up in the empty field. */
+  onEditLast: () => void;
+  /** Called for Ctrl with Arrow Up or Down. */
+  onRecall?: (by: -1 | 1) => void;
+  onBlur?: () => void;
+  /** What to show above the text. */
+  children?: ComponentChildren;
+}
+
+interface Suggestion {
+  /** What replaces the word. */
+  text: string;
+  /** The emoji's name, if it is one. */
+  name?: string;
+}
+
+interface State {
+  /** `at` is the index of the selected one, or -1. */
+  suggestions: { all: Suggestion[]; at: number } | null;
+  /** Where the emoji picker is open. */
+  picker: DOMRect | null;
+}
+
+export class MessageField extends Component<Props, State> {
+  override state: State = { suggestions: null, picker: null };
+  #area = createRef<HTMLTextAreaElement>();
+  #isComposing = false;
+  /** Whether a physical Shift key is held. */
+  #isShiftDown = false;
+  #isMasked = false;
+
+  constructor(props: Props) {
+    super(props);
+    // Layout effects need it, and they run before `componentDidMount`.
+    props.handle.current = this;
+  }
+
+  override componentWillUnmount() {
+    if (this.props.handle.current === this) this.props.handle.current = null;
+  }
+
+  get text(): string {
+    return this.#area.current?.value ?? "";
+  }
+
+  get isComposing(): boolean {
+    return this.#isComposing;
+  }
+
+  focus(): void {
+    this.#area.current?.focus();
+  }
+
+  /** Shows the text as dots, because it may contain a password. This can't wait for the next render. */
+  mask(isMasked: boolean): void {
+    this.#isMasked = isMasked;
+    const area = this.#area.current;
+    if (area) area.spellcheck = !area.classList.toggle("secret", isMasked);
+  }
+
+  /** Shows another text, without calling `onInput`. */
+  load(text: string): void {
+    const area = this.#area.current;
+    if (this.state.suggestions) this.setState({ suggestions: null });
+    if (!area || area.value === text) return;
+    area.value = text;
+    area.setSelectionRange(text.length, text.length);
+    fit(area);
+  }
+
+  /** Replaces the text as an edit that the browser can undo. Only the part that differs is replaced. */
+  write({ text, at }: TextAndCursor): void {
+    const area = this.#area.current;
+    if (!area) return;
+    const { value } = area;
+    const most = Math.min(value.length, text.length);
+    let from = 0;
+    while (from < most && value[from] === text[from]) from += 1;
+    let rest = 0;
+    while (rest < most - from && value[value.length - 1 - rest] === text[text.length - 1 - rest]) rest += 1;
+    // Don't split a surrogate pair.
+    if (/[\ud800-\udbff]/.test(text.charAt(from - 1))) from -= 1;
+    if (/[\udc00-\udfff]/.test(text.charAt(text.length - rest))) rest -= 1;
+    const piece = text.slice(from, text.length - rest);
+    area.focus();
+    area.setSelectionRange(from, value.length - rest);
+    // A long undoable insertion takes browsers about a second.
+    if (text !== value && (piece.length > UNDOABLE_LENGTH || !insert(piece))) area.value = text;
+    area.setSelectionRange(at, at);
+    this.#onInput();
+  }
+
+  #typed(): TextAndCursor {
+    return { text: this.text, at: this.#area.current?.selectionStart ?? 0 };
+  }
+
+  #onInput = () => {
+    this.props.onInput();
+    if (this.#area.current) fit(this.#area.current);
+    this.#suggest();
+  };
+
+  /** Shows suggestions while a word with a prefix is typed: `@co`, `#de`, `/jo`, `:ta`. */
+  #suggest = () => {
+    const typed = this.#typed();
+    const isOff = this.#isComposing || typed.text.length > SUGGEST_LENGTH;
+    const word = isOff ? "" : wordOf(typed);
+    const isEmoji = !this.#isMasked && EMOJI_PREFIX.test(word);
+    if (!isOff && !loadedEmoji() && (isEmoji || hasShortcode(typed.text))) {
+      // Without the list, names stay as typed.
+      loadEmoji(this.props.session).then(this.#suggest, () => undefined);
+    }
+    const all = isEmoji
+      ? emojiFor(word)
+      : /^[@#/]/.test(word)
+        ? this.#completions().map((text) => ({ text }))
+        : [];
+    const isUseful = all.length > 0 && all[0]?.text !== word;
+    const suggestions = isUseful ? { all: all.slice(0, SUGGESTIONS_MAX), at: isEmoji ? 0 : -1 } : null;
+    if (suggestions ?? this.state.suggestions) this.setState({ suggestions });
+  };
+
+  #completions(): string[] {
+    const { text, at } = this.#typed();
+    if (text.startsWith("/") && !this.props.hasCommands) return [];
+    return this.props.session.complete(text.slice(0, at));
+  }
+
+  #choose({ text, name }: Suggestion) {
+    if (name !== undefined) rememberEmoji(text);
+    this.write(applyCompletion(this.#typed(), text));
+    this.setState({ suggestions: null });
+  }
+
+  /** Handles Tab: completes the common prefix, then lists the candidates. Returns whether there were any. */
+  #complete(): boolean {
+    const typed = this.#typed();
+    const word = wordOf(typed);
+    const names = word ? this.#completions() : [];
+    const [first] = names;
+    if (first === undefined) return false;
+    if (names.length === 1) {
+      this.#choose({ text: first });
+      return true;
+    }
+    const more = commonPrefix(word, names);
+    const from = typed.at - word.length;
+    if (more !== word)
+      this.write({
+        text: typed.text.slice(0, from) + more + typed.text.slice(typed.at),
+        at: from + more.length,
+      });
+    this.setState({ suggestions: { all: names.slice(0, SUGGESTIONS_MAX).map((text) => ({ text })), at: 0 } });
+    return true;
+  }
+
+  #insertEmoji = (emoji: string) => {
+    const { text, at } = this.#typed();
+    const end = this.#area.current?.selectionEnd ?? at;
+    // Wait until the picker has closed, because nothing behind it can have the focus.
+    this.setState({ picker: null }, () =>
+      this.write({ text: text.slice(0, at) + emoji + text.slice(end), at: at + emoji.length }),
+    );
+  };
+
+  #submit() {
+    const text = this.#isMasked ? undefined : loadedEmoji()?.replaceShortcodes(this.text);
+    if (text !== undefined && text !== this.text) this.write({ text, at: text.length });
+    this.setState({ suggestions: null });
+    this.props.onSubmit();
+  }
+
+  #onKey = (event: KeyboardEvent) => {
+    const area = this.#area.current;
+    if (!area) return;
+    this.#trackShift(event);
+    if (this.#onSuggestionKey(event) || this.#onTextKey(event, area)) event.preventDefault();
+  };
+
+  #trackShift = (event: KeyboardEvent) => {
+    if (event.code.startsWith("Shift")) this.#isShiftDown = event.type === "keydown";
+    else if (!event.shiftKey) this.#isShiftDown = false;
+  };
+
+  /** Whether no modifier is held. The on-screen keyboard of iOS reports Shift wherever a sentence may start. */
+  #isPlain(event: KeyboardEvent): boolean {
+    const hasShift = event.shiftKey && (this.#isShiftDown || !isIos());
+    return !event.ctrlKey && !event.altKey && !event.metaKey && !hasShift;
+  }
+
+  /** Handles keys for the suggestion list. Returns whether the key was handled. */
+  #onSuggestionKey(event: KeyboardEvent): boolean {
+    const { suggestions } = this.state;
+    if (!suggestions || !this.#isPlain(event)) return false;
+    const { all, at } = suggestions;
+    const chosen = event.key === "Tab" ? (all[at] ?? all[0]) : event.key === "Enter" ? all[at] : undefined;
+    const select = (at: number) => {
+      this.setState({ suggestions: { all, at } });
+      document.getElementById(this.#suggestionId(at))?.scrollIntoView({ block: "nearest" });
+    };
+    if (chosen) this.#choose(chosen);
+    else if (event.key === "ArrowDown") select((at + 1) % all.length);
+    else if (event.key === "ArrowUp") select((Math.max(at, 0) || all.length) - 1);
+    else if (event.key === "Escape") this.setState({ suggestions: null });
+    else return false;
+    event.stopPropagation();
+    return true;
+  }
+
+  /** Handles keys for the text area. Returns whether the key was handled. */
+  #onTextKey(event: KeyboardEvent, area: HTMLTextAreaElement): boolean {
+    const { key } = event;
+    const { onRecall, onEditLast } = this.props;
+    if ((key === "Enter" && event.altKey) || (key === "j" && event.ctrlKey)) return insert("\n");
+    // A Mac uses Control with the arrow keys itself.
+    const hasControl = (event.ctrlKey || (event.metaKey && isMac())) && !event.shiftKey && !event.altKey;
+    if (onRecall && hasControl && (key === "ArrowUp" || key === "ArrowDown"))
+      onRecall(key === "ArrowUp" ? -1 : 1);
+    else if (!this.#isPlain(event)) return false;
+    else if (key === "Enter") this.#submit();
+    else if (key === "ArrowUp" && area.value === "") onEditLast();
+    else return key === "Tab" && area.selectionStart === area.selectionEnd && this.#complete();
+    return true;
+  }
+
+  #suggestionId = (at: number) => `${this.props.id}-suggestion-${String(at)}`;
+
+  override render(
+    { id, session, label, placeholder, submitLabel, onBlur, children }: Props,
+    { suggestions, picker }: State,
+  ) {
+    return (
+      <>
+        <form
+          class="box"
+          onSubmit={(event) => {
+            event.preventDefault();
+            this.#submit();
+            this.focus();
+          }}
+        >
+          {suggestions && (
+            <ul
+              class="offer"
+              id={`${id}-suggestions`}
+              role="listbox"
+              aria-label="Suggestions"
+              tabIndex={-1}
+              onMouseDown={(event) => event.preventDefault()}
+            >
+              {suggestions.all.map((suggestion, at) => (
+                <li
+                  key={suggestion.text}
+                  id={this.#suggestionId(at)}
+                  role="option"
+                  aria-selected={at === suggestions.at}
+                  onClick={() => this.#choose(suggestion)}
+                >
+                  <bdi>{suggestion.text}</bdi>
+                  {suggestion.name && ` ${suggestion.name}`}
+                </li>
+              ))}
+            </ul>
+          )}
+          {children}
+          <textarea
+            ref={this.#area}
+            rows={1}
+            dir="auto"
+            aria-label={label}
+            aria-autocomplete="list"
+            aria-controls={suggestions ? `${id}-suggestions` : undefined}
+            aria-activedescendant={
+              suggestions && suggestions.at >= 0 ? this.#suggestionId(suggestions.at) : undefined
+            }
+            placeholder={placeholder}
+            enterkeyhint="send"
+            autocomplete="off"
+            onInput={this.#onInput}
+            onKeyDown={this.#onKey}
+            onKeyUp={this.#trackShift}
+            onBlur={() => {
+              this.setState({ suggestions: null });
+              onBlur?.();
+            }}
+            onCompositionStart={() => (this.#isComposing = true)}
+            onCompositionEnd={() => {
+              this.#isComposing = false;
+              this.#onInput();
+            }}
+          />
+          <IconButton
+            icon="emoji"
+            label="Insert emoji"
+            opensDialog
+            onClick={(button) => this.setState({ picker: button.getBoundingClientRect() })}
+          />
+          <button type="submit">{submitLabel}</button>
+        </form>
+        {picker &&
+          createPortal(
+            <EmojiPicker
+              session={session}
+              beside={picker}
+              onPick={this.#insertEmoji}
+              onClose={() => this.setState({ picker: null })}
+            />,
+            document.body,
+          )}
+      </>
+    );
+  }
+}
+
+/** The emoji that a word such as `:ta` may stand for. Each is listed under a name that contains the word. */
+function emojiFor(word: string): Suggestion[] {
+  const typed = word.slice(1);
+  return (loadedEmoji()?.search(typed) ?? []).flatMap((emoji) => {
+    const name = emoji.shortcodes.find((name) => name.includes(typed));
+    return name === undefined ? [] : { text: withSkinTone(emoji), name: `:${name}:` };
+  });
+}
+
+/** Replaces the selection. `execCommand` is deprecated, but no other API preserves undo. */
+// eslint-disable-next-line @typescript-eslint/no-deprecated
+const insert = (text: string) => document.execCommand(text ? "insertText" : "delete", false, text);
+
+/** An iPad calls itself a Mac, but no Mac has a touch screen. */
+const isIos = () => isMac() && (navigator.maxTouchPoints > 1 || !navigator.userAgent.includes("Macintosh"));
+
+/** Resizes the text area to its content in browsers without `field-sizing`. */
+function fit(area: HTMLTextAreaElement) {
+  if (CSS.supports("field-sizing", "content")) return;
+  area.style.height = "auto";
+  area.style.height = `${String(area.scrollHeight)}px`;
+}

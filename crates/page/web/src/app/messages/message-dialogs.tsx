@@ -1,0 +1,132 @@
+// The dialogs about one message: its menu, the emoji picker, who reacted, and the question before deleting it.
+
+import { useEffect } from "preact/hooks";
+import type { ActiveConversation, TimelineEntry } from "../../types";
+import type { ChatSession } from "../chat-session";
+import { Confirm } from "../components/confirm";
+import { Dialog } from "../components/dialog";
+import { Icon, IconButton, type IconName } from "../components/icon";
+import { QUICK_REACTIONS } from "../emoji/emoji";
+import { EmojiPicker } from "../emoji/emoji-picker";
+import { plainText } from "../timeline/message-text";
+import { QuickReactions } from "./action-bar";
+import { type MessageActions, type MessageDialog, isInThread, threadEntries } from "./message-actions";
+import { reactorsOf } from "./reactions";
+
+interface Props {
+  open: MessageDialog;
+  conversation: ActiveConversation;
+  session: ChatSession;
+  actions: MessageActions;
+  onClose: () => void;
+}
+
+export function MessageDialogs(props: Props) {
+  const { open, conversation, session, actions, onClose } = props;
+  const entry = [...conversation.entries, ...threadEntries(conversation)].find(({ id }) => id === open.entry);
+  // The message may be deleted while its dialog is open.
+  useEffect(() => {
+    if (!entry) onClose();
+  }, [entry === undefined]);
+  if (!entry) return null;
+  switch (open.what) {
+    case "message_menu":
+      return <MessageMenu {...props} entry={entry} />;
+    case "add_reaction": {
+      const add = (emoji: string) => {
+        if (!entry.reactions.some((reaction) => reaction.emoji === emoji && reaction.is_mine))
+          actions.act({ toggle_reaction: [entry.id, emoji] });
+      };
+      return <EmojiPicker session={session} beside={open.beside} onPick={add} onClose={onClose} />;
+    }
+    case "reactions":
+      return (
+        <Dialog name="Reactions" variant="card" beside={open.beside} onClose={onClose}>
+          <h2>Reactions</h2>
+          <ul class="reactors">
+            {entry.reactions.map((reaction) => (
+              <li key={reaction.emoji}>
+                <span>{reaction.emoji}</span> <bdi>{reactorsOf(reaction)}</bdi>
+              </li>
+            ))}
+          </ul>
+        </Dialog>
+      );
+    case "delete_message":
+      return (
+        <Confirm
+          title="Delete this message?"
+          action="Delete"
+          onConfirm={() => actions.act({ delete_message: entry.id })}
+          onClose={onClose}
+        >
+          <span class="quote">
+            <b>
+              <bdi>{entry.author?.nick}</bdi>
+            </b>{" "}
+            <bdi>{plainText(entry.text)}</bdi>
+          </span>
+          It is removed for everyone. You can't undo this.
+        </Confirm>
+      );
+  }
+}
+
+/** A card next to the message, or a sheet at the bottom of a phone's screen. */
+function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { entry: TimelineEntry }) {
+  const next = (what: MessageDialog["what"]) => () => actions.openDialog({ ...open, what });
+  const item = (icon: IconName, label: string, run: (entry: TimelineEntry) => void) => (
+    <button
+      // The first item gets the focus instead of a reaction, which a stray Enter would send.
+      autofocus
+      class={icon === "trash" ? "warm" : undefined}
+      onClick={() => {
+        onClose();
+        run(entry);
+      }}
+    >
+      <Icon name={icon} />
+      {label}
+    </button>
+  );
+  const react = (emoji: string) => {
+    onClose();
+    actions.act({ toggle_reaction: [entry.id, emoji] });
+  };
+  const isStored = entry.link !== null;
+  const canPin = isStored && "room" in conversation.id && conversation.role !== "member";
+  return (
+    <Dialog name="Message actions" variant="card message-menu" beside={open.beside} onClose={onClose}>
+      <div class="message-menu-items" onKeyDown={moveFocus}>
+        {entry.can_react && (
+          <div class="quick-reactions">
+            <QuickReactions entry={entry} count={QUICK_REACTIONS.length} react={react} />
+            <IconButton icon="emoji" label="Add reaction" opensDialog onClick={next("add_reaction")} />
+          </div>
+        )}
+        <div class="menu">
+          {entry.can_reply && item("reply", "Reply", actions.reply)}
+          {isStored &&
+            !isInThread(conversation, entry.id) &&
+            item("thread", "Open thread", actions.openThread)}
+          {entry.can_edit && item("edit", "Edit", actions.edit)}
+          {entry.reactions.length > 0 && item("people", "View reactions", next("reactions"))}
+          {item("copy", "Copy text", actions.copyText)}
+          {isStored && item("link", "Copy link", actions.copyLink)}
+          {canPin && item("pin", "Pin", ({ id }) => actions.act({ pin: id }))}
+          {entry.can_delete && item("trash", "Delete…", next("delete_message"))}
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+/** The arrow keys move through the menu's buttons. */
+function moveFocus(event: KeyboardEvent): void {
+  const steps: Record<string, number> = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
+  const step = steps[event.key];
+  if (step === undefined || !(event.currentTarget instanceof Element)) return;
+  event.preventDefault();
+  const buttons = [...event.currentTarget.querySelectorAll("button")];
+  buttons.at((buttons.findIndex((button) => button === event.target) + step) % buttons.length)?.focus();
+}

@@ -1,0 +1,29 @@
+// Keyboard access to a list of messages. The list is one Tab stop, and the arrow keys move from message to message.
+
+const rowsOf = (list: Element) => [...list.querySelectorAll<HTMLElement>(".message")];
+
+/** Focuses the lowest message that is on screen. */
+export function focusLastVisible(list: Element): void {
+  const { bottom } = list.getBoundingClientRect();
+  rowsOf(list)
+    .findLast((row) => row.getBoundingClientRect().top < bottom)
+    ?.focus();
+}
+
+/** Handles the Up and Down keys in a list of messages. */
+export function moveMessageFocus(event: KeyboardEvent): void {
+  const { key, target, currentTarget: list } = event;
+  if (key !== "ArrowUp" && key !== "ArrowDown") return;
+  if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (!(list instanceof Element && target instanceof Element && list.contains(target))) return;
+  event.preventDefault();
+  const rows = rowsOf(list);
+  const at = rows.findIndex((row) => row.contains(target));
+  if (at < 0) {
+    focusLastVisible(list);
+    return;
+  }
+  const next = rows[at + (key === "ArrowUp" ? -1 : 1)];
+  next?.focus({ preventScroll: true });
+  next?.scrollIntoView({ block: "nearest" });
+}

@@ -1,0 +1,256 @@
+// Editing, deleting, replying and reacting with a mouse, a keyboard and a finger, and formatted text.
+
+import type { Locator, Page } from "playwright-core";
+import { expect, test } from "vitest";
+import {
+  PHONE,
+  button,
+  clickAction,
+  composer,
+  focused,
+  message,
+  rendered,
+  sentActions,
+  site,
+  texts,
+} from "./helpers";
+
+const chatty = await site();
+const DISCUSSION = "/?scene=discussion";
+
+const editor = (page: Page) => page.getByRole("textbox", { name: "Edit message" });
+const menuItems = (page: Page) => page.locator("dialog .menu button").allTextContents();
+
+/** Rests a finger on an element until a dialog opens. */
+async function longPress(element: Locator): Promise<void> {
+  const page = element.page();
+  const { x = 0, y = 0 } = (await element.boundingBox()) ?? {};
+  const browser = await page.context().newCDPSession(page);
+  await browser.send("Input.dispatchTouchEvent", {
+    type: "touchStart",
+    touchPoints: [{ x: x + 8, y: y + 8 }],
+  });
+  await page.getByRole("dialog").waitFor();
+  await browser.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
+  await rendered(page);
+}
+
+test("Arrow Up in the empty composer edits the last own message", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await page.keyboard.press("ArrowUp");
+  await page.getByText("Editing message").waitFor();
+  expect(await page.locator(".editing .text").textContent()).toBe("Anchor is out.");
+  await page.keyboard.type(" It holds.");
+  await page.keyboard.press("Enter");
+  await composer(page).waitFor();
+  expect((await texts(page)).at(-1)).toBe("Anchor is out. It holds. (edited)");
+  await page.keyboard.type("draft");
+  await page.keyboard.press("ArrowUp");
+  expect(await composer(page).inputValue()).toBe("draft");
+});
+
+test("Escape cancels an edit and restores the draft", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await composer(page).fill("half a thought");
+  await clickAction(message(page, "Sixty metres"), "Edit");
+  await focused(editor(page));
+  await page.keyboard.type("??");
+  await page.keyboard.press("Escape");
+  expect(await composer(page).inputValue()).toBe("half a thought");
+  expect(await texts(page)).toContain("Sixty metres of chain?");
+});
+
+test("deleting asks first, also when an edit leaves no text", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await page.keyboard.press("ArrowUp");
+  await editor(page).fill("");
+  await page.keyboard.press("Enter");
+  await button(page.getByRole("alertdialog"), "Cancel").click();
+  expect(await texts(page)).toContain("Anchor is out.");
+  await clickAction(message(page, "Sixty metres"), "More actions");
+  await button(page, "Delete…").click();
+  expect(await page.getByRole("alertdialog").textContent()).toContain("bosun Sixty metres of chain?");
+  await button(page, "Delete").click();
+  await message(page, "Sixty metres").waitFor({ state: "detached" });
+});
+
+test("the menu offers only what is allowed, and closes if its message is deleted", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await clickAction(message(page, "dinner is at"), "More actions");
+  await page.getByRole("dialog").waitFor();
+  expect(await menuItems(page)).toEqual(["Reply", "Open thread", "Copy text", "Copy link"]);
+  await page.evaluate(() => window.fake.own());
+  const id = Number(await message(page, "dinner is at").getAttribute("data-line"));
+  await button(page, "Pin").click();
+  expect(await sentActions(page)).toContainEqual({ pin: id });
+  await clickAction(message(page, "dinner is at"), "More actions");
+  await page.getByRole("dialog").waitFor();
+  await page.evaluate((id) => window.fake.act({ delete_message: id }), id);
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+});
+
+test("a reply shows its parent in the composer, and its quote leads there", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await clickAction(message(page, "dinner is at"), "Reply");
+  await page.getByText("Replying to cook").waitFor();
+  await composer(page).fill("Soup again?");
+  await page.keyboard.press("Enter");
+  await message(page, "Soup again?")
+    .getByRole("link", { name: /^In reply to cook/ })
+    .click();
+  expect(await page.locator(".target .text").textContent()).toBe("@bosun dinner is at seven.");
+  expect([await page.getByText("Replying to").count(), new URL(page.url()).hash]).toEqual([0, ""]);
+});
+
+test("a reaction shows who reacted, and a click toggles it", async () => {
+  const page = await chatty.open(DISCUSSION);
+  const anchor = button(page, "⚓ 12: mate, cook and 10 others");
+  await anchor.hover();
+  const tooltip = await anchor.evaluate((anchor) => {
+    const { display, content } = getComputedStyle(anchor, "::after");
+    return [display, content];
+  });
+  expect(tooltip).toEqual(["block", '"mate, cook and 10 others reacted with ⚓"']);
+  expect(await button(page, /^👍 3/).getAttribute("aria-pressed")).toBe("true");
+  await button(page, /^👍 3/).click();
+  expect(await button(page, "👍 2: cook and radio").getAttribute("aria-pressed")).toBe("false");
+  await focused(composer(page));
+});
+
+test("the keyboard reaches every message and its actions, and returns to the composer", async () => {
+  const page = await chatty.open(DISCUSSION);
+  const row = message(page, "dinner is at");
+  await page.keyboard.press("Alt+m");
+  await page.keyboard.press("ArrowUp");
+  await button(row, "React with 👍").waitFor();
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await button(row, "👍 1: bosun").waitFor();
+  await button(row, "More actions").press("Enter");
+  await page.getByRole("dialog").waitFor();
+  await focused(button(page.getByRole("dialog"), "Reply"));
+  for (const key of ["ArrowUp", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
+  await button(row, "👀 1: bosun").waitFor();
+  await focused(row);
+  await page.keyboard.press("Escape");
+  await focused(composer(page));
+});
+
+test("a long press opens a message's menu or its reactions, and a tap does not", async () => {
+  const page = await chatty.open(DISCUSSION, PHONE);
+  const text = message(page, "Anchor is out").locator(".text");
+  await text.tap();
+  await rendered(page);
+  expect(await page.locator("dialog, .actions").count()).toBe(0);
+  await longPress(text);
+  expect(await menuItems(page)).toEqual([
+    "Reply",
+    "Open thread",
+    "Edit",
+    "Copy text",
+    "Copy link",
+    "Delete…",
+  ]);
+  await button(page, "React with 🎉").tap();
+  await longPress(button(page, "🎉 1: bosun"));
+  expect(await page.locator(".reactors").textContent()).toBe("🎉 bosun");
+  expect(await button(page, "🎉 1: bosun").count()).toBe(1);
+});
+
+test("a message's text and link can be copied, and the link opens in the same tab", async () => {
+  const page = await chatty.open(DISCUSSION, { permissions: ["clipboard-read", "clipboard-write"] });
+  const copy = async (what: string, confirmation: string) => {
+    await clickAction(message(page, "Gale warning"), "More actions");
+    await button(page, what).click();
+    await page.getByText(confirmation).waitFor();
+    return page.evaluate(() => navigator.clipboard.readText());
+  };
+  expect(await copy("Copy text", "Text copied")).toBe(
+    "> Gale warning, imminent\n- Swim\n- Reef\n3. Close the hatches\nSee the forecast (https://example.org/gale)",
+  );
+  const link = await copy("Copy link", "Link copied");
+  await page.keyboard.press("Alt+2");
+  await page.getByRole("log", { name: "engine-room" }).waitFor();
+  await composer(page).fill(link);
+  await page.keyboard.press("Enter");
+  await page.getByRole("link", { name: link }).click();
+  expect(await page.locator(".target .text").textContent()).toContain("Gale warning");
+  expect(page.context().pages()).toHaveLength(1);
+});
+
+test("formatted text becomes elements, and a labelled link shows where it leads", async () => {
+  const page = await chatty.open(DISCUSSION);
+  const shown = (selector: string) => page.locator(`.log .text ${selector}`).allTextContents();
+  const parts = await Promise.all(
+    ["strong", "blockquote em", "ul s", "ol[start='3'] li", "a + small"].map(shown),
+  );
+  expect(parts).toEqual([["south-west"], ["imminent"], ["Swim"], ["Close the hatches"], ["(example.org)"]]);
+  await page.evaluate(() => {
+    const [first] = window.fake.place({ room: "room-deck" })?.entries ?? [];
+    const labelled_link = { label: [{ text: "<img src=x>" }], url: "javascript:alert(1)" };
+    if (first) window.fake.put({ ...first, id: 9999, text: [{ labelled_link }] });
+  });
+  expect(await message(page, "<img src=x>").locator(".text").textContent()).toBe("<img src=x>");
+  expect(await page.locator("img, a[href^=javascript]").count()).toBe(0);
+});
+
+test("the typing indicator moves nothing", async () => {
+  const page = await chatty.open();
+  const before = await composer(page).boundingBox();
+  for (const [typing, text] of [
+    [["cook"], "cook is typing…"],
+    [["cook", "mate"], "cook and mate are typing…"],
+    [["cook", "mate", "radio"], "Several people are typing…"],
+  ] as const) {
+    await page.evaluate((typing) => {
+      Object.assign(window.fake.place({ room: "room-deck" }) ?? {}, { typing });
+      window.fake.changed();
+    }, typing);
+    await page.getByText(text).waitFor();
+    expect(await composer(page).boundingBox()).toEqual(before);
+  }
+});
+
+test("a thread has its own composer, which keeps its draft and edits in place", async () => {
+  const page = await chatty.open(DISCUSSION);
+  const field = page.getByRole("textbox", { name: "Reply in thread" });
+  const replies = () => page.locator(".thread .text").allTextContents();
+  await composer(page).fill("for the room");
+  await button(page, "2 replies").click();
+  await focused(field);
+  expect(await replies()).toHaveLength(3);
+  await page.keyboard.type("Seventy");
+  await page.keyboard.press("Escape");
+  await button(page, "2 replies").click();
+  await focused(field);
+  await page.keyboard.press("Enter");
+  await button(page, "3 replies").waitFor();
+  await page.keyboard.press("ArrowUp");
+  await focused(page.locator(".panel").getByRole("textbox", { name: "Edit message" }));
+  await page.keyboard.type(", then.");
+  await page.keyboard.press("Enter");
+  await focused(field);
+  expect((await replies()).at(-1)).toMatch(/^Seventy, then. \(edited\)/);
+  expect(await composer(page).inputValue()).toBe("for the room");
+
+  await clickAction(page.locator(".thread .message", { hasText: "port winch" }), "Reply");
+  await field.fill("Noted.");
+  await page.keyboard.press("Enter");
+  await page
+    .locator(".thread")
+    .getByRole("link", { name: /^In reply to engineer/ })
+    .waitFor();
+});
+
+test("on a phone a thread fills the screen, and Back closes it", async () => {
+  const page = await chatty.open(DISCUSSION, PHONE);
+  await button(page, "2 replies").tap();
+  expect(await page.getByRole("main", { name: "Thread" }).boundingBox()).toEqual({
+    x: 0,
+    y: 0,
+    ...PHONE.viewport,
+  });
+  await page.goBack();
+  await composer(page).waitFor();
+  expect(await page.locator(".panel, dialog").count()).toBe(0);
+});
