@@ -204,6 +204,16 @@ impl ViewSession {
         self.driver.machine().below(from, by)
     }
 
+    /// See [`View::is_deleted`].
+    pub fn is_deleted(&self, link: &str) -> bool {
+        self.driver.machine().is_deleted(link)
+    }
+
+    /// See [`View::is_confirming`].
+    pub fn is_confirming(&self) -> bool {
+        self.driver.machine().is_confirming()
+    }
+
     /// Completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.driver.machine().complete(before)

@@ -213,3 +213,54 @@ fn joining_is_not_suggested_after_a_ban_or_a_kick_from_a_private_room() {
         assert_eq!(ann.history(room).len(), 0);
     }
 }
+
+#[test]
+fn edits_reactions_replies_and_deletions_are_printed() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob] = ["ann", "bob"].map(|nick| plain(&cluster.person(nick)));
+    let step = |session: &Terminal, line: &str, printed: &str| {
+        session.send(line);
+        [&ann, &bob].iter().for_each(|session| session.wait_for_text(printed));
+    };
+    step(&ann, "**tea** at five", "ann: tea at five");
+    step(&bob, "/react :+1:", "bob reacted with 👍 to ann's \"tea at five\"");
+    step(&bob, "/reply yes", "bob, replying to ann's \"tea at five\": yes");
+    ann.send("/edit");
+    ann.wait_for_text("Editing: **tea** at five");
+    step(&ann, "tea at six", "ann edited a message: tea at six");
+    bob.send("/thread");
+    bob.wait_for_text("ann: tea at six (edited) (👍 bob) (1 reply)");
+    step(&bob, "even better", "bob, replying to ann's \"tea at six\": even better");
+
+    // A command that finds no message must not wait for a confirmation.
+    ann.send("/delete-message coffee");
+    ann.wait_for_text("No loaded message fits.");
+    step(&ann, "oops", "ann: oops");
+    ann.send("/delete-message");
+    ann.wait_for_text("To cancel, type no.");
+    step(&ann, "", "was deleted.");
+}
+
+#[test]
+fn a_search_result_opens_among_its_neighbours_and_nothing_is_printed_twice() {
+    let cluster = TestCluster::up(1);
+    let bob = cluster.person("bob");
+    let mut flow = bob.flow("lobby");
+    for number in 0..200 {
+        flow.send_line(&format!("message {number}.{}", if number == 20 { " soup" } else { "" }));
+    }
+    assert!(flow.finish().success(), "{}", flow.stderr());
+    let ann = Terminal::run(&cluster.person("ann").command(&["--plain"]));
+    ann.resize(112, 200);
+    ann.wait_for_text("bob: message 199.");
+    ann.send("/search soup");
+    ann.wait_for_text("bob in #lobby: message 20. soup");
+    ann.send("/goto 1");
+    ann.wait_for_text("Type /goto to return");
+    bob.say("lobby", "meanwhile");
+    ann.send("/goto");
+    ann.wait_for_text("bob: meanwhile");
+    let screen = ann.screen();
+    let times = [16, 17, 23, 24, 199].map(|n| screen.matches(&format!("message {n}.")).count());
+    assert_eq!(times, [0, 1, 1, 0, 1], "{screen}");
+}

@@ -43,6 +43,13 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
     Some(format!("{effect}. You can't undo it."))
 }
 
+impl View {
+    /// Whether the user has been asked to confirm the draft by submitting it again.
+    pub fn is_confirming(&self) -> bool {
+        self.active.and_then(|id| self.conversations.get(&id)).is_some_and(|it| it.is_confirming)
+    }
+}
+
 /// Submits the draft, or asks for confirmation first.
 pub(crate) fn submit(view: &mut View) {
     if let Some(active) = view.active

@@ -47,6 +47,11 @@ impl View {
         }
     }
 
+    /// Whether the message with this link is known to be deleted, as opposed to merely not loaded.
+    pub fn is_deleted(&self, link: &str) -> bool {
+        link::parse(link).is_some_and(|message| self.deleted.contains(&message))
+    }
+
     /// Whether the active conversation is about to scroll elsewhere, so that what is on screen does not count as read.
     pub(crate) fn is_jumping(&self) -> bool {
         self.jump.as_ref().is_some_and(|jump| !matches!(jump.stage, Stage::Finding(..)))

@@ -78,7 +78,7 @@ fn password_after_irc_command_is_neither_shown_nor_recalled() {
         ann.press("Enter");
         ann.wait_for_text(error);
         ann.press("C-u");
-        ann.press("Up");
+        ann.press("C-Up");
         ann.wait_for_text("▏Good evening.");
         assert!(!ann.screen().contains("hunter2"), "{}", ann.screen());
         ann.press("C-c");

@@ -123,7 +123,7 @@ fn password_is_masked_and_not_recalled() {
     ann.wait_for_text("▏/register ann •••••••••••••");
     ann.press("Enter");
     ann.wait_for_text("You registered ann");
-    ann.press("Up");
+    ann.press("C-Up");
     ann.wait_for_text("▏Good evening.");
     assert!(!ann.screen().contains("horse"), "{}", ann.screen());
     ann.press("C-c");

@@ -21,6 +21,11 @@ pub fn now_ms() -> u64 {
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 
+/// How many minutes the local time zone is ahead of UTC now.
+pub fn utc_offset_minutes() -> i32 {
+    TimeZone::system().to_offset(Timestamp::now()).seconds() / 60
+}
+
 /// Formats a time in the local time zone (`$TZ`, else the system's): `HH:MM:SS` for today,
 /// otherwise `YYYY-MM-DD HH:MM:SS`.
 pub fn format_time(unix_ms: u64) -> String {

@@ -3,27 +3,34 @@
 //! It uses the same view as the full-screen interface, so the commands are the same. The terminal does the line
 //! editing, and output is append-only.
 
+mod changes;
 mod input;
+mod listings;
 mod transcript;
 
 use std::time::{Duration, Instant};
 
+use chatty_client::sanitize::one_line;
 use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
 use chatty_view::account::user_commands::AccountCommand;
 use chatty_view::commands::grammar::{ParsedInput, parse, password_at, split};
+use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{
-    Action, ConnectionState, EntryId, HistoryState, Notification, Snapshot, Viewport, Visibility,
-    commands::confirm,
+    Action, ActiveConversation, ComposerMode, ConnectionState, EntryId, HistoryState, Notification,
+    Snapshot, Viewport, Visibility, commands::confirm,
 };
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep_until;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
+use crate::output::clock::utc_offset_minutes;
 use crate::output::printer::{self, Paint, unacknowledged};
 use crate::terminal::IDLE_AFTER;
+use changes::Changes;
 use input::{Input, Prompt, Reader};
+use listings::Listings;
 use transcript::Transcript;
 
 /// How long a request waits for its response.
@@ -52,6 +59,8 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         view: ViewSession::start(cluster, options).await?,
         reader: Reader::default(),
         transcript: Transcript::new(Paint::of_stdout()),
+        changes: Changes::default(),
+        listings: Listings::default(),
         notifications: Vec::new(),
         early_line: None,
         history: None,
@@ -61,6 +70,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         quit_deadline: None,
         is_quitting: false,
     };
+    session.view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let ended = session.run().await;
     let Session { view, reader, .. } = session;
     drop(reader);
@@ -77,6 +87,8 @@ struct Session {
     view: ViewSession,
     reader: Reader,
     transcript: Transcript,
+    changes: Changes,
+    listings: Listings,
     /// Notifications that are not printed yet.
     notifications: Vec<Notification>,
     /// A line entered before the first conversation opened. Reading pauses until it is handled.
@@ -222,6 +234,11 @@ impl Session {
             self.early_line = Some(line);
             return Ok(());
         }
+        // Switching conversations abandons a jump without an error.
+        self.transcript.is_jumping = false;
+        if self.is_editing() {
+            return self.finish_edit(line);
+        }
         let draft = self.view.draft().to_owned();
         if needs_confirmation(&draft) && line != draft {
             if command == ParsedInput::Nothing {
@@ -243,18 +260,61 @@ impl Session {
                 self.view.act(Action::SetDraft(format!("{} ", line.trim_end())));
                 Ok(())
             }
+            ParsedInput::Message(command) => {
+                self.prepare_for(&command);
+                self.submit(line)?;
+                if self.is_editing() {
+                    printer::print(&format!("Editing: {}", one_line(self.view.draft())))?;
+                    printer::print("Type the new text, or press Enter to cancel.")?;
+                }
+                Ok(())
+            }
             _ => self.submit(line),
         }
     }
 
+    /// Prepares to print what a command is about to load.
+    fn prepare_for(&mut self, command: &MessageCommand) {
+        match command {
+            MessageCommand::Search(query) if query.is_empty() => {
+                let search = self.view.snapshot(&Viewport::default()).search;
+                if let Some(search) = search.filter(|search| search.has_more) {
+                    self.listings.expect_results(search.hits.len());
+                }
+            }
+            MessageCommand::Search(_) => self.listings.expect_results(0),
+            MessageCommand::Goto(place) => self.transcript.is_jumping = !place.is_empty(),
+            _ => {}
+        }
+    }
+
+    /// Whether `/edit` is waiting for the new text.
+    fn is_editing(&self) -> bool {
+        let active = self.view.snapshot(&Viewport::default()).active;
+        matches!(active.and_then(|active| active.composer_mode), Some(ComposerMode::Edit(_)))
+    }
+
+    fn finish_edit(&mut self, text: String) -> Result<(), Trouble> {
+        if text.trim().is_empty() {
+            printer::print("Cancelled.")?;
+        } else {
+            self.view.act(Action::SetDraft(text));
+            self.view.act(Action::Submit);
+        }
+        // This also ends an edit that the view refused.
+        self.view.act(Action::CancelComposerMode);
+        Ok(())
+    }
+
     fn submit(&mut self, line: String) -> Result<(), Trouble> {
         self.view.act(Action::SetDraft(line.clone()));
-        self.view.act(Action::Submit);
+        // Without an open thread, this is an ordinary submit.
+        self.view.act(Action::SubmitInThread);
         self.print()?;
         if line.is_empty() || self.view.draft() != line || self.password_prompt().is_some() {
             return Ok(());
         }
-        if needs_confirmation(&line) {
+        if needs_confirmation(&line) && self.view.is_confirming() {
             return printer::print("To cancel, type no.");
         }
         // The view keeps a refused line for editing, which is not possible here.
@@ -308,10 +368,20 @@ impl Session {
         }
         let history = self.history.take().map(|request| request.count);
         let notifications = std::mem::take(&mut self.notifications);
-        for line in self.transcript.update(&snapshot, &notifications, history) {
+        let mut lines = self.transcript.update(&snapshot, &notifications, history);
+        let entries = snapshot.active.as_ref().map(|active| active.entries.as_slice());
+        let is_deleted = |link: &str| self.view.is_deleted(link);
+        lines.extend(self.changes.update(entries.unwrap_or_default(), is_deleted));
+        lines.extend(self.listings.update(&snapshot, Paint::of_stdout()));
+        for line in lines {
             printer::print(&line)?;
         }
-        let last = snapshot.active.and_then(|active| active.entries.last().map(|entry| entry.id));
+        // After a jump, reporting the last entry would load page after page up to the newest.
+        let is_in_past = |active: &ActiveConversation| {
+            self.transcript.is_jumping || (active.has_unloaded_newer && active.focus.is_some())
+        };
+        let active = snapshot.active.filter(|active| !is_in_past(active));
+        let last = active.and_then(|active| active.entries.last().map(|entry| entry.id));
         if let Some(last) = last.filter(|last| self.marked_read != Some(*last)) {
             self.marked_read = Some(last);
             self.view.act(Action::MarkRead(last));

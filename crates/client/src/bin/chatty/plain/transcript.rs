@@ -9,8 +9,10 @@ use chatty_view::{
     Notification, Snapshot, TimelineEntry,
 };
 
+use super::changes::excerpt;
 use crate::output::clock::{format_time, now_ms};
-use crate::output::printer::Paint;
+use crate::output::printer::{Paint, count};
+use crate::terminal::widgets::annotations::reactor_names;
 
 /// An outage is reported after this long. Most failovers are quicker.
 const OUTAGE_REPORT_MS: u64 = 2000;
@@ -29,6 +31,10 @@ pub struct Transcript {
     server: Option<String>,
     /// The errors reported in the current outage, once it has been announced.
     outage: Option<BTreeSet<String>>,
+    /// Whether `/goto` is loading old messages, which are not printed as new ones.
+    pub is_jumping: bool,
+    /// The serial number of the last jump that has ended.
+    last_jump: Option<u64>,
 }
 
 /// What has been printed of one conversation.
@@ -36,6 +42,10 @@ pub struct Transcript {
 struct Printed {
     /// Entry IDs grow in order of arrival, so every entry with a higher one is new.
     newest: Option<EntryId>,
+    /// The time of the latest entry.
+    latest_ms: u64,
+    /// Whether a jump has replaced the entries, so that the printed ones come back with new IDs.
+    is_reloading: bool,
     /// The user's messages whose failure has been reported.
     failed: BTreeSet<EntryId>,
     had_unread: bool,
@@ -60,6 +70,8 @@ impl Transcript {
             nick: String::new(),
             server: None,
             outage: None,
+            is_jumping: false,
+            last_jump: None,
         }
     }
 
@@ -149,8 +161,17 @@ impl Transcript {
             lines.push(if first.is_some() { "History:" } else { "No messages yet." }.to_owned());
         }
         let mut failed = BTreeSet::new();
+        let is_in_past = active.has_unloaded_newer && (self.is_jumping || active.focus.is_some());
+        printed.is_reloading |= self.is_jumping;
+        let is_stored = |entry: &TimelineEntry| {
+            entry.author.is_some() && entry.delivery != DeliveryState::Sending
+        };
         for entry in entries {
-            if Some(entry.id) > printed.newest || (history.is_some() && entry.author.is_some()) {
+            let is_old = is_in_past || (printed.is_reloading && entry.time_ms <= printed.latest_ms);
+            let is_new = Some(entry.id) > printed.newest && !(is_old && is_stored(entry));
+            // A jump that fails ends with an error.
+            self.is_jumping &= !(is_new && entry.kind == EntryKind::Error);
+            if is_new || (history.is_some() && entry.author.is_some()) {
                 lines.extend(render(entry, self.paint));
             }
             let (status, reason) = match &entry.delivery {
@@ -164,6 +185,14 @@ impl Transcript {
             }
         }
         printed.failed = failed;
+        let jump = active.focus.map(|focus| focus.serial).filter(|_| self.is_jumping);
+        if jump > self.last_jump {
+            (self.last_jump, self.is_jumping) = (jump, false);
+        }
+        let latest = active.entries.iter().filter(|it| is_stored(it)).map(|it| it.time_ms).max();
+        if let Some(latest) = latest.filter(|_| !active.has_unloaded_newer) {
+            (printed.latest_ms, printed.is_reloading) = (printed.latest_ms.max(latest), false);
+        }
         printed.newest = printed.newest.max(active.entries.iter().map(|entry| entry.id).max());
     }
 
@@ -197,7 +226,7 @@ impl Transcript {
 }
 
 /// `#room` or `@nick`.
-fn label(id: ConversationId, name: &str) -> String {
+pub fn label(id: ConversationId, name: &str) -> String {
     match id {
         ConversationId::Room(_) => format!("#{}", one_line(name)),
         ConversationId::Person(_) => format!("@{}", one_line(name)),
@@ -205,8 +234,8 @@ fn label(id: ConversationId, name: &str) -> String {
 }
 
 /// A user's message is always one line, so that it can't imitate other output.
-fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
-    let text = entry.plain_text();
+pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
+    let text = entry.plain_text() + &notes(entry);
     let time = paint.dim(&format_time(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
     let nick = entry.author.as_ref().map(|author| author.nick.as_str());
     let nick = paint.nick(nick.filter(|nick| !nick.is_empty()).unwrap_or("you"));
@@ -216,8 +245,31 @@ fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
         EntryKind::Event => format!("{time} {}", paint.dim(&one_line(&text))),
         EntryKind::Emote => format!("{time} * {nick} {}", one_line(&text)),
         EntryKind::Notice => format!("{time} Notice from {nick}: {}", one_line(&text)),
-        _ => format!("{time} {nick}: {}", one_line(&text)),
+        _ => format!("{time} {nick}{}: {}", one_line(&replying_to(entry)), one_line(&text)),
     }]
+}
+
+/// What follows the author's name in a reply.
+fn replying_to(entry: &TimelineEntry) -> String {
+    let Some(quote) = &entry.quote else { return String::new() };
+    match &quote.author {
+        Some(author) => format!(", replying to {}'s \"{}\"", author.nick, excerpt(&quote.text)),
+        None => ", replying to an earlier message".to_owned(),
+    }
+}
+
+/// What follows a message: ` (edited) (👍 ann, bob) (2 replies)`.
+fn notes(entry: &TimelineEntry) -> String {
+    let edited = entry.is_edited.then(|| "edited".to_owned());
+    let reactions = entry.reactions.iter().map(|it| format!("{} {}", it.emoji, reactor_names(it)));
+    let replies =
+        (entry.reply_count > 0).then(|| count(entry.reply_count.into(), "reply", "replies"));
+    edited
+        .into_iter()
+        .chain(reactions)
+        .chain(replies)
+        .flat_map(|note| [" (".into(), note, ")".into()])
+        .collect()
 }
 
 #[cfg(test)]

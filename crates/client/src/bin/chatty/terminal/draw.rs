@@ -17,7 +17,7 @@ use super::state::{FrameLayout, Sidebars, UiState, UnreadPosition};
 use super::theme::Theme;
 use super::{
     widgets::conversation_list, widgets::footer, widgets::header, widgets::help,
-    widgets::member_list, widgets::timeline,
+    widgets::member_list, widgets::search_results, widgets::status, widgets::timeline,
 };
 
 /// The minimum width at which the member list is shown.
@@ -136,6 +136,10 @@ fn draw_middle(
     screen: &Snapshot,
     own: &UiState<'_>,
 ) {
+    if let Some(panel) = own.search {
+        let area = Rect { height: area.height - help, ..area };
+        return search_results::draw(sheet, area, panel, screen, own.zone);
+    }
     let row = |y: u16| Rect { y, height: 1, ..area };
     let front = screen.active.as_ref();
     match (front, &screen.connection) {
@@ -161,12 +165,14 @@ fn draw_middle(
         draw_switcher(sheet, area, bottom, own);
         return;
     };
-    let is_back = front.newer > 0 || own.rows_below > 0;
-    let gap = air.max(u16::from(is_back));
-    if is_back {
-        footer::draw_newer(sheet, row(bottom - gap), front.newer);
+    let status = status::status_line(front, own, sheet.theme, area.width);
+    let status = status.or_else(|| (air > 0).then(Vec::new));
+    let mut end = bottom;
+    for line in status::banner(front, own.focus, sheet.theme, area.width).iter().chain(&status) {
+        end -= 1;
+        sheet.put(area.x, end, area.width, line);
     }
-    let height = (bottom - gap).saturating_sub(top + air);
+    let height = end.saturating_sub(top + air);
     let text = Rect { y: top + air, height, ..area };
     timeline::draw(sheet, text, front, screen.clock_ms, own);
     if air > 0 && sheet.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
@@ -175,7 +181,7 @@ fn draw_middle(
     draw_switcher(sheet, area, bottom, own);
 }
 
-/// Draws the quick switcher, if it is open, over the area between the header and the composer.
+/// Draws the quick switcher or the emoji picker over the area between the header and the composer.
 fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState<'_>) {
     if let Some(jump) = own.switcher {
         let y = area.y + 1;

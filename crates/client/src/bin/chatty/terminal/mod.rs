@@ -1,7 +1,7 @@
 //! The full-screen terminal interface: it reads input and draws the view's snapshots.
 //!
-//! It holds only terminal-specific state: the composer's cursor, the scroll position and the quick
-//! switcher. Everything else comes from the view on each frame.
+//! It holds only terminal-specific state: the composer's cursor, the scroll position, the selected
+//! message and the open panel. Everything else comes from the view on each frame.
 
 /// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from `Default`.
 #[cfg(test)]
@@ -25,6 +25,7 @@ pub(crate) mod widgets;
 mod draw;
 mod state;
 mod theme;
+mod thread;
 mod wrap;
 
 use std::io::{BufWriter, Stdout, Write as _};
@@ -32,7 +33,7 @@ use std::time::{Duration, Instant};
 
 use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
-use chatty_view::{Action, ConversationId, EntryId, HistoryState, Snapshot, Viewport};
+use chatty_view::{Action, ConversationId, EntryId, HistoryState, Snapshot};
 use crossterm::event::Event;
 use ratatui::backend::CrosstermBackend;
 use ratatui::layout::{Position, Rect};
@@ -42,11 +43,14 @@ use tokio::time::sleep_until;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
+use crate::output::clock::utc_offset_minutes;
 use crate::output::printer::unacknowledged;
 use clear::Cleared;
 use input::completion::Completion;
 use input::editor::Editor;
+use input::emoji::EmojiPicker;
 use input::keys::QuitPrompt;
+use input::search::SearchPanel;
 use input::switcher::Switcher;
 use platform::background::ResponseFilter;
 use platform::focus::FocusTracker;
@@ -58,6 +62,7 @@ use state::{
     UnreadPosition,
 };
 use theme::{HyperlinkMode, Theme};
+use thread::ThreadView;
 use widgets::help::Help;
 
 /// The timeout of a request.
@@ -84,7 +89,8 @@ const COMPOSER_ROWS: usize = 8;
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
-    let view = ViewSession::start(cluster, options).await?;
+    let mut view = ViewSession::start(cluster, options).await?;
+    view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
     let keys = platform::tty::events();
@@ -109,6 +115,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         editor: Editor::default(),
         completion: None,
         switcher: None,
+        picker: None,
+        search: SearchPanel::default(),
+        thread: None,
+        last_jump: None,
+        selects_jump_target: false,
         help: None,
         sidebars: Sidebars::Shown,
         focus: Focus::Composer,
@@ -150,6 +161,13 @@ struct TerminalApp {
     /// The Tab completion in progress.
     completion: Option<Completion>,
     switcher: Option<Switcher>,
+    picker: Option<EmojiPicker>,
+    search: SearchPanel,
+    thread: Option<ThreadView>,
+    /// The serial number of the last jump to a message that was scrolled to.
+    last_jump: Option<u64>,
+    /// Whether the message of the next jump gets selected.
+    selects_jump_target: bool,
     help: Option<Help>,
     sidebars: Sidebars,
     focus: Focus,
@@ -288,7 +306,14 @@ impl TerminalApp {
     // Drawing.
 
     fn snapshot(&self, lines: usize) -> Snapshot {
-        self.view.snapshot(&Viewport::new(lines, self.scroll_position.map(|place| place.line)))
+        self.snapshot_at(lines, self.scroll_position.map(|place| place.line))
+    }
+
+    fn composer_layout(&self, screen: &Snapshot) -> ComposerLayout {
+        let width = draw::composer_width(self.area, screen, self.sidebars);
+        let (rows, (column, row)) = self.editor.view(width.into(), COMPOSER_ROWS);
+        let narrow = |at: usize| u16::try_from(at).unwrap_or(u16::MAX);
+        ComposerLayout { rows, cursor: (narrow(column), narrow(row)) }
     }
 
     fn draw(&mut self) -> Result<(), Trouble> {
@@ -296,6 +321,7 @@ impl TerminalApp {
         self.set_focus(focus);
         // An update may have changed the draft.
         self.sync_draft();
+        self.sync_thread();
         let area = window();
         if self.area != area {
             self.area = area;
@@ -305,13 +331,6 @@ impl TerminalApp {
         if let Some(cleared) = self.cleared.filter(|_| self.scroll_position.is_none()) {
             cleared.hide(&mut screen);
         }
-        let lines =
-            screen.active.as_ref().map(|front| front.entries.as_slice()).unwrap_or_default();
-        if let Focus::Line(picked) = self.focus
-            && lines.iter().all(|line| line.id != picked)
-        {
-            self.focus = Focus::Composer;
-        }
         if let Some(title) = self.notifier.title(&screen.conversations) {
             write_raw(&title)?;
         }
@@ -320,15 +339,16 @@ impl TerminalApp {
             jump.update_directory(&self.view.account().directory.rooms);
         }
         let jump = self.switcher.as_ref().map(state::SwitcherView::of);
-        let (width, rows_max) = (draw::composer_width(area, &screen, self.sidebars), COMPOSER_ROWS);
-        let (boxed, (column, row)) = self.editor.view(width.into(), rows_max);
-        let column_of = |at: usize| u16::try_from(at).unwrap_or(u16::MAX);
+        let jump = jump.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
+        let emoji = input::emoji::completions(&self.editor);
         let first_new = screen.active.as_ref().and_then(|front| front.first_unread);
         let front = screen.active.as_ref().map(|front| front.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == front);
         let own = UiState {
-            composer: ComposerLayout { rows: boxed, cursor: (column_of(column), column_of(row)) },
+            composer: self.composer_layout(&screen),
+            emoji: &emoji,
             switcher: jump.as_ref(),
+            search: self.search.is_open.then_some(&self.search),
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: self.scroll_position.map_or(0, |place| place.rows_below),
@@ -363,7 +383,8 @@ impl TerminalApp {
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
     /// them.
     fn report_visible(&mut self, screen: &Snapshot) {
-        if self.drawn.lowest != self.marked_read {
+        // Reading a thread says nothing about the messages around it.
+        if self.thread.is_none() && self.drawn.lowest != self.marked_read {
             self.marked_read = self.drawn.lowest;
             if let Some(lowest) = self.drawn.lowest {
                 self.view.act(Action::MarkRead(lowest));
@@ -373,7 +394,7 @@ impl TerminalApp {
         let first = front.entries.first().map(|line| line.id);
         // On a cleared screen, the older entries are already loaded.
         if first.is_some() && first == self.drawn.highest && front.history != HistoryState::Loaded {
-            self.view.act(Action::LoadOlder);
+            self.load_older();
         }
     }
 }

@@ -2,13 +2,16 @@
 //! layout of a frame. Everything else comes from the view.
 
 use chatty_core::id::AccountId;
-use chatty_view::{ConversationId, EntryId};
+use chatty_view::emoji::NamedEmoji;
+use chatty_view::{Action, ConversationId, EntryId};
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use ratatui::layout::{Position, Rect};
 
 use super::input::keys::QuitPrompt;
+use super::input::search::SearchPanel;
+use super::input::selection::SelectionAction;
 use super::input::switcher::{self, SwitcherRow};
 use super::widgets::help::Help;
 
@@ -16,8 +19,12 @@ use super::widgets::help::Help;
 pub struct UiState<'a> {
     /// The composer's contents.
     pub composer: ComposerLayout,
-    /// The quick switcher, while it is open.
+    /// The emoji that Tab offers for the name being typed.
+    pub emoji: &'a [NamedEmoji],
+    /// The quick switcher or the emoji picker, while one is open.
     pub switcher: Option<&'a SwitcherView>,
+    /// The search panel, while it is open.
+    pub search: Option<&'a SearchPanel>,
     /// What receives the keys.
     pub focus: Focus,
     /// Whether the user was asked to press Ctrl-C again.
@@ -55,9 +62,11 @@ pub struct ComposerLayout {
     pub cursor: (u16, u16),
 }
 
-/// The quick switcher, ready to draw.
+/// The quick switcher or the emoji picker, ready to draw.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SwitcherView {
+    /// What is shown while the query is empty.
+    pub placeholder: &'static str,
     /// The query.
     pub typed: String,
     /// The matches, best first.
@@ -102,7 +111,12 @@ impl SwitcherView {
             }
         };
         let found = open.rows().into_iter().map(row).collect();
-        Self { typed: open.query().text().to_owned(), matches: found, at: open.at() }
+        Self {
+            placeholder: "Jump to a room or person",
+            typed: open.query().text().to_owned(),
+            matches: found,
+            at: open.at(),
+        }
     }
 }
 
@@ -112,8 +126,22 @@ pub enum Focus {
     /// The composer.
     #[default]
     Composer,
-    /// An entry, to retry or dismiss it.
+    /// The selected entry.
     Line(EntryId),
+    /// The question whether to delete the selected entry.
+    ConfirmDelete(EntryId),
+    /// The selected entry, whose link has just been copied.
+    LinkCopied(EntryId),
+}
+
+impl Focus {
+    /// The selected entry.
+    pub const fn entry(self) -> Option<EntryId> {
+        match self {
+            Self::Composer => None,
+            Self::Line(id) | Self::ConfirmDelete(id) | Self::LinkCopied(id) => Some(id),
+        }
+    }
 }
 
 /// A scroll position. It has row precision, because an entry can be taller than the screen.
@@ -142,7 +170,7 @@ pub enum UnreadPosition {
 pub enum ClickTarget {
     /// A conversation.
     Conversation(ConversationId),
-    /// This row of the quick switcher.
+    /// This row of the quick switcher, the emoji picker or the search results.
     SwitcherMatch(usize),
     /// A timeline entry.
     Line(EntryId),
@@ -154,6 +182,10 @@ pub enum ClickTarget {
     Newest,
     /// The indicator that scrolls to the first unread entry.
     FirstUnread,
+    /// A reaction, a quote, or something else that stands for an action of the view.
+    Act(Action),
+    /// The hint of a key for the selected message.
+    Selection(SelectionAction),
 }
 
 /// The layout of a drawn frame.
@@ -165,6 +197,8 @@ pub struct FrameLayout {
     pub lowest: Option<EntryId>,
     /// The highest entry that is at least partly visible.
     pub highest: Option<EntryId>,
+    /// How many of its rows are above the top edge.
+    pub rows_above: usize,
     /// Where the unread entries start.
     pub unread: UnreadPosition,
     /// The area of the conversation list.

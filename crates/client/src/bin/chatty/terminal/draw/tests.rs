@@ -1,6 +1,8 @@
 //! Hand-built screens, compared with the text snapshots in `snapshots/*.txt`. Set
 //! `CHATTY_SNAPSHOTS=write` to update the snapshots instead.
 
+mod messages;
+
 use chatty_core::chat::features::members::member_list::{Person, State as Where};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId, Slot};
@@ -76,7 +78,9 @@ fn painted<'a>(
     let boxed = ComposerLayout { rows: vec![String::new()], cursor: (0, 0) };
     let mut own = UiState {
         composer: boxed,
+        emoji: &[],
         switcher: None,
+        search: None,
         focus: Focus::Composer,
         quit_prompt: QuitPrompt::No,
         rows_below: 0,
@@ -357,7 +361,7 @@ fn switcher_renders_with_click_targets() {
         mentions: calls,
     };
     let found = vec![found("@cook", 3, 3), found("galley", 12, 0)];
-    let jump = SwitcherView { typed: "co".to_owned(), matches: found, at: 0 };
+    let jump = SwitcherView { typed: "co".to_owned(), matches: found, ..SwitcherView::default() };
     let (buffer, drawn) = drawn((40, 12), &ship(), |own| own.switcher = Some(&jump));
     snapshot("jump", &buffer);
     assert_eq!(drawn.cursor, Some(Position::new(4, 1)));
@@ -485,7 +489,7 @@ fn away_user_sees_back_hint() {
         let seen = picture(&drawn((80, 24), screen, |_| {}).0);
         seen.lines().next_back().map(str::to_owned)
     };
-    let here = " Ctrl-K jump   Alt-A next unread   PgUp scroll   /help";
+    let here = " Ctrl-K jump   Alt-A next unread   PgUp scroll   /help   Tab select";
     assert_eq!(help(&ship()).as_deref(), Some(here));
     let away = " You are away: /back   Ctrl-K jump   Alt-A next unread   PgUp scroll   /help";
     let mut screen = ship();

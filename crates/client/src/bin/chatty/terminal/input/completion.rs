@@ -42,7 +42,7 @@ impl Completion {
     fn of(editor: &Editor, found: Vec<String>) -> Option<Self> {
         let word = editor.word();
         // A name at the start of a message addresses that user.
-        let is_spoken_to = editor.is_first_word() && !word.starts_with(['/', '#', '@']);
+        let is_spoken_to = editor.is_first_word() && !word.starts_with(['/', '#', '@', ':']);
         let end = if is_spoken_to { ": " } else { " " };
         let from = editor.before().len() - word.len();
         (!found.is_empty()).then_some(Self { candidates: found, at: 0, from, suffix: end })

@@ -4,11 +4,15 @@ use std::time::Instant;
 
 use chatty_core::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
-use chatty_view::{AccountAction, Action, ConversationId, Snapshot, Visibility};
+use chatty_view::commands::messages::MessageCommand;
+use chatty_view::{AccountAction, Action, ComposerMode, ConversationId, Snapshot, Visibility};
 use crossterm::event::{Event, KeyCode, KeyEvent};
 
 use super::completion::{CycleDirection, complete};
+use super::emoji::EmojiPicker;
 use super::keys::{KeyContext, Open, Scroll, UiAction};
+use super::search::SearchPanel;
+use super::switcher::SwitcherKey;
 use crate::Trouble;
 use crate::terminal::clear::Cleared;
 use crate::terminal::platform::background::FilteredInput;
@@ -54,12 +58,14 @@ impl TerminalApp {
         }
         // A user lookup has finished since the last frame and changed the draft, so the user didn't
         // mean to send this text.
-        if self.sync_draft() && self.switcher.is_none() && is_enter(&event) {
+        let is_typing = !self.has_panel() && self.focus == Focus::Composer;
+        if self.sync_draft() && is_typing && is_enter(&event) {
             return Ok(RedrawUrgency::Now);
         }
-        let screen = self.snapshot(1);
+        self.sync_thread();
+        let (screen, focus) = (self.snapshot(1), self.focus);
         let does = self.translate(event, &screen);
-        if does.is_empty() {
+        if does.is_empty() && focus == self.focus {
             return Ok(RedrawUrgency::Tick);
         }
         for what in does {
@@ -72,29 +78,34 @@ impl TerminalApp {
     /// Translates an event into actions.
     fn translate(&mut self, event: Event, screen: &Snapshot) -> Vec<UiAction> {
         let open = match self.sidebars {
-            _ if self.switcher.is_some() => Open::Switcher,
+            _ if self.has_panel() => Open::Switcher,
+            _ if is_editing(screen) => Open::Edit,
+            _ if composer_mode(screen).is_some() => Open::Reply,
             Sidebars::Hidden => Open::SelectionMode,
+            Sidebars::Shown if self.thread.is_some() => Open::Thread,
             Sidebars::Shown => Open::Nothing,
         };
         let seen = KeyContext { list: &screen.conversations, open };
         match event {
             Event::Key(key) => {
-                if let Focus::Line(line) = self.focus
+                if let Some(id) = self.focus.entry()
                     && key.is_press()
+                    && !self.has_panel()
                 {
-                    let lines = self
-                        .snapshot(self.drawn.timeline_rows.into())
-                        .active
-                        .map(|front| front.entries);
-                    let picked = selection::on_key(key, &lines.unwrap_or_default(), line);
-                    self.focus = picked.as_ref().map_or(Focus::Composer, |(focus, _)| *focus);
-                    if let Some((_, act)) = picked {
-                        return vec![act.map_or(UiAction::Nothing, UiAction::Act)];
+                    let entry = self.entry(id);
+                    match entry.and_then(|entry| selection::on_key(key, &entry, self.focus)) {
+                        Some(action) => return vec![UiAction::Selection(action)],
+                        None => self.focus = Focus::Composer,
                     }
                 }
                 keys::on_key(key, &mut self.editor, seen, &mut self.quit_prompt)
             }
-            Event::Paste(text) => keys::on_paste(text, &mut self.editor, seen),
+            Event::Paste(text) => {
+                if !self.has_panel() {
+                    self.focus = Focus::Composer;
+                }
+                keys::on_paste(text, &mut self.editor, seen)
+            }
             Event::Mouse(mouse) => mouse::on_mouse(mouse, &self.drawn, &mut self.editor),
             Event::FocusGained | Event::FocusLost | Event::Resize(..) => vec![UiAction::Nothing],
         }
@@ -115,35 +126,25 @@ impl TerminalApp {
     fn execute(&mut self, what: UiAction, screen: &Snapshot) -> Result<(), Trouble> {
         match what {
             UiAction::Act(Action::Quit) => self.request_quit(),
-            UiAction::Act(Action::Submit) if parse(self.view.draft()) == ParsedInput::Quit => {
-                self.view.act(Action::SetDraft(String::new()));
-                self.request_quit();
-            }
-            UiAction::Act(Action::Submit)
-                if let Some(help) = Help::for_command(self.view.draft(), active_role(screen)) =>
-            {
-                self.view.act(Action::SetDraft(String::new()));
-                self.help = Some(help);
-            }
-            UiAction::Act(Action::Submit) if parse(self.view.draft()) == ParsedInput::Clear => {
-                self.view.act(Action::Submit);
-                self.scroll_position = None;
-                self.cleared = Cleared::of(&self.snapshot(1));
-            }
+            UiAction::Act(Action::Submit) => self.submit(screen),
+            UiAction::Act(Action::OpenMessage(link)) => self.open_message(link),
             UiAction::Act(act) => self.view.act(act),
             UiAction::Complete(turn) => self.complete(turn),
             UiAction::Help => self.help = Some(Help::commands(active_role(screen))),
             UiAction::ToggleSidebars => self.toggle_sidebars(screen)?,
-            UiAction::Switcher(key) => {
-                if key == switcher::SwitcherKey::Open {
-                    self.view.act(Action::Account(AccountAction::LoadDirectory));
-                }
-                if let Some(act) = switcher::on_key(&mut self.switcher, key, &screen.conversations)
-                {
-                    self.view.act(act);
-                }
+            UiAction::Switcher(key) => self.on_panel_key(key, screen),
+            UiAction::Search => self.search.is_open = true,
+            UiAction::Scroll(Scroll::Up(_)) if self.search.is_open => {
+                self.on_panel_key(SwitcherKey::Up, screen);
             }
-            UiAction::Scroll(scroll) => self.scroll(scroll),
+            UiAction::Scroll(Scroll::Down(_)) if self.search.is_open => {
+                self.on_panel_key(SwitcherKey::Down, screen);
+            }
+            UiAction::Scroll(_) if self.picker.is_some() => {}
+            UiAction::Scroll(scroll) => {
+                self.focus = Focus::Composer;
+                self.scroll(scroll);
+            }
             UiAction::ScrollList(scroll) => {
                 let now = self.drawn.list_from;
                 let from = match scroll {
@@ -162,16 +163,78 @@ impl TerminalApp {
                     self.view.show_info(advice.to_owned());
                 }
             }
-            UiAction::SelectEntry(line) => {
-                let lines = self
-                    .snapshot(self.drawn.timeline_rows.into())
-                    .active
-                    .map(|front| front.entries);
-                self.focus = selection::clicked(&lines.unwrap_or_default(), line);
+            UiAction::SelectEntry(_) | UiAction::Selection(_) if self.has_panel() => {
+                self.on_panel_key(SwitcherKey::Close, screen);
             }
+            UiAction::SelectEntry(id) => self.toggle_selection(id),
+            UiAction::StartSelection => self.start_selection(),
+            UiAction::Selection(action) => self.act_on_selection(action)?,
             UiAction::Nothing => {}
         }
         Ok(())
+    }
+
+    /// Submits the draft. Commands that concern only the terminal are handled here.
+    fn submit(&mut self, screen: &Snapshot) {
+        if is_editing(screen) {
+            return self.view.act(Action::Submit);
+        }
+        let help = Help::for_command(self.view.draft(), active_role(screen));
+        match parse(self.view.draft()) {
+            ParsedInput::Quit => self.request_quit(),
+            _ if help.is_some() => self.help = help,
+            ParsedInput::Message(MessageCommand::Search(query)) if query.is_empty() => {
+                self.search.is_open = true;
+            }
+            ParsedInput::Message(MessageCommand::Search(query)) => {
+                self.search = SearchPanel::for_query(&query);
+                self.view.act(Action::Search(query));
+            }
+            command => return self.submit_to_view(&command),
+        }
+        self.view.act(Action::SetDraft(String::new()));
+    }
+
+    fn submit_to_view(&mut self, command: &ParsedInput) {
+        if matches!(command, ParsedInput::Message(MessageCommand::Goto(_))) {
+            self.view.act(Action::CloseThread);
+            self.sync_thread();
+        }
+        // Without an open thread, this is an ordinary submit.
+        self.view.act(Action::SubmitInThread);
+        self.scroll_position = None;
+        match command {
+            ParsedInput::Clear => self.cleared = Cleared::of(&self.snapshot(1)),
+            ParsedInput::Nothing => self.scroll(Scroll::Newest),
+            _ => {}
+        }
+    }
+
+    /// Whether the quick switcher, the emoji picker or the search panel receives the keys.
+    fn has_panel(&self) -> bool {
+        self.switcher.is_some() || self.picker.is_some() || self.search.is_open
+    }
+
+    fn on_panel_key(&mut self, key: SwitcherKey, screen: &Snapshot) {
+        let action = if self.picker.is_some() {
+            let action = EmojiPicker::on_key(&mut self.picker, key);
+            if action.is_some() {
+                self.focus = Focus::Composer;
+            }
+            action
+        } else if self.search.is_open {
+            self.search.on_key(key, screen.search.as_ref())
+        } else {
+            if key == SwitcherKey::Open {
+                self.view.act(Action::Account(AccountAction::LoadDirectory));
+            }
+            switcher::on_key(&mut self.switcher, key, &screen.conversations)
+        };
+        match action {
+            Some(Action::OpenMessage(link)) => self.open_message(link),
+            Some(action) => self.view.act(action),
+            None => {}
+        }
     }
 
     /// Quits once all messages are sent. Asking again doesn't extend the wait.
@@ -192,10 +255,7 @@ impl TerminalApp {
 
     fn complete(&mut self, turn: CycleDirection) {
         if self.editor.text().is_empty() {
-            let lines =
-                self.snapshot(self.drawn.timeline_rows.into()).active.map(|front| front.entries);
-            self.focus = selection::last_failed(&lines.unwrap_or_default());
-            return;
+            return self.start_selection();
         }
         let (last, view) = (self.completion.take(), &self.view);
         self.completion = complete(last, turn, &mut self.editor, |before| view.complete(before));
@@ -225,6 +285,14 @@ impl TerminalApp {
 
 const fn is_enter(event: &Event) -> bool {
     matches!(event, Event::Key(KeyEvent { code: KeyCode::Enter, .. }))
+}
+
+fn composer_mode(screen: &Snapshot) -> Option<&ComposerMode> {
+    screen.active.as_ref()?.composer_mode.as_ref()
+}
+
+fn is_editing(screen: &Snapshot) -> bool {
+    matches!(composer_mode(screen), Some(ComposerMode::Edit(_)))
 }
 
 /// The user's role in the active room, or `None` if no room is active.

@@ -7,7 +7,7 @@
 //!
 //! Key bindings are here, text changes in `changes.rs`, and layout in `rows.rs`.
 //!
-//! A password is shown as dots, and its line cannot be recovered by undo, Ctrl-Y or Up.
+//! A password is shown as dots, and its line cannot be recovered by undo, Ctrl-Y or Ctrl-Up.
 
 mod changes;
 mod rows;
@@ -172,8 +172,8 @@ impl Editor {
             (KeyCode::Char('_' | '7' | '/'), true, _) | (KeyCode::Char('z'), false, true) => {
                 self.undo()
             }
-            (KeyCode::Char('p'), true, _) => self.recall(self.at.saturating_sub(1)),
-            (KeyCode::Char('n'), true, _) => self.recall(self.at + 1),
+            (KeyCode::Char('p') | KeyCode::Up, true, _) => self.recall(self.at.saturating_sub(1)),
+            (KeyCode::Char('n') | KeyCode::Down, true, _) => self.recall(self.at + 1),
             (KeyCode::Up, ..) => self.step(last, -1),
             (KeyCode::Down, ..) => self.step(last, 1),
             (KeyCode::Char('j'), true, _) | (KeyCode::Enter, ..) => self.replace(here, here, "\n"),

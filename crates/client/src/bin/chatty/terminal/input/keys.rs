@@ -6,6 +6,8 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 use super::completion::CycleDirection;
 use super::editor::{Edited, Editor};
+use super::emoji;
+use super::selection::SelectionAction;
 use super::switcher::SwitcherKey;
 
 /// An action requested by a key, a paste or the mouse.
@@ -19,7 +21,7 @@ pub enum UiAction {
     Help,
     /// Hide or show the sidebars.
     ToggleSidebars,
-    /// A key for the quick switcher.
+    /// A key for the quick switcher, the emoji picker or the search panel.
     Switcher(SwitcherKey),
     /// Scroll the timeline.
     Scroll(Scroll),
@@ -33,6 +35,12 @@ pub enum UiAction {
     Open(String),
     /// Select the entry that was clicked.
     SelectEntry(EntryId),
+    /// Select one of the visible messages.
+    StartSelection,
+    /// Do something with the selected message.
+    Selection(SelectionAction),
+    /// Open the search panel.
+    Search,
     /// Only the composer or the hint line has changed.
     Nothing,
 }
@@ -65,13 +73,19 @@ pub struct KeyContext<'a> {
     pub open: Open,
 }
 
-/// What is open over the composer and receives the keys.
+/// What is open, and so is closed by Esc.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Open {
     /// Nothing.
     Nothing,
-    /// The quick switcher.
+    /// The quick switcher, the emoji picker or the search panel.
     Switcher,
+    /// An edit, which the composer holds.
+    Edit,
+    /// A reply, which the composer holds.
+    Reply,
+    /// A thread. Keys still go to the composer.
+    Thread,
     /// The timeline without sidebars. Keys still go to the composer.
     SelectionMode,
 }
@@ -109,12 +123,15 @@ pub const KEYS: &[KeyBinding] = &[
     key(&["Shift-Up", "Shift-Down"], "scroll up or down a row"),
     key(&["Home", "End"], "go to the oldest or newest message, if the input is empty"),
     key(&["Alt-U"], "go to the first unread message"),
-    key(&["Esc"], "close the open panel; then go to the newest message"),
+    key(&["Ctrl-S"], "search messages, or return to the results"),
+    key(&["Esc"], "cancel an edit or reply; close a panel or thread; go to the newest message"),
     key(&["Enter"], "send the message"),
     key(&["Alt-Enter", "Shift-Enter", "Ctrl-J"], "insert a line break"),
-    key(&["Up", "Down"], "move the cursor; at the top or bottom, recall sent messages"),
+    key(&["Up"], "with empty input, edit your last message"),
+    key(&["Ctrl-Up", "Ctrl-P"], "recall earlier input"),
+    key(&["Ctrl-Down", "Ctrl-N"], "recall later input"),
     key(&["Tab", "Shift-Tab"], "complete a name or command; again: next or previous match"),
-    key(&["Tab"], "with empty input, select a message that failed to send"),
+    key(&["Alt-S", "Tab"], "select a message (Tab: with empty input); Up and Down choose another"),
     key(&["Ctrl-A", "Ctrl-E"], "go to the start or the end of the line"),
     key(&["Alt-B", "Alt-F"], "move one word left or right"),
     key(&["Ctrl-W", "Alt-D"], "cut the word before or after the cursor"),
@@ -125,7 +142,7 @@ pub const KEYS: &[KeyBinding] = &[
     key(&["Alt-L"], "show only messages, to select text with the mouse; again: show all"),
     key(&["F1"], "show the available commands"),
     key(&["Ctrl-L"], "redraw the screen"),
-    key(&["Ctrl-C"], "clear the input (Up restores it); if it is empty, twice: quit"),
+    key(&["Ctrl-C"], "clear the input (Ctrl-Up restores it); if it is empty, twice: quit"),
     key(&["Ctrl-D"], "quit, if the input is empty"),
 ];
 
@@ -156,9 +173,15 @@ pub fn on_key(
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     let shift = key.modifiers.contains(KeyModifiers::SHIFT);
     let is_empty = editor.text().is_empty();
+    let is_composing = matches!(seen.open, Open::Edit | Open::Reply);
+    // Without mouse reporting, terminals send arrow keys for the wheel.
+    let is_wheel = seen.open == Open::SelectionMode && is_empty && !control;
     let what = match key.code {
         KeyCode::Enter if !alt && !shift => return submit(editor),
         KeyCode::Char('m') if control => return submit(editor),
+        KeyCode::Char('c') if control && seen.open == Open::Edit => {
+            UiAction::Act(Action::CancelComposerMode)
+        }
         KeyCode::Char('c') if control && !is_empty => {
             editor.finish();
             draft(editor)
@@ -175,6 +198,10 @@ pub fn on_key(
         KeyCode::Char('l') if control => UiAction::Redraw,
         KeyCode::Char('l') if alt => UiAction::ToggleSidebars,
         KeyCode::F(1) => UiAction::Help,
+        KeyCode::Char('s') if control => UiAction::Search,
+        // Elsewhere it moves the cursor, as in a shell.
+        KeyCode::Char('f') if control && is_empty => UiAction::Search,
+        KeyCode::Char('s') if alt => UiAction::StartSelection,
         KeyCode::Char('a') if alt => UiAction::Act(Action::NextUnread),
         KeyCode::Char('u') if alt => UiAction::Scroll(Scroll::FirstUnread),
         KeyCode::Char(digit @ '1'..='9') if alt => {
@@ -183,19 +210,29 @@ pub fn on_key(
         }
         KeyCode::Up if alt => go(neighbour(seen.list, -1)),
         KeyCode::Down if alt => go(neighbour(seen.list, 1)),
-        KeyCode::Up if shift => UiAction::Scroll(Scroll::Up(1)),
-        KeyCode::Down if shift => UiAction::Scroll(Scroll::Down(1)),
+        KeyCode::Up if shift || is_wheel => UiAction::Scroll(Scroll::Up(1)),
+        KeyCode::Down if shift || is_wheel => UiAction::Scroll(Scroll::Down(1)),
+        KeyCode::Up if is_empty && !control && !is_composing => {
+            UiAction::Act(Action::StartEditLast)
+        }
         KeyCode::PageUp => UiAction::Scroll(Scroll::PageUp),
         KeyCode::PageDown => UiAction::Scroll(Scroll::PageDown),
         KeyCode::Home if is_empty => UiAction::Scroll(Scroll::Oldest),
         KeyCode::End if is_empty => UiAction::Scroll(Scroll::Newest),
+        KeyCode::Esc if is_composing => UiAction::Act(Action::CancelComposerMode),
+        KeyCode::Esc if seen.open == Open::Thread => UiAction::Act(Action::CloseThread),
         KeyCode::Esc if seen.open == Open::SelectionMode => UiAction::ToggleSidebars,
         KeyCode::Esc => UiAction::Scroll(Scroll::Newest),
         KeyCode::BackTab => UiAction::Complete(CycleDirection::Previous),
         KeyCode::Tab if shift => UiAction::Complete(CycleDirection::Previous),
         KeyCode::Tab => UiAction::Complete(CycleDirection::Next),
         _ => match editor.key(key) {
-            Edited::Text => draft(editor),
+            Edited::Text => {
+                if key.code == KeyCode::Char(':') {
+                    emoji::expand(editor);
+                }
+                draft(editor)
+            }
             Edited::Cursor => UiAction::Nothing,
             // The key still cancels the quit prompt.
             Edited::Nothing if asked == QuitPrompt::Asked => UiAction::Nothing,
@@ -218,11 +255,11 @@ fn draft(editor: &Editor) -> UiAction {
     UiAction::Act(Action::SetDraft(editor.text().to_owned()))
 }
 
-/// Submits the composer's text and scrolls to the newest entry.
+/// Submits the composer's text.
 fn submit(editor: &mut Editor) -> Vec<UiAction> {
     let said = draft(editor);
     editor.finish();
-    vec![said, UiAction::Act(Action::Submit), UiAction::Scroll(Scroll::Newest)]
+    vec![said, UiAction::Act(Action::Submit)]
 }
 
 fn go(conv: Option<ConversationId>) -> UiAction {
@@ -253,10 +290,15 @@ fn latin(key: KeyEvent) -> KeyEvent {
     if is_typed {
         return key;
     }
+    KeyEvent { code: KeyCode::Char(latin_letter(c)), ..key }
+}
+
+/// The lowercase Latin letter on the same key.
+pub fn latin_letter(c: char) -> char {
     let c = c.to_lowercase().next().unwrap_or(c);
     let on = |keys: &&str| keys.chars().zip(LATIN.chars()).find(|(other, _)| *other == c);
     let found = if c.is_ascii() { None } else { OTHERS.iter().find_map(on) };
-    KeyEvent { code: KeyCode::Char(found.map_or(c, |(_, latin)| latin)), ..key }
+    found.map_or(c, |(_, latin)| latin)
 }
 
 #[cfg(test)]
@@ -341,7 +383,7 @@ mod tests {
     fn enter_submits_and_clears_composer() {
         let said = |text: &str| {
             let draft = UiAction::Act(Action::SetDraft(text.to_owned()));
-            [draft, UiAction::Act(Action::Submit), UiAction::Scroll(Scroll::Newest)]
+            [draft, UiAction::Act(Action::Submit)]
         };
         assert_eq!(press("hi", &["Enter"]), said("hi"));
         assert_eq!(press("hi", &["Enter", "Enter"]), [said("hi"), said("")].concat());
@@ -359,11 +401,29 @@ mod tests {
     }
 
     #[test]
-    fn ctrl_c_clears_then_asks_then_leaves_and_up_brings_the_text_back() {
+    fn ctrl_c_clears_then_asks_then_leaves_and_ctrl_up_brings_the_text_back() {
         let draft = |text: &str| UiAction::Act(Action::SetDraft(text.to_owned()));
         let left = [draft(""), UiAction::Nothing, UiAction::Act(Action::Quit)];
         assert_eq!(press("half a", &["Ctrl-C", "Ctrl-C", "Ctrl-C"]), left);
-        assert_eq!(press("half a", &["Ctrl-C", "Up"]), [draft(""), draft("half a")]);
+        assert_eq!(press("half a", &["Ctrl-C", "Ctrl-Up"]), [draft(""), draft("half a")]);
+    }
+
+    #[test]
+    fn up_edits_the_last_message_only_from_an_empty_composer() {
+        assert_eq!(press("", &["Up"]), [UiAction::Act(Action::StartEditLast)]);
+        assert_eq!(press("x", &["Up"]), [UiAction::Nothing]);
+        let up = |open| {
+            let seen = KeyContext { list: &[], open };
+            on_key(event("Up"), &mut Editor::default(), seen, &mut QuitPrompt::No)
+        };
+        assert_eq!(up(Open::Edit), [UiAction::Nothing]);
+        assert_eq!(up(Open::SelectionMode), [UiAction::Scroll(Scroll::Up(1))]);
+    }
+
+    #[test]
+    fn closing_colon_inserts_the_emoji_and_undo_restores_its_name() {
+        let draft = |text: &str| UiAction::Act(Action::SetDraft(text.to_owned()));
+        assert_eq!(press("ok :tada", &[":", "Alt-Z"]), [draft("ok 🎉"), draft("ok :tada:")]);
     }
 
     #[test]
@@ -416,10 +476,13 @@ mod tests {
     }
 
     #[test]
-    fn esc_restores_sidebars_then_scrolls_to_newest() {
+    fn esc_closes_what_is_open_then_scrolls_to_newest() {
         let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
         let mut press =
             |open| on_key(event("Esc"), &mut editor, KeyContext { list: &[], open }, &mut leaving);
+        assert_eq!(press(Open::Edit), [UiAction::Act(Action::CancelComposerMode)]);
+        assert_eq!(press(Open::Reply), [UiAction::Act(Action::CancelComposerMode)]);
+        assert_eq!(press(Open::Thread), [UiAction::Act(Action::CloseThread)]);
         assert_eq!(press(Open::SelectionMode), [UiAction::ToggleSidebars]);
         assert_eq!(press(Open::Nothing), [UiAction::Scroll(Scroll::Newest)]);
     }

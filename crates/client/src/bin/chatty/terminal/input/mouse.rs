@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 
 use super::editor::Editor;
 use super::keys::{Scroll, UiAction};
+use super::selection::SelectionAction;
 use super::switcher::SwitcherKey;
 use crate::terminal::state::{ClickTarget, FrameLayout};
 
@@ -39,10 +40,12 @@ pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> 
         Some(ClickTarget::Newest) => vec![UiAction::Scroll(Scroll::Newest)],
         Some(ClickTarget::FirstUnread) => vec![UiAction::Scroll(Scroll::FirstUnread)],
         Some(ClickTarget::Line(line)) => vec![UiAction::SelectEntry(*line)],
+        Some(ClickTarget::Act(action)) => vec![UiAction::Act(action.clone())],
+        Some(ClickTarget::Selection(action)) => vec![UiAction::Selection(action.clone())],
         None => match within(&drawn.composer, event) {
             Some((column, row)) => {
                 editor.click(column.into(), row.into());
-                vec![UiAction::Nothing]
+                vec![UiAction::Selection(SelectionAction::Leave(None))]
             }
             None => Vec::new(),
         },
@@ -125,7 +128,7 @@ mod tests {
         let mut editor = Editor::default();
         editor.set("anchor");
         editor.view(40, 2);
-        assert_eq!(click(16, 6, &mut editor), [UiAction::Nothing]);
+        assert_eq!(click(16, 6, &mut editor), [UiAction::Selection(SelectionAction::Leave(None))]);
         assert_eq!(editor.view(40, 2).1, (2, 0));
     }
 

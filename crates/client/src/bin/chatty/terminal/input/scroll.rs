@@ -1,14 +1,17 @@
 //! Scrolling the timeline: computes the position after a step up or down.
 
-use chatty_view::{Action, EntryId, Snapshot, Viewport};
+use chatty_view::{Action, EntryId, Snapshot};
 use ratatui::buffer::Buffer;
 
 use super::keys::Scroll;
-use crate::terminal::state::{ComposerLayout, Focus, FrameLayout, ScrollPosition, UiState};
+use crate::terminal::state::{Focus, FrameLayout, ScrollPosition, UiState};
 use crate::terminal::{TerminalApp, draw};
 
 /// The rows that stay visible when paging.
 const OVERLAP: usize = 2;
+/// The most steps taken upwards to bring an entry into view. One that is further away is shown at the
+/// bottom.
+const REVEAL_STEPS_MAX: usize = 12;
 
 impl TerminalApp {
     pub(crate) fn scroll(&mut self, scroll: Scroll) {
@@ -18,19 +21,25 @@ impl TerminalApp {
         }
         let page = usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP).max(1);
         match scroll {
-            Scroll::Newest => self.scroll_position = None,
+            Scroll::Newest => {
+                self.scroll_position = None;
+                if screen.active.is_some_and(|it| it.has_unloaded_newer || it.focus.is_some()) {
+                    self.view.act(Action::JumpToLatest);
+                }
+            }
             Scroll::Up(rows) => self.up(rows),
             Scroll::PageUp => self.up(page),
             Scroll::Down(rows) => self.down(rows),
             Scroll::PageDown => self.down(page),
             Scroll::Oldest => {
                 // Go to the first loaded page. More is loaded once it is visible.
-                let line = self.view.below(None, usize::from(self.drawn.timeline_rows));
+                let line = self.below(None, usize::from(self.drawn.timeline_rows));
                 self.scroll_position = line.map(|line| ScrollPosition { line, rows_below: 0 });
-                self.view.act(Action::LoadOlder);
+                self.load_older();
             }
             Scroll::FirstUnread => {
                 self.seeks_unread = true;
+                self.view.act(Action::CloseThread);
                 self.view.act(Action::LoadFirstUnread);
             }
         }
@@ -45,14 +54,65 @@ impl TerminalApp {
             self.seeks_unread = false;
             self.scroll_to_unread(line);
         }
-        let screen = self.snapshot(lines);
-        let lowest = screen.active.as_ref().and_then(|front| front.entries.last());
-        let lowest = lowest.map(|line| line.id);
-        if self.scroll_position.is_none_or(|place| lowest == Some(place.line)) {
-            return screen;
+        if self.scroll_position.is_some_and(|place| self.entry(place.line).is_none()) {
+            // If only the bottom entry was deleted, stay at the one above it.
+            let mut above = self.drawn.rows.iter().rev().filter(|place| place.rows_below == 0);
+            self.scroll_position = above.find(|place| self.entry(place.line).is_some()).copied();
         }
-        self.scroll_position = None;
-        self.snapshot(lines)
+        self.follow_jump();
+        match self.focus.entry() {
+            Some(id) if self.entry(id).is_some() => self.reveal(id),
+            _ => (self.focus, self.picker) = (Focus::Composer, None),
+        }
+        let screen = self.snapshot(lines);
+        // Following the end of an old page would load and skip all the pages after it.
+        if let Some(front) = screen.active.as_ref().filter(|front| front.has_unloaded_newer) {
+            let last = front.entries.last().map(|it| ScrollPosition { line: it.id, rows_below: 0 });
+            self.scroll_position = self.scroll_position.or(last);
+        }
+        screen
+    }
+
+    /// Scrolls to the message that a link, a quote or a search result led to, once it is loaded.
+    fn follow_jump(&mut self) {
+        let Some(target) = self.snapshot(0).active.and_then(|front| front.focus) else { return };
+        if self.last_jump.replace(target.serial) == Some(target.serial) {
+            return;
+        }
+        let position = Some(ScrollPosition { line: target.entry, rows_below: 0 });
+        (self.scroll_position, self.cleared) = (position, None);
+        self.down(usize::from(self.draw_offscreen(position).timeline_rows / 2));
+        self.reveal(target.entry);
+        let selects = std::mem::take(&mut self.selects_jump_target);
+        self.focus = if selects { Focus::Line(target.entry) } else { Focus::Composer };
+    }
+
+    /// Scrolls as little as possible to show an entry, or its start if it is taller than the screen.
+    fn reveal(&mut self, id: EntryId) {
+        let newer = |last| self.snapshot_at(1, last).active.map_or(0, |front| front.newer);
+        let end = ScrollPosition { line: id, rows_below: 0 };
+        let (own, bottom) = (newer(Some(id)), self.scroll_position.map(|place| place.line));
+        let at_bottom = (own > 0).then_some(end);
+        let mut drawn = self.draw_offscreen(self.scroll_position);
+        if own <= newer(bottom) && !drawn.rows.contains(&end) && drawn.highest != Some(id) {
+            self.scroll_position = at_bottom;
+            drawn = self.draw_offscreen(at_bottom);
+        }
+        for _ in 0..REVEAL_STEPS_MAX {
+            let step = match drawn.rows.iter().any(|place| place.line == id) {
+                true if drawn.highest == Some(id) && drawn.rows_above > 0 => drawn.rows_above,
+                true => return,
+                false => drawn.rows_above.max(1),
+            };
+            let Some(above) = drawn.rows.iter().rev().nth(step).or(drawn.rows.first()) else {
+                return;
+            };
+            self.scroll_position = Some(*above);
+            drawn = self.draw_offscreen(self.scroll_position);
+        }
+        if drawn.highest != Some(id) {
+            self.scroll_position = at_bottom;
+        }
     }
 
     /// Scrolls so that an entry's first row, or its separator, is near the top.
@@ -75,7 +135,7 @@ impl TerminalApp {
         let Some(now) = self.scroll_position else { return };
         let mut lines = rows;
         loop {
-            let below = self.view.below(Some(now.line), lines);
+            let below = self.below(Some(now.line), lines);
             let drawn =
                 self.draw_offscreen(below.map(|line| ScrollPosition { line, rows_below: 0 }));
             if let Some(at) = drawn.rows.iter().position(|place| *place == now) {
@@ -96,12 +156,13 @@ impl TerminalApp {
 
     fn draw_offscreen(&self, upto: Option<ScrollPosition>) -> FrameLayout {
         let area = self.area;
-        let look = Viewport::new(area.height.into(), upto.map(|place| place.line));
-        let screen = self.view.snapshot(&look);
+        let screen = self.snapshot_at(area.height.into(), upto.map(|place| place.line));
         let own = UiState {
-            composer: ComposerLayout::default(),
+            composer: self.composer_layout(&screen),
+            emoji: &[],
             switcher: None,
-            focus: Focus::Composer,
+            search: None,
+            focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: upto.map_or(0, |place| place.rows_below),
             has_shown_unread: true,

@@ -5,7 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::editor::{Edited, Editor};
 
-/// What a key does in the switcher.
+/// What a key does in the switcher. The emoji picker and the search panel use the same keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SwitcherKey {
     /// Opens it.

@@ -124,7 +124,7 @@ fn count(lines: u8) -> String {
     if lines < 100 { lines.to_string() } else { "99+".to_owned() }
 }
 
-/// Draws the quick switcher over the timeline.
+/// Draws the quick switcher or the emoji picker over the timeline.
 pub fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, jump: &SwitcherView) {
     let theme = sheet.theme;
     let most = area.height.saturating_sub(2).min(MATCHES_MAX);
@@ -134,7 +134,7 @@ pub fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, jump: &SwitcherView) {
     let room = area.width.saturating_sub(2);
     sheet.text(area.x, area.y, 1, "▏", theme.accent);
     let (text, style) = match jump.typed.as_str() {
-        "" => ("Jump to a room or person", theme.dim),
+        "" => (jump.placeholder, theme.dim),
         typed => (typed, Style::new()),
     };
     sheet.text(area.x + 1, area.y, room, text, style);

@@ -1,15 +1,19 @@
 //! The bottom rows: the composer and the key hints for the current state.
 
-use chatty_view::{ActiveConversation, DeliveryState, Member, Presence, Snapshot};
+use chatty_view::{
+    Action, ActiveConversation, ComposerMode, Member, Presence, Snapshot, TimelineEntry,
+};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
+use super::status::is_scrolled_back;
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::input::keys::QuitPrompt;
+use crate::terminal::input::selection::{MESSAGE_KEYS, SelectionAction, has_failed};
 use crate::terminal::state::{
     ClickTarget, ComposerLayout, Focus, Sidebars, UiState, UnreadPosition,
 };
-use crate::terminal::wrap::{rule, text_width};
+use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width};
 
 /// The maximum height of the composer. Longer text scrolls.
 const ROWS_MAX: u16 = 8;
@@ -40,6 +44,7 @@ pub fn draw_composer(
     if written <= 1 && boxed.rows.iter().all(String::is_empty) {
         let hint = match front {
             Some(ActiveConversation { read_only_reason: Some(why), .. }) => why.clone(),
+            Some(ActiveConversation { thread: Some(_), .. }) => "Reply in thread".to_owned(),
             Some(front) => format!("Message {}", front.name),
             None => "Type /join ROOM to join a room".to_owned(),
         };
@@ -53,16 +58,14 @@ pub fn draw_composer(
     sheet.drawn.cursor = Some(Position::new(area.x + 1 + column.min(room - 1), area.y + below));
 }
 
-/// Draws the clickable indicator that there are newer messages below.
-pub fn draw_newer(sheet: &mut Canvas<'_>, row: Rect, newer: usize) {
-    let text = if newer > 0 { format!("{newer} more below") } else { "more below".to_owned() };
-    let line = rule(&text, row.width);
-    sheet.text(row.x, row.y, row.width, &line, sheet.theme.accent);
-    sheet.drawn.hits.push((row, ClickTarget::Newest));
-}
-
 /// Draws as many key hints as fit, the most useful first.
 pub fn draw_hints(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &UiState<'_>) {
+    let mut entries = screen.active.iter().flat_map(|front| &front.entries);
+    if let Some(selected) = entries.find(|entry| own.focus.entry() == Some(entry.id))
+        && own.switcher.is_none()
+    {
+        return draw_selection_hints(sheet, row, &selection_hints(selected, own.focus));
+    }
     let mut line = String::new();
     for key in hints(screen, own, sheet.drawn.unread) {
         let gap = if line.is_empty() { "" } else { GAP };
@@ -74,27 +77,86 @@ pub fn draw_hints(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &Ui
     sheet.text(row.x, row.y, row.width, &line, sheet.theme.dim);
 }
 
+/// A key for the selected message, its label, and what a click on it does.
+type SelectionHint = (String, &'static str, SelectionAction);
+
+/// The keys that apply to the selected entry. The last is Esc.
+fn selection_hints(entry: &TimelineEntry, focus: Focus) -> Vec<SelectionHint> {
+    let leave = |key: &str, label, action| (key.to_owned(), label, SelectionAction::Leave(action));
+    if let Focus::ConfirmDelete(id) = focus {
+        let cancel = ("Esc".to_owned(), "cancel", SelectionAction::Stay);
+        return vec![leave("Enter", "delete", Some(Action::DeleteMessage(id))), cancel];
+    }
+    let mut hints = Vec::new();
+    if has_failed(entry) {
+        hints.push(leave("Enter", "resend", Some(Action::Retry(entry.id))));
+        hints.push(leave("Del", "discard", Some(Action::Dismiss(entry.id))));
+    } else {
+        let keys = MESSAGE_KEYS.iter();
+        hints.extend(keys.filter_map(|it| Some((it.key.into(), it.label, (it.action)(entry)?))));
+    }
+    hints.push(leave("Esc", "back", None));
+    hints
+}
+
+/// Moves the hints closer together if that makes more of them fit.
+fn draw_selection_hints(sheet: &mut Canvas<'_>, row: Rect, hints: &[SelectionHint]) {
+    let theme = sheet.theme;
+    let line = |gap: &'static str| {
+        let mut line: Row<'_> = Vec::new();
+        for (key, label, action) in hints {
+            let hint = [
+                StyledSpan::new(if line.is_empty() { "" } else { gap }, theme.dim),
+                StyledSpan::new(key, theme.accent)
+                    .clickable(ClickTarget::Selection(action.clone())),
+                StyledSpan::new(format!(" {label}"), theme.dim)
+                    .clickable(ClickTarget::Selection(action.clone())),
+            ];
+            if row_width(&line) + row_width(&hint) > row.width {
+                break;
+            }
+            line.extend(hint);
+        }
+        line
+    };
+    // Of equally long lines, the last wins.
+    let longest = [" ", "  ", GAP].map(line).into_iter().max_by_key(Vec::len);
+    sheet.put(row.x, row.y, row.width, &longest.unwrap_or_default());
+}
+
 fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'static str> {
     if own.quit_prompt == QuitPrompt::Asked {
         return vec!["Ctrl-C again: quit", "any other key: stay"];
     }
     if own.switcher.is_some() {
-        return vec!["Enter open", "Up, Down choose", "Esc back"];
+        let enter = if own.focus == Focus::Composer { "Enter open" } else { "Enter add or remove" };
+        return vec![enter, "Up, Down choose", "Esc back"];
+    }
+    match own.search {
+        Some(panel) if panel.has_results(screen.search.as_ref()) => {
+            return vec!["Enter open", "Up, Down choose", "Esc close"];
+        }
+        Some(_) => return vec!["Enter search", "Esc close"],
+        None => {}
+    }
+    if !own.emoji.is_empty() {
+        return vec!["Tab insert emoji", "Tab again: the next one"];
+    }
+    let front = screen.active.as_ref();
+    match front.and_then(|front| front.composer_mode.as_ref()) {
+        Some(ComposerMode::Edit(_)) => return vec!["Enter save", "Esc cancel"],
+        Some(_) => return vec!["Enter send reply", "Esc cancel"],
+        None => {}
     }
     if own.sidebars == Sidebars::Hidden {
         return vec!["Select with the mouse", "Esc back"];
     }
-    let front = screen.active.as_ref();
-    if let Focus::Line(id) = own.focus {
-        let line = front.and_then(|front| front.entries.iter().find(|line| line.id == id));
-        return match line.map(|line| &line.delivery) {
-            Some(DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_)) => {
-                vec!["Enter resend", "Del discard", "Esc back"]
-            }
-            _ => vec!["Up, Down choose", "Esc back"],
-        };
+    let is_empty = own.composer.rows.iter().all(String::is_empty);
+    let select = if is_empty { "Tab select" } else { "Alt-S select" };
+    if front.is_some_and(|front| front.thread.is_some()) {
+        return vec!["Esc close thread", select, "PgUp scroll"];
     }
-    let is_back = own.rows_below > 0 || front.is_some_and(|front| front.newer > 0);
+    let is_back = front.is_some_and(|front| is_scrolled_back(front, own));
     let has_news = screen
         .conversations
         .iter()
@@ -103,6 +165,9 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     if front.is_some_and(|front| is_away(front, &screen.me)) {
         // Without a reminder, a user could stay marked as away forever.
         keys.insert(0, "You are away: /back");
+    }
+    if screen.search.is_some() {
+        keys.insert(0, "Ctrl-S results");
     }
     if is_back {
         keys.extend(["End newest", "PgDn down"]);
@@ -113,7 +178,10 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     if has_news {
         keys.push("Alt-A next unread");
     }
-    keys.extend(["PgUp scroll", "/help"]);
+    keys.extend(["PgUp scroll", "/help", select]);
+    if screen.search.is_none() {
+        keys.push("Ctrl-S search");
+    }
     keys
 }
 

@@ -1,7 +1,7 @@
 //! The top rows: the active conversation, its topic, and the cluster's status. Each server has an
 //! indicator: filled if it is up, ringed if it is the current one, hollow if it is down.
 
-use chatty_view::{ActiveConversation, ConnectionState, ServerStatus, Snapshot};
+use chatty_view::{Action, ActiveConversation, ConnectionState, ServerStatus, Snapshot};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
@@ -109,7 +109,14 @@ pub fn draw_conversation(
         taken += sheet.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
     }
     taken += 1;
-    sheet.text(row.x + taken, row.y, room.saturating_sub(taken), &front.topic, theme.dim);
+    let (x, room) = (row.x + taken, room.saturating_sub(taken));
+    if front.thread.is_some() {
+        let close =
+            StyledSpan::new(" ×", theme.dim).clickable(ClickTarget::Act(Action::CloseThread));
+        sheet.put(x, row.y, room, &[StyledSpan::new("Thread", theme.unread), close]);
+    } else {
+        sheet.text(x, row.y, room, &front.topic, theme.dim);
+    }
 }
 
 /// Draws the clickable indicator that there are unread messages above.

@@ -10,13 +10,15 @@ use ratatui::style::Style;
 
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::input::keys::KEYS;
+use crate::terminal::input::selection::MESSAGE_KEYS;
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, text_width, wrap};
 
 /// The arguments of `/help` that show the key bindings.
 const KEYS_WORDS: [&str; 3] = ["keys", "key", "keyboard"];
-/// Keys that the terminal handles itself, but that users need to know.
-const EXTRA_KEYS: [(&str, &str); 2] = [
+/// What users need to know besides the key bindings.
+const EXTRA_KEYS: [(&str, &str); 3] = [
+    (":name:", "insert an emoji; Tab completes its name"),
     ("Shift and mouse", "select text (on a Mac: Option, or Fn)"),
     ("Alt on a Mac", "Option, once your terminal sends it as Meta, or Esc+"),
 ];
@@ -79,7 +81,10 @@ impl Help {
     /// The key bindings.
     pub fn keys() -> Self {
         let keys = KEYS.iter().map(|key| (key.keys.join(", "), key.description));
-        let keys = keys.chain(EXTRA_KEYS.map(|(typed, does)| (typed.to_owned(), does)));
+        let message =
+            MESSAGE_KEYS.iter().map(|key| (format!("Tab, then {}", key.key), key.description));
+        let keys =
+            keys.chain(message).chain(EXTRA_KEYS.map(|(typed, does)| (typed.to_owned(), does)));
         let told = keys.map(|(typed, does)| HelpRow { heading: "", typed, does });
         Self { entries: told.collect(), at: 0 }
     }

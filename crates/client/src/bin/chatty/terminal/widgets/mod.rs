@@ -1,8 +1,12 @@
 //! The parts of the screen.
 
+pub(crate) mod annotations;
 pub(crate) mod conversation_list;
 pub(crate) mod footer;
 pub(crate) mod header;
 pub(crate) mod help;
 pub(crate) mod member_list;
+pub(crate) mod message_text;
+pub(crate) mod search_results;
+pub(crate) mod status;
 pub(crate) mod timeline;

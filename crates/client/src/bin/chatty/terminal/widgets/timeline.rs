@@ -7,20 +7,22 @@
 
 use std::borrow::Cow;
 
-use chatty_view::text::url_of;
 use chatty_view::{
-    ActiveConversation, Author, DeliveryState, EntryKind, HistoryState, TextSpan, TimelineEntry,
+    ActiveConversation, Author, ComposerMode, DeliveryState, EntryKind, HistoryState,
+    MessageStatus, TimelineEntry,
 };
 use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
+use super::annotations::{quote_row, reaction_rows};
+use super::message_text::{TextLayout, inline};
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::state::{
-    ClickTarget, Focus, LocalZone, ScrollPosition, Sidebars, UiState, UnreadPosition, day_name,
+    ClickTarget, LocalZone, ScrollPosition, Sidebars, UiState, UnreadPosition, day_name,
 };
 use crate::terminal::theme::Theme;
-use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate, wrap, wrap_code};
+use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate, wrap};
 
 /// The width of the time, plus two spaces.
 const TIME_WIDTH: u16 = 7;
@@ -66,6 +68,7 @@ pub fn draw(
         let before = at.checked_sub(1).and_then(|at| front.entries.get(at));
         let all = look.entry_rows(line, before);
         let hidden = std::mem::take(&mut lift).min(all.len().saturating_sub(1));
+        let count = all.len();
         for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
             if strips.len() >= usize::from(fits) {
                 break 'lines;
@@ -73,6 +76,7 @@ pub fn draw(
             let lift = u16::try_from(below).unwrap_or(u16::MAX);
             strips.push((ScrollPosition { line: line.id, rows_below: lift }, strip));
             highest = Some(line);
+            sheet.drawn.rows_above = count - below - 1;
         }
     }
     // The date is shown there anyway.
@@ -84,6 +88,10 @@ pub fn draw(
         strip.parts.extend(look.top_gutter(line));
     }
 
+    let marked = match front.composer_mode {
+        Some(ComposerMode::Edit(edited)) => Some(edited),
+        _ => front.focus.map(|focus| focus.entry),
+    };
     let mut y = area.bottom();
     for (place, strip) in &strips {
         y -= 1;
@@ -92,7 +100,13 @@ pub fn draw(
         for (column, row) in &strip.parts {
             sheet.put(area.x + column, y, area.width.saturating_sub(*column), row);
         }
-        if own.focus == Focus::Line(place.line) {
+        if matches!(strip.part, RowKind::Day | RowKind::Unread) {
+            continue;
+        }
+        if marked == Some(place.line) {
+            sheet.text(area.x.saturating_sub(1), y, 1, "▌", sheet.theme.accent);
+        }
+        if own.focus.entry() == Some(place.line) {
             sheet.tint(whole, Style::new().add_modifier(Modifier::REVERSED));
         }
     }
@@ -157,6 +171,8 @@ struct ScreenRow<'a> {
 enum RowKind {
     /// The date separator above it.
     Day,
+    /// The separator above the first unread entry.
+    Unread,
     /// The first row, with its name and time, or a row that needs no name.
     First,
     /// A row without the author's name.
@@ -194,9 +210,8 @@ impl TimelineLayout<'_> {
         }
         match line.kind {
             EntryKind::Event => strips.extend(self.event_rows(line)),
-            _ => strips.extend(
-                self.message_rows(line, before.filter(|before| has_same_author(before, line))),
-            ),
+            _ => strips
+                .extend(self.message_rows(line, before.filter(|before| continues(before, line)))),
         }
         strips
     }
@@ -230,7 +245,8 @@ impl TimelineLayout<'_> {
             .into_iter()
             .flat_map(|name| [name, StyledSpan::new(between, Style::new())])
             .collect();
-        let state = self.delivery_note(line);
+        let edited = line.is_edited.then(|| StyledSpan::new("(edited)", soft));
+        let notes = edited.into_iter().chain(self.delivery_note(line));
         let is_named = line.kind == EntryKind::Message && before.is_none();
         let part = if line.kind == EntryKind::Message && !is_named {
             RowKind::Continuation
@@ -241,8 +257,9 @@ impl TimelineLayout<'_> {
             NamePlacement::Beside(names) => {
                 let name = who.filter(|_| is_named).map(|who| self.author_span(who, names));
                 let column = TIME_WIDTH + names + GAP;
-                let rows = self.text(lead, line, state.into_iter().collect(), self.width - column);
-                stacked(part, self.gutter(names, time, sign.or(name)), column, rows)
+                let rows = self.text(lead, line, notes.collect(), self.width - column);
+                let rows = stacked(part, self.gutter(names, time, sign.or(name)), column, rows);
+                self.quote(line, column).into_iter().chain(rows).collect()
             }
             NamePlacement::Above => {
                 let mut time: Row<'l> =
@@ -254,7 +271,8 @@ impl TimelineLayout<'_> {
                     above.append(&mut time);
                     strips.push(ScreenRow { part: RowKind::First, parts: vec![(0, above)] });
                 }
-                time.extend(state);
+                strips.extend(self.quote(line, INDENT));
+                time.extend(notes);
                 let rows = self.text(lead, line, time, self.width.saturating_sub(INDENT));
                 let sign = sign.map(|sign| (0, vec![sign])).into_iter().collect();
                 strips.extend(stacked(part, sign, INDENT, rows));
@@ -268,7 +286,7 @@ impl TimelineLayout<'_> {
     fn event_rows<'l>(&self, line: &'l TimelineEntry) -> Vec<ScreenRow<'l>> {
         let soft = self.theme.dim;
         let mut text: Row<'l> =
-            line.text.iter().flat_map(|span| self.styled_spans(span, soft)).collect();
+            line.text.iter().flat_map(|span| inline(self.theme, span, soft)).collect();
         let NamePlacement::Beside(names) = self.names else {
             let rows = wrap(&text, self.width.saturating_sub(INDENT));
             return stacked(RowKind::First, Vec::new(), INDENT, rows);
@@ -289,71 +307,25 @@ impl TimelineLayout<'_> {
         stacked(RowKind::First, beside, column, wrap(&text, self.width - column))
     }
 
-    /// Wraps `lead`, the message and `tail` into rows. Code blocks are indented and keep their
-    /// formatting.
+    /// Wraps `lead`, the message and `notes` into rows, followed by its reactions.
     fn text<'l>(
         &self,
         lead: Row<'l>,
         line: &'l TimelineEntry,
-        tail: Row<'l>,
-        room: u16,
+        notes: Row<'l>,
+        width: u16,
     ) -> Vec<Row<'l>> {
-        let style =
-            if line.delivery == DeliveryState::Sending { self.theme.dim } else { Style::new() };
-        let (mut rows, mut flow): (Vec<Row<'l>>, _) = (Vec::new(), lead);
-        for span in &line.text {
-            match span {
-                TextSpan::CodeBlock(code) => {
-                    if has_text(&flow) {
-                        rows.extend(wrap(&flow, room));
-                    }
-                    flow.clear();
-                    let code = wrap_code(code.trim_end_matches('\n'), room.saturating_sub(INDENT));
-                    let indented = |row: String| {
-                        vec![StyledSpan::new("  ", style), StyledSpan::new(row, style)]
-                    };
-                    rows.extend(code.into_iter().map(indented));
-                }
-                // The line break after a code block belongs to its closing fence.
-                TextSpan::Text(text) if flow.is_empty() && !rows.is_empty() => {
-                    flow.push(StyledSpan::new(text.trim_start_matches('\n'), style));
-                }
-                span => flow.extend(self.styled_spans(span, style)),
-            }
-        }
-        for piece in tail {
-            if has_text(&flow) {
-                flow.push(StyledSpan::new("  ", style));
-            }
-            flow.push(piece);
-        }
-        if has_text(&flow) || rows.is_empty() {
-            rows.extend(wrap(&flow, room));
-        }
+        let theme = self.theme;
+        let style = if line.delivery == DeliveryState::Sending { theme.dim } else { Style::new() };
+        let mut rows = TextLayout { theme, style, width }.rows(lead, &line.text, notes);
+        rows.extend(reaction_rows(line, theme, width));
         rows
     }
 
-    /// Styles one span of a message.
-    fn styled_spans<'l>(&self, span: &'l TextSpan, style: Style) -> Row<'l> {
-        let theme = self.theme;
-        match span {
-            TextSpan::Link(link) => {
-                vec![
-                    StyledSpan::new(link, style.patch(theme.link))
-                        .clickable(ClickTarget::Link(url_of(link))),
-                ]
-            }
-            TextSpan::Mention(name) => {
-                vec![StyledSpan::new(name, style.patch(theme.name(name.trim_start_matches('@'))))]
-            }
-            TextSpan::Highlight(name) => vec![StyledSpan::new(name, style.patch(theme.alert))],
-            // Without colours, only the backticks distinguish code from the surrounding text.
-            TextSpan::Code(code) => {
-                let mark = StyledSpan::new("`", theme.dim);
-                vec![mark.clone(), StyledSpan::new(code, style), mark]
-            }
-            other => vec![StyledSpan::new(other.to_plain(), style)],
-        }
+    /// The row that quotes the message that this one replies to.
+    fn quote(&self, line: &TimelineEntry, column: u16) -> Option<ScreenRow<'static>> {
+        let row = quote_row(line.quote.as_ref()?, self.theme, self.width.saturating_sub(column));
+        Some(ScreenRow { part: RowKind::First, parts: vec![(column, row)] })
     }
 
     /// The status note of a message that is not replicated yet.
@@ -438,7 +410,7 @@ impl TimelineLayout<'_> {
 
     fn unread_separator(&self) -> ScreenRow<'static> {
         let line = StyledSpan::new(rule("new", self.width), self.theme.alert);
-        ScreenRow { part: RowKind::First, parts: vec![(0, vec![line])] }
+        ScreenRow { part: RowKind::Unread, parts: vec![(0, vec![line])] }
     }
 
     /// The caption above the top entry: its date, and the state of the older history.
@@ -447,6 +419,14 @@ impl TimelineLayout<'_> {
         let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
         let before = match front.history {
             HistoryState::Loading if is_first => Some("loading older messages"),
+            HistoryState::Complete if is_first && let Some(thread) = &front.thread => {
+                Some(match thread.root_status {
+                    MessageStatus::Loaded => "start of thread",
+                    MessageStatus::Loading => "loading",
+                    MessageStatus::Deleted => "first message deleted",
+                    _ => "first message unavailable",
+                })
+            }
             HistoryState::Complete if is_first && highest.is_none() => Some("no messages yet"),
             HistoryState::Complete if is_first => Some("start of conversation"),
             _ => None,
@@ -474,11 +454,11 @@ fn stacked<'l>(
     rows.into_iter().map(strip).collect()
 }
 
-fn has_same_author(before: &TimelineEntry, line: &TimelineEntry) -> bool {
+/// Whether a message is grouped with the one before it, without repeating the name.
+fn continues(before: &TimelineEntry, line: &TimelineEntry) -> bool {
     let who = |line: &TimelineEntry| line.author.as_ref().map(|who| who.account);
-    before.kind == EntryKind::Message && line.kind == EntryKind::Message && who(before) == who(line)
-}
-
-fn has_text(row: &[StyledSpan<'_>]) -> bool {
-    row.iter().any(|piece| !piece.text.trim().is_empty())
+    before.kind == EntryKind::Message
+        && line.kind == EntryKind::Message
+        && who(before) == who(line)
+        && line.quote.is_none()
 }

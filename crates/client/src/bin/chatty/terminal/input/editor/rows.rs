@@ -113,17 +113,14 @@ impl Editor {
         self.cursor = cursor;
     }
 
-    /// Moves a row up or down. At the first or last row, moves through the history.
+    /// Moves a row up or down.
     pub(super) fn step(&mut self, last: LastEdit, by: isize) {
         let rows = self.rows(self.size.get().0);
         let (at, here) = self.cursor_position(&rows);
         let column = if let LastEdit::Row(column) = last { column } else { here };
-        match at.checked_add_signed(by).filter(|to| *to < rows.len()) {
-            Some(to) => {
-                self.move_to(&rows, to, column);
-                self.last = LastEdit::Row(column);
-            }
-            None => self.recall(self.at.saturating_add_signed(by)),
+        if let Some(to) = at.checked_add_signed(by).filter(|to| *to < rows.len()) {
+            self.move_to(&rows, to, column);
+            self.last = LastEdit::Row(column);
         }
     }
 }

@@ -111,7 +111,7 @@ fn up_and_down_keep_their_column_across_a_short_line() {
 }
 
 #[test]
-fn up_in_wrapped_line_moves_a_row_before_history() {
+fn up_in_wrapped_line_moves_a_row_and_stops_at_the_top() {
     let mut editor = typed("hello world");
     editor.finish();
     editor.insert("good morning");
@@ -119,7 +119,7 @@ fn up_in_wrapped_line_moves_a_row_before_history() {
     press(&mut editor, KeyCode::Up);
     assert_eq!(editor.view(8, 5).1, (4, 0));
     press(&mut editor, KeyCode::Up);
-    assert_eq!(editor.text(), "hello world");
+    assert_eq!(editor.text(), "good morning");
 }
 
 #[test]
@@ -129,11 +129,12 @@ fn history_recall_keeps_draft() {
     editor.insert("second");
     editor.finish();
     editor.insert("dra");
-    press(&mut editor, KeyCode::Up);
+    editor.key(KeyEvent::new(KeyCode::Up, KeyModifiers::CONTROL));
+    assert_eq!(editor.text(), "second");
     control(&mut editor, "pp");
     assert_eq!(editor.text(), "first");
     control(&mut editor, "n");
-    press(&mut editor, KeyCode::Down);
+    editor.key(KeyEvent::new(KeyCode::Down, KeyModifiers::CONTROL));
     assert_eq!(editor.text(), "dra");
 }
 
@@ -142,7 +143,7 @@ fn draft_survives_submitting_older_text() {
     let mut editor = typed("old");
     editor.finish();
     editor.insert("half");
-    press(&mut editor, KeyCode::Up);
+    control(&mut editor, "p");
     editor.finish();
     control(&mut editor, "p");
     assert_eq!(editor.text(), "old");

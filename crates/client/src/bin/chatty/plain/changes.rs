@@ -1,0 +1,143 @@
+//! Reports edits, deletions and reactions, by comparing each message with its previous state.
+
+use std::collections::BTreeMap;
+
+use chatty_client::sanitize::one_line;
+use chatty_view::{ReactionSummary, TimelineEntry};
+
+use crate::output::clock::format_time;
+
+/// How many characters of a message identify it in another line.
+const EXCERPT_CHARS: usize = 40;
+
+/// The loaded messages of the active conversation as last seen, by link.
+#[derive(Default)]
+pub struct Changes {
+    known: BTreeMap<String, TimelineEntry>,
+}
+
+impl Changes {
+    /// The lines for what has changed. A message can also disappear because it was unloaded, so
+    /// `is_deleted` is asked about its link.
+    pub fn update(
+        &mut self,
+        entries: &[TimelineEntry],
+        is_deleted: impl Fn(&str) -> bool,
+    ) -> Vec<String> {
+        let mut before = std::mem::take(&mut self.known);
+        let mut lines = Vec::new();
+        for entry in entries {
+            let Some(link) = &entry.link else { continue };
+            let (link, known) = match before.remove_entry(link) {
+                Some((link, old)) if old == *entry => (link, old),
+                Some((link, old)) => {
+                    compare(&old, entry, &mut lines);
+                    (link, entry.clone())
+                }
+                None => (link.clone(), entry.clone()),
+            };
+            self.known.insert(link, known);
+        }
+        // The text is not repeated, because its author wants it gone.
+        for (_, gone) in before.iter().filter(|(link, _)| is_deleted(link)) {
+            let time = format_time(gone.time_ms);
+            lines.push(format!("{}'s message from {time} was deleted.", nick(gone)));
+        }
+        lines.iter().map(|line| one_line(line)).collect()
+    }
+}
+
+fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
+    let text = new.plain_text();
+    if new.is_edited && old.plain_text() != text {
+        lines.push(format!("{} edited a message: {text}", nick(new)));
+    }
+    let message = format!("{}'s \"{}\"", nick(new), excerpt(&text));
+    for reaction in &new.reactions {
+        if let Some(who) = gained(&old.reactions, reaction) {
+            lines.push(format!("{who} reacted with {} to {message}", reaction.emoji));
+        }
+    }
+    for reaction in &old.reactions {
+        if let Some(who) = gained(&new.reactions, reaction) {
+            lines.push(format!("{who} removed {} from {message}", reaction.emoji));
+        }
+    }
+}
+
+/// The users who are in `reaction` but not in the one of `others` with the same emoji.
+fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<String> {
+    let none = ReactionSummary::default();
+    let other = others.iter().find(|other| other.emoji == reaction.emoji).unwrap_or(&none);
+    // Only the first users are named, so a name can appear merely because an earlier user left.
+    if reaction.count <= other.count && other.names.len() < other.count as usize {
+        return None;
+    }
+    let names = reaction.names.iter().filter(|name| !other.names.contains(name));
+    match names.map(String::as_str).collect::<Vec<_>>().as_slice() {
+        [] => (reaction.count > other.count).then(|| "Someone".to_owned()),
+        names => Some(names.join(", ")),
+    }
+}
+
+fn nick(entry: &TimelineEntry) -> &str {
+    entry.author.as_ref().map_or("", |author| &author.nick)
+}
+
+/// The start of a message.
+pub fn excerpt(text: &str) -> String {
+    match text.char_indices().nth(EXCERPT_CHARS) {
+        Some((end, _)) => format!("{}…", text[..end].trim_end()),
+        None => text.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_view::{Author, TextSpan};
+
+    use super::*;
+
+    /// ann's message, with 👍 from `count` users.
+    fn message(text: &str, count: u32, names: &[&str]) -> TimelineEntry {
+        let (mut entry, mut author) = (TimelineEntry::default(), Author::default());
+        author.nick = "ann".into();
+        (entry.author, entry.link) = (Some(author), Some("message/a".into()));
+        (entry.text, entry.is_edited) = (vec![TextSpan::Text(text.into())], text != "tea");
+        let mut reaction = ReactionSummary::default();
+        (reaction.emoji, reaction.count) = ("👍".into(), count);
+        reaction.names = names.iter().map(ToString::to_string).collect();
+        entry.reactions.extend((count > 0).then_some(reaction));
+        entry
+    }
+
+    #[test]
+    fn each_change_is_one_line() {
+        let mut changes = Changes::default();
+        let mut update = |entry| changes.update(&[entry], |_| false).join("\n");
+        assert_eq!(update(message("tea", 1, &["bob"])), "");
+        assert_eq!(
+            update(message("tea", 2, &["bob", "cid"])),
+            "cid reacted with 👍 to ann's \"tea\""
+        );
+        assert_eq!(
+            update(message("tea", 3, &["bob", "cid"])),
+            "Someone reacted with 👍 to ann's \"tea\""
+        );
+        assert_eq!(update(message("tea", 2, &["cid", "dan"])), "bob removed 👍 from ann's \"tea\"");
+        assert_eq!(update(message("tea", 0, &[])), "cid, dan removed 👍 from ann's \"tea\"");
+        assert_eq!(update(message("a\n\x1b", 0, &[])), "ann edited a message: a ⏎ \u{fffd}");
+        assert_eq!(update(message("a\n\x1b", 0, &[])), "");
+    }
+
+    #[test]
+    fn only_a_deleted_message_is_reported_as_deleted() {
+        for is_deleted in [true, false] {
+            let mut changes = Changes::default();
+            changes.update(&[message("tea", 0, &[])], |_| false);
+            let lines = changes.update(&[], |_| is_deleted).concat();
+            assert_eq!(lines.ends_with("was deleted."), is_deleted);
+            assert!(!lines.contains("tea"), "{lines}");
+        }
+    }
+}

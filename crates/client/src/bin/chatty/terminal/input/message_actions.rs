@@ -1,0 +1,96 @@
+//! Selects messages and carries out what the keys in `selection.rs` ask for.
+
+use chatty_view::{Action, EntryId, TimelineEntry};
+
+use super::emoji::EmojiPicker;
+use super::selection::{SelectionAction, has_failed, is_selectable};
+use crate::Trouble;
+use crate::terminal::platform::clipboard;
+use crate::terminal::state::Focus;
+use crate::terminal::{TerminalApp, write_raw};
+
+/// How far the selection looks for the next message, past events.
+const SKIPPED_MAX: usize = 100;
+
+impl TerminalApp {
+    /// An entry of the timeline or the open thread, if it still exists.
+    pub(crate) fn entry(&self, id: EntryId) -> Option<TimelineEntry> {
+        self.entries(1, Some(id)).pop().filter(|entry| entry.id == id)
+    }
+
+    fn entries(&self, count: usize, last: Option<EntryId>) -> Vec<TimelineEntry> {
+        self.snapshot_at(count, last).active.map(|active| active.entries).unwrap_or_default()
+    }
+
+    /// Selects a visible message: a failed one, else the one that the user jumped to, else the last.
+    pub(crate) fn start_selection(&mut self) {
+        let Some(active) = self.snapshot(self.area.height.into()).active else { return };
+        // Entries that arrived since the last frame count as visible.
+        let top = active.entries.iter().position(|entry| Some(entry.id) == self.drawn.highest);
+        let visible = || active.entries.iter().skip(top.unwrap_or_default()).rev();
+        let target = active.focus.map(|focus| focus.entry);
+        let found = visible()
+            .find(|entry| has_failed(entry))
+            .or_else(|| visible().find(|entry| Some(entry.id) == target))
+            .or_else(|| visible().find(|entry| entry.link.is_some()))
+            .or_else(|| visible().find(|entry| is_selectable(entry)));
+        self.focus = found.map_or(Focus::Composer, |entry| Focus::Line(entry.id));
+    }
+
+    /// Selects a clicked message, or deselects it if it is selected.
+    pub(crate) fn toggle_selection(&mut self, id: EntryId) {
+        let selects = self.focus.entry() != Some(id)
+            && self.entry(id).is_some_and(|entry| is_selectable(&entry));
+        self.focus = if selects { Focus::Line(id) } else { Focus::Composer };
+    }
+
+    pub(crate) fn act_on_selection(&mut self, action: SelectionAction) -> Result<(), Trouble> {
+        let Some(entry) = self.focus.entry().and_then(|id| self.entry(id)) else { return Ok(()) };
+        self.focus = Focus::Line(entry.id);
+        match action {
+            SelectionAction::Stay => {}
+            SelectionAction::Previous => {
+                self.cleared = None;
+                let above = self.entries(SKIPPED_MAX, Some(entry.id));
+                match above.iter().rev().skip(1).find(|it| is_selectable(it)) {
+                    Some(previous) => self.focus = Focus::Line(previous.id),
+                    None => self.load_older(),
+                }
+            }
+            SelectionAction::Next => {
+                let below = self.entries(SKIPPED_MAX + 1, self.below(Some(entry.id), SKIPPED_MAX));
+                let mut below = below.iter().skip_while(|it| it.id != entry.id).skip(1);
+                match below.find(|it| is_selectable(it)) {
+                    Some(next) => self.focus = Focus::Line(next.id),
+                    None => self.focus = Focus::Composer,
+                }
+            }
+            SelectionAction::Leave(action) => {
+                self.focus = Focus::Composer;
+                action.into_iter().for_each(|action| self.view.act(action));
+            }
+            SelectionAction::ConfirmDelete => self.focus = Focus::ConfirmDelete(entry.id),
+            SelectionAction::React => self.picker = Some(EmojiPicker::new(&entry)),
+            SelectionAction::Follow(link) => {
+                self.open_message(link);
+                self.selects_jump_target = true;
+            }
+            SelectionAction::CopyLink => {
+                self.focus = Focus::LinkCopied(entry.id);
+                if let Some(link) = &entry.link {
+                    write_raw(&clipboard::copy(&format!("#{link}")))?;
+                }
+                // A terminal does not report whether it has copied the text.
+                self.view.act(Action::ShowLink(entry.id));
+            }
+        }
+        Ok(())
+    }
+
+    /// Opens a message at its place in the conversation's timeline.
+    pub(crate) fn open_message(&mut self, link: String) {
+        self.selects_jump_target = false;
+        self.view.act(Action::CloseThread);
+        self.view.act(Action::OpenMessage(link));
+    }
+}

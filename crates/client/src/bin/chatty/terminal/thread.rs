@@ -1,0 +1,98 @@
+//! The thread view. An open thread takes the place of the conversation's entries in each snapshot, so
+//! drawing, scrolling and selection work on it unchanged.
+
+use chatty_view::{
+    Action, ActiveConversation, EntryId, EntryKind, HistoryState, Snapshot, TimelineEntry, Viewport,
+};
+
+use super::TerminalApp;
+use super::state::{Focus, ScrollPosition};
+
+/// How many of the conversation's newest entries are searched for errors and command output.
+const RECENT: Viewport = Viewport::new(30, None);
+
+/// The terminal's state for an open thread.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ThreadView {
+    /// Where the conversation's timeline was scrolled to.
+    return_to: Option<ScrollPosition>,
+    /// Errors and command output that are newer than this entry are shown in the thread.
+    opened_after: Option<EntryId>,
+}
+
+impl ThreadView {
+    /// Replaces the conversation's entries with the part of the thread that is in the viewport.
+    pub fn show(self, active: &mut ActiveConversation, viewport: &Viewport) {
+        let Some(thread) = &mut active.thread else { return };
+        // The root appears once all replies after it are loaded.
+        let root = thread.root.take().filter(|_| thread.history == HistoryState::Complete);
+        let root = root.map(|mut root| {
+            root.reply_count = 0;
+            root
+        });
+        let mut entries: Vec<_> = root.into_iter().chain(thread.replies.drain(..)).collect();
+        let is_new_note = |entry: &TimelineEntry| {
+            matches!(entry.kind, EntryKind::Info | EntryKind::Error)
+                && Some(entry.id) > self.opened_after
+        };
+        for note in active.entries.drain(..).filter(is_new_note) {
+            let before = entries.iter().rposition(|entry| entry.time_ms <= note.time_ms);
+            entries.insert(before.map_or(0, |index| index + 1), note);
+        }
+        let last = entries.iter().position(|entry| Some(entry.id) == viewport.last);
+        let end = last.map_or(entries.len(), |index| index + 1);
+        let start = end.saturating_sub(viewport.count);
+        active.history = if start > 0 { HistoryState::Loaded } else { thread.history };
+        active.newer = entries.len() - end;
+        active.entries = entries.drain(start..end).collect();
+        (active.has_unloaded_newer, active.has_unread_above) = (false, false);
+        (active.first_unread, active.focus) = (None, None);
+    }
+}
+
+impl TerminalApp {
+    /// Follows the view when it opens or closes a thread.
+    pub(super) fn sync_thread(&mut self) {
+        let active = self.view.snapshot(&Viewport::default()).active;
+        if active.is_some_and(|active| active.thread.is_some()) == self.thread.is_some() {
+            return;
+        }
+        self.focus = Focus::Composer;
+        if let Some(closed) = self.thread.take() {
+            self.scroll_position = closed.return_to;
+            return;
+        }
+        let recent = self.view.snapshot(&RECENT).active.map(|active| active.entries);
+        let opened_after = recent.unwrap_or_default().iter().map(|entry| entry.id).max();
+        self.thread = Some(ThreadView { return_to: self.scroll_position.take(), opened_after });
+    }
+
+    /// A snapshot with up to `count` entries of the timeline or the open thread, ending at `last`.
+    pub(super) fn snapshot_at(&self, count: usize, last: Option<EntryId>) -> Snapshot {
+        let viewport = Viewport::new(count, last);
+        let Some(thread) = self.thread else { return self.view.snapshot(&viewport) };
+        let mut screen = self.view.snapshot(&RECENT);
+        if let Some(active) = &mut screen.active {
+            thread.show(active, &viewport);
+        }
+        screen
+    }
+
+    /// Like [`chatty_view::View::below`], for the timeline or the open thread.
+    pub(super) fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
+        if self.thread.is_none() {
+            return self.view.below(from, by);
+        }
+        let entries = self.snapshot_at(usize::MAX, None).active?.entries;
+        let from = entries.iter().position(|entry| Some(entry.id) == from).unwrap_or_default();
+        entries.get(from + by).map(|entry| entry.id)
+    }
+
+    /// Fetches older entries of the timeline or the open thread.
+    pub(super) fn load_older(&mut self) {
+        self.view.act(match self.thread {
+            Some(_) => Action::LoadOlderReplies,
+            None => Action::LoadOlder,
+        });
+    }
+}

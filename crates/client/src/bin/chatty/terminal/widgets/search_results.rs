@@ -1,0 +1,110 @@
+//! The search panel: the query, a status line and a page of results. It replaces the conversation.
+
+use chatty_view::{ConversationId, RequestStatus, SearchMatch, SearchState, Snapshot};
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+
+use super::message_text::inline;
+use crate::output::printer::count;
+use crate::terminal::draw::canvas::Canvas;
+use crate::terminal::input::search::SearchPanel;
+use crate::terminal::state::{ClickTarget, LocalZone};
+use crate::terminal::theme::Theme;
+use crate::terminal::wrap::{Row, StyledSpan, wrap};
+
+/// The rows of a result: its heading and its excerpt.
+const RESULT_ROWS: u16 = 3;
+const INDENT: u16 = 2;
+const SYNTAX: &str = "Type words or a \"phrase\". Filters: in:ROOM, in:@NICK, from:NICK, \
+    after:YYYY-MM-DD, before:YYYY-MM-DD";
+
+/// Draws the panel.
+pub fn draw(
+    sheet: &mut Canvas<'_>,
+    area: Rect,
+    panel: &SearchPanel,
+    screen: &Snapshot,
+    zone: &LocalZone,
+) {
+    let theme = sheet.theme;
+    let width = area.width.saturating_sub(1);
+    let (rows, (column, _)) = panel.query().view(width.into(), 1);
+    let (text, style) = match rows.first() {
+        Some(row) if !panel.query().text().is_empty() => (row.as_str(), Style::new()),
+        _ => ("Search messages", theme.dim),
+    };
+    sheet.text(area.x, area.y, 1, "▏", theme.accent);
+    sheet.text(area.x + 1, area.y, width, text, style);
+    let column = u16::try_from(column).unwrap_or(u16::MAX).min(width);
+    sheet.drawn.cursor = Some(Position::new(area.x + 1 + column, area.y));
+
+    let mut top = area.y + 1;
+    let status = wrap(&[status(screen.search.as_ref(), theme)], area.width);
+    for row in status.iter().take(usize::from(area.height.saturating_sub(1))) {
+        sheet.put(area.x, top, area.width, row);
+        top += 1;
+    }
+    let Some(search) = &screen.search else { return };
+    let page = usize::from(area.bottom().saturating_sub(top) / RESULT_ROWS).max(1);
+    let selected = panel.selected(&search.hits);
+    let results = search.hits.iter().enumerate().skip(selected / page * page).take(page);
+    for ((index, hit), y) in results.zip((top..area.bottom()).step_by(RESULT_ROWS.into())) {
+        let place = Rect { y, height: RESULT_ROWS, ..area }.intersection(area);
+        sheet.drawn.hits.push((place, ClickTarget::SwitcherMatch(index)));
+        if index == selected {
+            sheet.text(area.x, y, 1, "›", theme.accent);
+        }
+        let width = area.width.saturating_sub(INDENT);
+        let heading = heading(hit, index == selected, theme, zone);
+        let rows = std::iter::once(heading).chain(excerpt(hit, theme, width));
+        for (row, y) in rows.zip(y..place.bottom()) {
+            sheet.put(area.x + INDENT, y, width, &row);
+        }
+    }
+}
+
+fn status(search: Option<&SearchState>, theme: &Theme) -> StyledSpan<'static> {
+    let Some(search) = search else { return StyledSpan::new(SYNTAX, theme.dim) };
+    let style =
+        if matches!(search.status, RequestStatus::Failed(_)) { theme.alert } else { theme.dim };
+    StyledSpan::new(summary(search), style)
+}
+
+/// How the search went, in a sentence or two.
+pub fn summary(search: &SearchState) -> String {
+    let found = match (&search.status, search.hits.len() as u64) {
+        (RequestStatus::Failed(reason), _) => return reason.clone(),
+        (RequestStatus::Pending, _) => return "Searching…".to_owned(),
+        (_, 0) if !search.has_more => "No messages found.".to_owned(),
+        (_, hits) if search.has_more => format!("{} so far.", count(hits, "result", "results")),
+        (_, hits) => format!("{}.", count(hits, "result", "results")),
+    };
+    let warning = " Some may be missing, because the server is still catching up.";
+    if search.is_incomplete { found + warning } else { found }
+}
+
+fn heading<'h>(
+    hit: &'h SearchMatch,
+    is_selected: bool,
+    theme: &Theme,
+    zone: &LocalZone,
+) -> Row<'h> {
+    let mark = if matches!(hit.conversation, ConversationId::Person(_)) { '@' } else { '#' };
+    let time = format!("  {} {}", zone.day(hit.time_ms), zone.minute(hit.time_ms));
+    let place = if is_selected { theme.selected } else { theme.dim };
+    vec![
+        StyledSpan::new(&hit.author.nick, theme.author(&hit.author.nick)),
+        StyledSpan::new(format!(" in {mark}{}", hit.name), place),
+        StyledSpan::new(time, theme.dim),
+    ]
+}
+
+/// The rows of the excerpt, starting late enough for the first match to be visible.
+fn excerpt<'h>(hit: &'h SearchMatch, theme: &Theme, width: u16) -> Vec<Row<'h>> {
+    let spans: Row<'h> =
+        hit.excerpt.iter().flat_map(|span| inline(theme, span, Style::new())).collect();
+    let mut rows = wrap(&spans, width);
+    let matched = rows.iter().position(|row| row.iter().any(|span| span.style != Style::new()));
+    let skipped = matched.unwrap_or_default().saturating_sub(usize::from(RESULT_ROWS) - 2);
+    rows.split_off(skipped)
+}

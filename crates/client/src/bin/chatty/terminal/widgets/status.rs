@@ -1,0 +1,75 @@
+//! The rows between the timeline and the composer: a status line, and what Enter will do.
+
+use chatty_view::{Action, ActiveConversation, ComposerMode};
+use ratatui::style::Style;
+
+use super::annotations::{quote_text, reactor_names};
+use crate::terminal::state::{ClickTarget, Focus, UiState};
+use crate::terminal::theme::Theme;
+use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate};
+
+/// Whether there are messages below the visible ones.
+pub fn is_scrolled_back(active: &ActiveConversation, own: &UiState<'_>) -> bool {
+    active.newer > 0 || active.has_unloaded_newer || own.rows_below > 0
+}
+
+/// The first that applies: that a link was copied, emoji completions, who reacted to the selected
+/// message, the way to newer messages, and who is typing.
+pub fn status_line(
+    active: &ActiveConversation,
+    own: &UiState<'_>,
+    theme: &Theme,
+    width: u16,
+) -> Option<Row<'static>> {
+    let line = |text: &str, style| vec![StyledSpan::new(truncate(text, width), style)];
+    let selected = active.entries.iter().find(|entry| own.focus == Focus::Line(entry.id));
+    let reactions = selected.map(|entry| entry.reactions.as_slice()).unwrap_or_default();
+    if let Focus::LinkCopied(_) = own.focus {
+        Some(line("Link copied. It is also shown at the end.", theme.accent))
+    } else if !own.emoji.is_empty() {
+        let names = own.emoji.iter().map(|found| format!("{} :{}:", found.emoji, found.name));
+        Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
+    } else if !reactions.is_empty() {
+        let names = reactions.iter().map(|it| format!("{} {}", it.emoji, reactor_names(it)));
+        Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
+    } else if is_scrolled_back(active, own) {
+        let text = match active.newer {
+            newer if newer > 0 && !active.has_unloaded_newer => format!("{newer} more below"),
+            _ => "more below".to_owned(),
+        };
+        Some(vec![StyledSpan::new(rule(&text, width), theme.accent).clickable(ClickTarget::Newest)])
+    } else {
+        typing_text(&active.typing).map(|text| line(&text, theme.dim))
+    }
+}
+
+fn typing_text(nicks: &[String]) -> Option<String> {
+    Some(match nicks {
+        [] => return None,
+        [one] => format!("{one} is typing…"),
+        [one, two] => format!("{one} and {two} are typing…"),
+        _ => "Several people are typing…".to_owned(),
+    })
+}
+
+/// The row directly above the composer, if Enter does something other than send a new message.
+pub fn banner(
+    active: &ActiveConversation,
+    focus: Focus,
+    theme: &Theme,
+    width: u16,
+) -> Option<Row<'static>> {
+    const CLOSE: &str = " ×";
+    if let Focus::ConfirmDelete(_) = focus {
+        let question = truncate("Delete this message for everyone?", width);
+        return Some(vec![StyledSpan::new(question, theme.alert)]);
+    }
+    let text = match active.composer_mode.as_ref()? {
+        ComposerMode::Reply(quote) => format!("Replying to {}", quote_text(quote)),
+        _ => "Editing your message".to_owned(),
+    };
+    Some(vec![
+        StyledSpan::new(truncate(&text, width.saturating_sub(text_width(CLOSE))), theme.accent),
+        StyledSpan::new(CLOSE, theme.dim).clickable(ClickTarget::Act(Action::CancelComposerMode)),
+    ])
+}
