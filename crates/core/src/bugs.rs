@@ -236,6 +236,18 @@ mod chosen {
         ReplaySkipsUpdates = "replay-skips-updates",
         /// A client is not told that it may have missed updates in a gap.
         GapHidesEdits = "gap-hides-edits",
+        /// A deleted account's tokens still work.
+        DeletedAccountAttaches = "deleted-account-attaches",
+        /// A name or password that arrives after its account's deletion is stored.
+        DeletedAccountWrites = "deleted-account-writes",
+        /// A join that arrives after its account's deletion counts.
+        DeletedAccountJoins = "deleted-account-joins",
+        /// A deleted account can own the cluster.
+        DeletedAccountOwns = "deleted-account-owns",
+        /// Nobody inherits the rooms of a deleted account.
+        RoomsOrphaned = "rooms-orphaned",
+        /// Messages do not name the deletions of accounts.
+        DeletionUnnamed = "deletion-unnamed",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

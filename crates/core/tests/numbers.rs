@@ -83,6 +83,7 @@ const REQUESTS: Numbers = &[
     ("timeline::read_messages::ReadMessages", 49),
     ("timeline::typing::StartTyping", 50),
     ("timeline::search::Search", 51),
+    ("account::delete::DeleteAccount", 52),
 ];
 
 /// The updates.
@@ -136,6 +137,7 @@ const STORED: Numbers = &[
     ("ANNOTATION", 23),
     ("ANNOTATIONS_USED", 24),
     ("ERASED_ACCOUNT", 25),
+    ("DELETED_ACCOUNT", 26),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

@@ -4,6 +4,7 @@
 //! that matters. It only counts if it runs to completion: if a server crashes in the middle, it
 //! proves nothing. After the world is healed, all servers must agree on its results.
 
+mod account_deletion;
 mod admission;
 mod retries;
 mod room_access;
@@ -140,6 +141,10 @@ scenes! {
     RevokedUnseen = "revoked-unseen": invitations::revoking_all_covers_unseen_links,
     /// A password reset link is used on both sides of a partition.
     ResetAcrossCut = "reset-across-cut": password_reset::a_link_is_used_on_both_sides,
+    /// An account is deleted while it is used on the other side of a partition.
+    DeletedAcrossCut = "deleted-across-cut": account_deletion::an_account_is_used_across_a_partition,
+    /// A private message reaches a server before the deletion of a member's account does.
+    MessageBeforeDeletion = "message-before-deletion": account_deletion::a_message_overtakes_a_deletion,
 }
 
 /// A scenario that is scheduled in a world.

@@ -19,7 +19,7 @@ use super::{ScenarioResult, ScenarioStop};
 /// A message that the removed user must not receive.
 const SECRET: &str = "he is gone";
 /// Everything in flight to a client arrives within this time.
-const SHOWN_WITHIN: Duration = Duration::from_millis(50);
+pub(super) const SHOWN_WITHIN: Duration = Duration::from_millis(50);
 
 /// The request that makes a room private.
 pub(super) const fn make_private(room: RoomId) -> SetRoom {
@@ -155,7 +155,11 @@ impl ScenarioContext<'_> {
     }
 
     /// The check for a listener whose session ends when they are removed.
-    fn expect_secret_not_received(&self, listener: &Guest, out: LogPosition) -> ScenarioResult {
+    pub(super) fn expect_secret_not_received(
+        &self,
+        listener: &Guest,
+        out: LogPosition,
+    ) -> ScenarioResult {
         if self.has_received(listener.id, SECRET) && self.is_somewhere(out) {
             let what = format!("{} was shown a message sent after their kick", listener.nick);
             return Err(self.violation(what));

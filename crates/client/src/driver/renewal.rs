@@ -6,6 +6,7 @@
 
 use std::time::{Duration, Instant};
 
+use chatty_core::chat::features::account::delete::is_deletion;
 use chatty_core::client::Conn;
 use chatty_core::id::RequestId;
 use chatty_core::session::{Code, Item, Moving, TokenBytes};
@@ -52,7 +53,8 @@ impl Renewal {
             }
             Item::Token(token) => self.note_token(&token.token),
             Item::Refused(no) if no.code == Code::BadToken && no.request == RequestId(0) => {
-                let wait = if self.was_attached { WAIT } else { Duration::ZERO };
+                let can_renew = self.was_attached && !is_deletion(&no.reason);
+                let wait = if can_renew { WAIT } else { Duration::ZERO };
                 let deadline = Instant::now() + wait;
                 self.rejection = Some(Rejection { conn, item: item.clone(), deadline });
             }

@@ -66,6 +66,10 @@ impl Addresses {
         }
     }
 
+    pub(crate) fn forget(&mut self, account: AccountId) {
+        self.0.forget(account);
+    }
+
     /// The events to send to a new link.
     pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
         self.0.iter().map(|(account, since_ms, address)| address_event(account, *address, since_ms))

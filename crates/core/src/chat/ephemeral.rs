@@ -32,6 +32,8 @@ impl Chat {
                     self.on_remote_away(node, word.account, said);
                 }
             }
+            login_cache::LOGIN_EVENT | address_bans::ADDRESS_EVENT
+                if self.rooms.is_account_deleted(word.account) => {}
             login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &word),
             address_bans::ADDRESS_EVENT => {
                 if let Ok(seen) = postcard::from_bytes(&word.what) {

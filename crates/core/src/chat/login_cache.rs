@@ -92,6 +92,10 @@ impl LoginCache {
         self.add(since_ms.min(now_ms), word.account, seen);
     }
 
+    pub(crate) fn forget(&mut self, account: AccountId) {
+        self.0.forget(account);
+    }
+
     /// Merges two entries. The later password wins, and the addresses are combined.
     fn add(&mut self, at_ms: u64, account: AccountId, seen: RecentLogin) {
         let Some((held_ms, held)) = self.0.get(account) else {

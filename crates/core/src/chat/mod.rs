@@ -138,6 +138,10 @@ impl Chat {
         self.refresh_annotated(node, &committed.annotated);
         for (room, sum) in &committed.sums {
             self.rooms.set_sum(*room, *sum);
+            if sum.messages == 0 && committed.compacted.is_some() {
+                // A deleted account's messages were the last, which ends a direct conversation.
+                self.changed(now, *room);
+            }
         }
         if let Some(swept) = committed.swept {
             self.on_swept(node, swept);

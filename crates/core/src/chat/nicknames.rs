@@ -19,6 +19,9 @@ use crate::types::time::{Hlc, Key};
 /// it during a partition.
 const LOGINS_MAX: usize = 3;
 
+/// Deleted accounts are shown under this name, with their suffix.
+const DELETED_NAME: &str = "deleted";
+
 /// Derived from the registers, and rebuilt at start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct NickIndex {
@@ -30,6 +33,8 @@ pub(super) struct NickIndex {
     used: BTreeSet<(Hlc, AccountId)>,
     /// Guests whose names were released, with the event that did it.
     freed: BTreeMap<AccountId, Key>,
+    /// The deleted accounts, by suffix.
+    deleted: BTreeSet<(String, AccountId)>,
 }
 
 /// The kind of a claim, and the event that made it.
@@ -99,6 +104,27 @@ impl NickIndex {
         }
         let claims = self.claims_of(account, asked);
         if claims == claimed { BTreeSet::new() } else { self.replace(account, claimed, claims) }
+    }
+
+    /// Releases the names of a deleted account. Returns the accounts whose names change.
+    pub(super) fn on_account_deleted(
+        &mut self,
+        account: AccountId,
+        asked: Asked<'_>,
+        last_used: Option<Hlc>,
+    ) -> BTreeSet<AccountId> {
+        let claimed = self.claims_of(account, asked);
+        self.registered.remove(&account);
+        self.freed.remove(&account);
+        self.used.remove(&(last_used.unwrap_or_default(), account));
+        self.deleted.insert((suffix(account), account));
+        self.replace(account, claimed, Vec::new())
+    }
+
+    /// The deleted account with this suffix.
+    fn deleted_with(&self, end: &str) -> Option<AccountId> {
+        let (found, account) = self.deleted.range((end.to_owned(), AccountId::new(0))..).next()?;
+        (found == end).then_some(*account)
     }
 
     /// All claims of an account.
@@ -172,6 +198,22 @@ impl Rooms {
         Some(format!("{nick}~{}", suffix(account)))
     }
 
+    /// The name to show for an account, even if it has none.
+    pub(crate) fn display_name(&self, account: AccountId) -> String {
+        match self.nick(account) {
+            Some(nick) => nick,
+            None if self.is_account_deleted(account) => {
+                format!("{DELETED_NAME}~{}", suffix(account))
+            }
+            None => "guest".into(),
+        }
+    }
+
+    /// How many accounts were deleted.
+    pub(crate) fn deleted_accounts(&self) -> usize {
+        self.names.deleted.len()
+    }
+
     /// The nickname that an account last requested.
     pub fn wanted_nick(&self, account: AccountId) -> Option<&str> {
         self.nick_request(account).map(|(_, nick)| nick)
@@ -185,10 +227,15 @@ impl Rooms {
         }
     }
 
-    /// Looks up an account by nickname, including any suffix.
+    /// Looks up an account by nickname, including any suffix, or a deleted one by its display name.
     pub fn account(&self, nick: &str) -> Option<AccountId> {
         let Some((nick, end)) = nick.rsplit_once('~') else { return self.names.holder(nick) };
         let name = fold(nick);
+        if name == DELETED_NAME
+            && let Some(deleted) = self.names.deleted_with(end)
+        {
+            return Some(deleted);
+        }
         let holder = self.names.holder_of(&name);
         let mut claims = self.names.claims.get(&name)?.values().copied();
         claims.find(|account| Some(*account) != holder && suffix(*account) == end)

@@ -1,6 +1,6 @@
 //! The numbers under which features store registers, and the server version that each one needs.
 
-use crate::store::FeatureVersions;
+use crate::store::{FeatureVersions, deleted_accounts};
 use crate::types::annotation;
 
 macro_rules! kept {
@@ -42,11 +42,18 @@ kept! {
     ANNOTATION = 23 since 4,
     ANNOTATIONS_USED = 24 since 4,
     ERASED_ACCOUNT = 25 since 4,
+    DELETED_ACCOUNT = 26 since 4,
 }
 
-// The store interprets these two.
-const _: () =
+// The store interprets these.
+const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
+    assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
+    assert!(matches!(
+        deleted_accounts::PERSONAL_FEATURES,
+        [SETTINGS, ACCOUNT, DEVICE, RESET_CLAIM, RESET_RECORD]
+    ));
+};
 
 /// The number of a hypothetical feature of the next release, for tests.
 #[cfg(any(test, feature = "kit"))]

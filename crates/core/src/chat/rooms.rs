@@ -6,9 +6,11 @@
 //!
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
+//! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `simulation_accessors.rs`: accessors for simulations only
 
 pub(crate) mod bans;
+mod deleted_accounts;
 mod naming;
 mod membership;
 pub(crate) mod members;
@@ -23,6 +25,7 @@ use super::accounts::ACCOUNT;
 use super::nicknames::NickIndex;
 use super::register_kinds::{BANS, OWNER, ROOM};
 use crate::bugs::bug;
+use crate::store::deleted_accounts::{data_subject, deleted_by};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
 use crate::store::{LoadedState, RoomChecksum};
 use crate::types::event::{Event, Merge, Rank, Retention};
@@ -32,6 +35,7 @@ use crate::types::vector::Vector;
 
 use crate::wire::session::Why;
 use bans::AddressBanIndex;
+use deleted_accounts::Heirs;
 pub use naming::NameResolution;
 pub(crate) use naming::Naming;
 use naming::RoomNames;
@@ -65,6 +69,8 @@ pub struct Rooms {
     room_names: RoomNames,
     /// How many accounts have a name.
     accounts: usize,
+    /// Who has inherited the rooms of deleted accounts.
+    heirs: Heirs,
 }
 
 /// What an event changed besides its register.
@@ -72,7 +78,7 @@ pub struct Rooms {
 pub struct Applied {
     /// Accounts whose nickname changed.
     pub renamed: BTreeSet<AccountId>,
-    /// Rooms that were renamed or deleted.
+    /// Rooms that were renamed, deleted or inherited, or that lost a deleted account.
     pub renamed_rooms: BTreeSet<RoomId>,
 }
 
@@ -83,8 +89,12 @@ impl Rooms {
         for (room, sum) in &loaded.sums {
             rooms.set_sum(*room, *sum);
         }
-        for (key, value) in &loaded.registers {
-            rooms.write(*key, value.clone());
+        // Deletions come first, because each one scans the rooms that are loaded.
+        for is_deletion in [true, false] {
+            let is_due = |(key, _): &&(RegisterKey, _)| deleted_by(key).is_some() == is_deletion;
+            for (key, value) in loaded.registers.iter().filter(is_due) {
+                rooms.write(*key, value.clone());
+            }
         }
         rooms
     }
@@ -117,6 +127,10 @@ impl Rooms {
     }
 
     fn write(&mut self, key: RegisterKey, value: Register) -> Applied {
+        let is_discarded = data_subject(&key, &value).is_some_and(|of| self.is_account_deleted(of));
+        if is_discarded && !bug!(DeletedAccountWrites) {
+            return Applied::default();
+        }
         let before = self.registers.get(&key).cloned();
         match self.registers.get_mut(&key) {
             Some(held) => {
@@ -197,6 +211,11 @@ impl Rooms {
             }
             _ => {}
         }
+        if let Some(account) = deleted_by(&key) {
+            applied = self.remove_account(account);
+            self.owner = ownership::granted_to(self);
+        }
+        applied.renamed_rooms.extend(self.update_heirs(key));
         applied
     }
 
@@ -221,6 +240,14 @@ impl Rooms {
         if self.founder(room) == Some(account) {
             return Rank::Founder;
         }
+        match self.role(room, account) {
+            Rank::Op if !self.is_account_deleted(account) => Rank::Op,
+            _ => Rank::Member,
+        }
+    }
+
+    /// Whether an account was made a moderator of a room, or created it.
+    fn role(&self, room: RoomId, account: AccountId) -> Rank {
         match self.registers.get(&RegisterKey::Role(room, account)) {
             Some(Register::Role { rank, .. }) => (*rank).min(Rank::Op),
             _ if self.creator(room) == Some(account) => Rank::Op,
@@ -359,8 +386,7 @@ impl Rooms {
         feature: u16,
         room: RoomId,
     ) -> impl Iterator<Item = (u128, &[u8], AccountId)> {
-        let all =
-            RegisterKey::Feature(feature, room, 0)..=RegisterKey::Feature(feature, room, u128::MAX);
+        let all = RegisterKey::all_of(feature, room);
         self.registers.range(all).filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Feature(_, _, about), Register::Feature { value, by, .. }) => {
                 Some((*about, value.as_slice(), *by))

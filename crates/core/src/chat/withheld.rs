@@ -7,9 +7,9 @@
 //! some server may lack. A server that lacks one withholds the message. It is still stored,
 //! forwarded and acknowledged, but neither shown nor counted.
 //!
-//! A suspension revokes access to all rooms, and a change of the cluster's owner revokes it for
-//! rooms that the old owner never joined. Both are stored in the cluster's own room, and messages
-//! name them only while some server may lack them.
+//! Suspending or deleting an account revokes access to all rooms, and a change of the cluster's owner
+//! revokes it for rooms that the old owner never joined. These are stored in the cluster's own room,
+//! and messages name them only while some server may lack them.
 //!
 //! The same goes for revocations, which end tokens: a revoked device, a new password, or a guest's
 //! first password. Messages name those of all accounts, because the accepting server may not know
@@ -411,7 +411,7 @@ fn is_replicated(node: &Node, events: &[EventId]) -> bool {
 }
 
 /// Whether every server is known to have that event.
-fn is_everywhere(node: &Node, event: EventId) -> bool {
+pub(super) fn is_everywhere(node: &Node, event: EventId) -> bool {
     let mut all = node.members().all.iter();
     all.all(|server| node.broadcast.on_disk_of(&server.name, event.log) >= event.seq)
 }

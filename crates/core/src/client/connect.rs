@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use super::io::{Attached, ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
-use super::request::Ask;
+use super::request::{Answer, Ask};
 use super::session::Session;
 use super::{Client, Phase};
+use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::invite::UseInvitation;
 use crate::types::id::AccountId;
 use crate::types::time::Time;
@@ -273,10 +274,22 @@ impl Client {
         }
     }
 
+    /// Answers requests to delete this account, if that is the reason why its token was refused.
+    fn confirm_account_deletion(&mut self, reason: &str) {
+        for (request, deletion) in self.asks.of_feature::<DeleteAccount>() {
+            if Some(deletion.account) == self.account && deletion.is_confirmed_by(reason) {
+                self.answer(request, Answer::Done);
+            }
+        }
+    }
+
     /// Ends the client permanently and fails everything that is pending.
     pub(super) fn end(&mut self, why: Option<Failure>) {
         self.phase = Phase::Ended;
         self.cancel_background_dials(Time::from_micros(u64::MAX));
+        if let Some(Failure::Refused(Code::BadToken, reason)) = &why {
+            self.confirm_account_deletion(reason);
+        }
         for (ticket, doubtful) in self.asks.drain().into_iter().chain(self.outbox.drain()) {
             let failure = match why.clone().unwrap_or(Failure::Ended) {
                 Failure::Refused(code, reason) => Failure::refused(code, reason, doubtful),

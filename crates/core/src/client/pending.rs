@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use super::io::{Failure, Ticket};
 use super::request::{Answer, Ask, OutgoingRequest};
 use super::room_ref::RoomRef;
+use crate::chat::features::Feature;
 use crate::types::id::{RequestId, RoomId};
 use crate::types::time::Time;
 use crate::wire::session::{CloseMode, Code, FEATURES_SINCE, Request};
@@ -205,6 +206,17 @@ impl PendingRequests {
             }
         }
         due
+    }
+
+    /// The pending requests of one feature.
+    pub(super) fn of_feature<F: Feature>(&self) -> Vec<(RequestId, F)> {
+        let decode = |(request, asked): (&RequestId, &PendingRequest)| match &asked.wish {
+            OutgoingRequest::Feature { number, what, .. } if *number == F::NUMBER => {
+                Some((*request, postcard::from_bytes(what).ok()?))
+            }
+            _ => None,
+        };
+        self.open.iter().filter_map(decode).collect()
     }
 
     /// Whether no request is pending.

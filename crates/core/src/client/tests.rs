@@ -19,6 +19,7 @@ use crate::wire::session::{
     Shown, Target, TokenBytes, Welcome, Why,
 };
 
+mod account_deletion;
 mod upgrade;
 mod dial;
 mod no_writable_server;

@@ -114,6 +114,9 @@ impl Disk {
             Row::Register(key, value) => {
                 self.registers.insert(key, value);
             }
+            Row::ForgetRegister(key) => {
+                self.registers.remove(&key);
+            }
             Row::Annotations(message, record) => {
                 self.annotations.insert(message, record);
             }
@@ -240,6 +243,10 @@ impl View for Disk {
         Ok(self.registers.get(key).cloned())
     }
 
+    fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, Infallible> {
+        Ok(self.registers.range(RegisterKey::all_of(feature, room)).map(|(key, _)| *key).collect())
+    }
+
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, Infallible> {
         Ok(self.annotations.get(message).cloned())
     }
@@ -307,6 +314,10 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_,
 
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, E> {
         infallible(self.disk.register(key))
+    }
+
+    fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, E> {
+        infallible(self.disk.feature_keys(feature, room))
     }
 
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, E> {

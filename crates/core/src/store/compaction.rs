@@ -27,7 +27,14 @@ impl<V: View> Plan<'_, V> {
             let winner = match successor {
                 // The current winner may have superseded the write that superseded this one.
                 Successor::Register(register) => {
-                    let winner = self.view.register(&register)?.and_then(|held| held.winner());
+                    let winner = match self.view.register(&register)? {
+                        Some(held) => held.winner(),
+                        // The register was removed with the account that wrote it.
+                        None => match self.event(key)? {
+                            Some(event) => self.account_deletion(event.actor)?,
+                            None => None,
+                        },
+                    };
                     winner.filter(|winner| *winner != key).map(Key::event)
                 }
                 Successor::Event(event) => Some(event),

@@ -7,6 +7,7 @@
 //! no timeline shows.
 
 pub mod annotations;
+pub mod deleted_accounts;
 pub mod register;
 pub mod scrub;
 pub mod search;
@@ -285,6 +286,8 @@ pub enum Row {
     ForgetKey(Identity),
     /// A register's merged value.
     Register(RegisterKey, Register),
+    /// Remove a register.
+    ForgetRegister(RegisterKey),
     /// The record of an annotated message.
     Annotations(Identity, AnnotationRecord),
     /// Remove that record.
@@ -360,6 +363,12 @@ pub trait View {
     /// # Errors
     /// The read failed.
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, Self::Error>;
+
+    /// The keys of all registers of a feature in a room.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, Self::Error>;
 
     /// The record of a message, if it is annotated.
     ///

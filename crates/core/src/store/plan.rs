@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 
 use super::annotations::AnnotationReader;
+use super::deleted_accounts::deleted_by;
 use super::{
     Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, Successor, SweepAfter,
     Swept, View, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
@@ -142,9 +143,23 @@ impl<V: View> Plan<'_, V> {
         Ok(held)
     }
 
+    /// The keys of a feature's registers in a room, including this batch. They may repeat.
+    pub(super) fn feature_registers(
+        &self,
+        feature: u16,
+        room: RoomId,
+    ) -> Result<Vec<RegisterKey>, V::Error> {
+        let mut keys = self.view.feature_keys(feature, room)?;
+        keys.extend(self.registers.range(RegisterKey::all_of(feature, room)).map(|(key, _)| *key));
+        Ok(keys)
+    }
+
     /// Merges an event's register write, if it has one, and records which write was superseded.
     fn write(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let Some((name, value)) = write_of(entry.log, &entry.event) else { return Ok(()) };
+        if self.discard_if_personal(&name, &value)? {
+            return Ok(());
+        }
         let lost = match self.register(name)? {
             Some(held) => {
                 let before = held.winner();
@@ -161,6 +176,9 @@ impl<V: View> Plan<'_, V> {
             && lost != Some(key)
         {
             self.on_account_erased(AccountId::new(account), key);
+        }
+        if let Some(account) = deleted_by(&name) {
+            self.remove_personal_data(account, key)?;
         }
         Ok(())
     }
@@ -319,7 +337,7 @@ impl<V: View> Plan<'_, V> {
         Ok(self.sums.entry(room).or_insert(held))
     }
 
-    fn event(&self, key: Key) -> Result<Option<Arc<Event>>, V::Error> {
+    pub(super) fn event(&self, key: Key) -> Result<Option<Arc<Event>>, V::Error> {
         let log = key.event().log;
         let entries = self.view.events(log, key.seq, key.seq, 1)?;
         Ok(entries.into_iter().next().map(|entry| entry.event))

@@ -10,6 +10,8 @@
 //! and disks that already have the events would lack it. Features store their data in
 //! [`Register::Feature`].
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Serialize};
 
 use crate::types::annotation::ANNOTATION;
@@ -156,6 +158,13 @@ pub enum Membership {
         /// The reason, which may be empty.
         reason: String,
     },
+}
+
+impl RegisterKey {
+    /// The range of a feature's registers in a room.
+    pub(crate) const fn all_of(feature: u16, room: RoomId) -> RangeInclusive<Self> {
+        Self::Feature(feature, room, 0)..=Self::Feature(feature, room, u128::MAX)
+    }
 }
 
 impl Register {

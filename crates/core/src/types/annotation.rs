@@ -17,7 +17,7 @@ use crate::types::time::Key;
 
 /// The feature number of annotations.
 pub const ANNOTATION: u16 = 23;
-/// The feature number of the registers that delete all messages and reactions of an account. They
+/// The feature number of the registers that delete an account with its messages and reactions. They
 /// are in the cluster's room, about the account, and the first write wins.
 pub const ERASED_ACCOUNT: u16 = 25;
 

@@ -15,8 +15,8 @@ use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
 use super::encoding::{
     CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
-    read_annotations, read_chunk, read_identity, read_key, read_position, read_register, read_slot,
-    read_successor, read_sum, register_key, slot_key, sum_key,
+    read_annotations, read_chunk, read_identity, read_key, read_position, read_register,
+    read_register_key, read_slot, read_successor, read_sum, register_key, slot_key, sum_key,
 };
 use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
@@ -164,6 +164,14 @@ impl View for SnapshotView<'_> {
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, StoreError> {
         let value = self.get(&self.tables.reg, register_key(key))?;
         value.map(|value| read_register(key, &value)).transpose()
+    }
+
+    fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, StoreError> {
+        // The subkey comes last, and 0 is encoded as one byte.
+        let mut prefix = register_key(&RegisterKey::Feature(feature, room, 0));
+        prefix.pop();
+        let rows = self.at.prefix(&self.tables.reg, prefix);
+        rows.map(|row| read_register_key(&row.key().map_err(store_error)?)).collect()
     }
 
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, StoreError> {

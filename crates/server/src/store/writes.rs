@@ -92,6 +92,7 @@ impl<'a> Writes<'a> {
                     self.raise_format(format_with(*feature))?;
                 }
             }
+            Row::ForgetRegister(key) => self.once.remove(Table::Registers, register_key(key)),
             Row::Annotations(message, record) => {
                 self.once.insert(Table::Annotations, identity_key(message), to_bytes(record));
                 self.raise_format(format_with(ANNOTATION))?;

@@ -194,6 +194,7 @@ features! {
     49 => timeline::read_messages::ReadMessages,
     50 => timeline::typing::StartTyping,
     51 => timeline::search::Search,
+    52 => account::delete::DeleteAccount,
 }
 
 macro_rules! told {
@@ -247,7 +248,7 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::USED => invite::used(after),
         kept::SUSPENDED => admin::suspend::changed(after),
         kept::CHAT_NAME => admin::chat_name::changed(after),
-        kept::ERASED_ACCOUNT => after.hide_messages_of(after.subject()),
+        kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
         _ => {}
     }
 }

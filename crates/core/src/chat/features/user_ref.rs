@@ -29,6 +29,7 @@ impl UserRef {
         match self {
             Self::Nick(nick) => turn.account_named(nick),
             Self::Account(account) if turn.rooms().wanted_nick(*account).is_some() => Ok(*account),
+            Self::Account(account) if turn.rooms().is_account_deleted(*account) => Ok(*account),
             Self::Account(_) => Err((Why::NoSuchPerson, "there is no such account".into())),
         }
     }

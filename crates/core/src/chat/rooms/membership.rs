@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Rooms, bans, rules};
+use crate::bugs::bug;
 use crate::chat::register_kinds as kinds;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::id::{AccountId, Log, RoomId};
@@ -10,13 +11,14 @@ use crate::types::time::Key;
 
 impl Rooms {
     /// Updates the membership indexes. A member has joined an existing room and has not left or
-    /// been kicked or banned since.
+    /// been kicked, banned or deleted since.
     pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
         let member = self.registers.get(&RegisterKey::Member(room, account));
         let Some(Register::Member { key, state }) = member else { return };
         let is_in = *state == Membership::Joined
             && !bans::overrides_join(self, (room, account), *key)
-            && !self.is_deleted(room);
+            && !self.is_deleted(room)
+            && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins));
         let members = self.members.entry(room).or_default();
         let memberships = self.memberships.entry(account).or_default();
         if is_in {
@@ -28,8 +30,17 @@ impl Rooms {
         }
     }
 
-    /// A room's founder: its first creator, or the user to whom it was last transferred.
+    /// A room's founder: the appointed one, or their heir if that account was deleted.
     pub fn founder(&self, room: RoomId) -> Option<AccountId> {
+        let founder = self.appointed_founder(room)?;
+        if self.is_account_deleted(founder) {
+            return self.heirs.get(&room).map(|heir| heir.account);
+        }
+        Some(founder)
+    }
+
+    /// A room's first creator, or the user to whom it was last transferred.
+    pub(super) fn appointed_founder(&self, room: RoomId) -> Option<AccountId> {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
     }
 
@@ -42,19 +53,18 @@ impl Rooms {
     }
 
     /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
-    /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension or
-    /// a new owner. Any feature that revokes read access must be listed here, or a server that is
-    /// catching up would show the user later messages.
+    /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension, a
+    /// deleted account or a new owner. Any feature that revokes read access must be listed here, or a
+    /// server that is catching up would show the user later messages.
     pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
         let least = RegisterKey::Member(room, AccountId::new(0));
         let members =
             self.registers.range(least..=RegisterKey::Member(room, AccountId::new(u128::MAX)));
         let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
-        let kept = features.into_iter().flat_map(|feature| {
-            let all = RegisterKey::Feature(feature, room, 0)
-                ..=RegisterKey::Feature(feature, room, u128::MAX);
-            self.registers.range(all)
-        });
+        let deletions = [kinds::DELETED_ACCOUNT, kinds::ERASED_ACCOUNT];
+        let deletions = deletions.into_iter().filter(|_| !bug!(DeletionUnnamed));
+        let kept = (features.into_iter().chain(deletions))
+            .flat_map(|feature| self.registers.range(RegisterKey::all_of(feature, room)));
         let mut changes: BTreeMap<Log, Key> = BTreeMap::new();
         for (_, value) in members.chain(kept) {
             let key = match value {

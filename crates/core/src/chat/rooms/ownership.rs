@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
+use crate::bugs::bug;
 use crate::chat::register_kinds::OWNER;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
@@ -28,7 +29,23 @@ fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
     })
 }
 
-/// The grant in effect.
+/// The grant in effect. The owner cannot be deleted, but an account can be deleted while another
+/// server makes it the owner. That grant does not count, and the previous owner stays.
+fn effective(rooms: &Rooms) -> Option<(u128, Grant)> {
+    let counts =
+        |grant: &Grant| !rooms.is_account_deleted(grant.account) || bug!(DeletedAccountOwns);
+    grants(rooms)
+        .filter(|(_, grant)| counts(grant))
+        .max_by_key(|(about, grant)| (grant.since_ms, *about))
+}
+
+/// The event that wrote the grant in effect.
+pub(crate) fn granted_by(rooms: &Rooms) -> Option<Key> {
+    let (about, _) = effective(rooms)?;
+    rooms.written_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about))
+}
+
+/// The newest grant, even if it does not count.
 pub(crate) fn newest(rooms: &Rooms) -> Option<(u128, Grant)> {
     grants(rooms).max_by_key(|(about, grant)| (grant.since_ms, *about))
 }
@@ -45,14 +62,15 @@ pub const fn owner(rooms: &Rooms) -> Option<AccountId> {
 
 /// The owner, computed from all grants.
 pub(crate) fn granted_to(rooms: &Rooms) -> Option<AccountId> {
-    newest(rooms).map(|(_, grant)| grant.account)
+    effective(rooms).map(|(_, grant)| grant.account)
 }
 
 /// The owner, and the event since which they have owned the cluster without interruption.
 pub(crate) fn owned_since(rooms: &Rooms) -> Option<(AccountId, Key)> {
-    let owner = owner(rooms)?;
+    let (about, Grant { since_ms, account: owner }) = effective(rooms)?;
     let of_others = grants(rooms).filter(|(_, grant)| grant.account != owner);
-    let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about)).max();
+    let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about));
+    let interrupted = interrupted.filter(|other| *other < (since_ms, about)).max();
     let since = grants(rooms).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
     let event =
         |(about, _)| rooms.written_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about));

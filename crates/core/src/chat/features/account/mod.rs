@@ -1,6 +1,7 @@
 //! Features for a user's own account: names, passwords, devices and settings.
 
 pub mod check_name;
+pub mod delete;
 pub mod devices;
 pub mod login;
 pub(crate) mod nick;

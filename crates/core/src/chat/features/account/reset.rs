@@ -234,6 +234,10 @@ impl StoredLink {
     }
 
     fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
+        if rooms.is_account_deleted(account) {
+            let why = "This password reset link is for an account that was deleted.";
+            return Err((Why::BadLink, why.into()));
+        }
         let current = rooms.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
             return Err(ended("was already used, or the password has changed since it was made"));

@@ -155,8 +155,9 @@ impl CreatorHistory<'_> {
         let kept_access = self.is_unchanged(RegisterKey::Member(room, creator))
             && (rooms.is_member(room, creator) || is_setting_unchanged(policy::JOIN_POLICY));
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
-        let stayed_founder =
-            rooms.founder(room) == Some(creator) && is_setting_unchanged(policy::FOUNDER);
+        let stayed_founder = rooms.founder(room) == Some(creator)
+            && is_setting_unchanged(policy::FOUNDER)
+            && rooms.founder_deletion(room) <= Some(created);
         let stayed_public = RoomRules::of(rooms, room).door == Door::Open
             && is_setting_unchanged(policy::JOIN_POLICY);
         never_banned

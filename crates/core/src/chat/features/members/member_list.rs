@@ -128,8 +128,7 @@ impl MembersUpdate {
         presence: &Presence,
         aways: &AwayStatuses,
     ) -> Self {
-        let accounts: BTreeSet<AccountId> =
-            rooms.members(room).chain(presence.in_room(room)).collect();
+        let accounts = participants(room, rooms, presence);
         let state = |account| State::of(account, presence, aways);
         let stands =
             |account| -> SortKey { (state(account).section(), Reverse(rooms.rank(room, account))) };
@@ -156,6 +155,18 @@ impl MembersUpdate {
         });
         Self { room, count, here, people: people.collect() }
     }
+}
+
+/// A room's members, and the users who have it open. A deleted account may still be present on a
+/// server that has not heard of the deletion.
+pub(super) fn participants(
+    room: RoomId,
+    rooms: &Rooms,
+    presence: &Presence,
+) -> BTreeSet<AccountId> {
+    let is_watching =
+        |user: &AccountId| !rooms.is_member(room, *user) && !rooms.is_account_deleted(*user);
+    rooms.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
 }
 
 fn bounded(count: usize) -> u32 {

@@ -1,13 +1,12 @@
 //! Lists a room's participants, or looks up a user by name.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
+use super::member_list::participants;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::types::event::Rank;
-use crate::types::id::{AccountId, RequestId};
+use crate::types::id::RequestId;
 use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, id_and_name};
 
 /// Requests the participants. Answered by [`Participants`].
@@ -42,9 +41,7 @@ impl FeatureHandler for Who {
             return Ok(());
         }
         let rooms = turn.rooms();
-        let accounts: BTreeSet<AccountId> =
-            rooms.members(room).chain(turn.presence().in_room(room)).collect();
-        let people: Vec<Participant> = accounts
+        let people: Vec<Participant> = participants(room, rooms, turn.presence())
             .into_iter()
             .map(|account| Participant {
                 account,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::{ERASED_ACCOUNT, PINS};
+use crate::chat::features::kept::PINS;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
@@ -182,7 +182,7 @@ fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
     rooms.features(FEATURE_ID, room).filter_map(move |(line, value, _)| {
         let (account, place): (AccountId, Place) = postcard::from_bytes(value).ok()?;
         let line = Identity { room, account, mid: Mid::new(line) };
-        let is_erased = rooms.feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits()).is_some();
+        let is_erased = rooms.is_account_erased(account);
         (place == Place::Up && !is_erased && !is_before_cutoff(line.mid, floor_ms)).then_some(line)
     })
 }

@@ -6,7 +6,9 @@
 
 use std::sync::Arc;
 
+use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::features::account::delete::deletion;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::cost;
 use crate::chat::rooms::Rooms;
@@ -183,6 +185,11 @@ impl Chat {
             return Err(refusal(SESSION, Why::BadToken, FOREIGN_TOKEN));
         };
         let Token { account, given, hlc: seen, .. } = token;
+        if let Some((why, reason)) = deletion(&self.rooms, account)
+            && !bug!(DeletedAccountAttaches)
+        {
+            return Err(refusal(SESSION, why, reason));
+        }
         let taken = self.rooms.accepts_token(account, given.as_ref());
         let reason = |why| logout_reason(&self.rooms, account, given.as_ref(), why);
         taken.map_err(|why| refusal(SESSION, Why::BadToken, reason(why)))?;

@@ -230,7 +230,7 @@ impl Chat {
     }
 
     pub(crate) fn nick_of(&self, account: AccountId) -> String {
-        self.rooms.nick(account).unwrap_or_else(|| "guest".into())
+        self.rooms.display_name(account)
     }
 
     /// Delivers an entry to live sessions.

@@ -213,11 +213,11 @@ impl Chat {
                 refusal(request, Why::NoSuchPerson, format!("no user is named {to:?}"))
             })?,
         };
-        let to_nick = self
-            .rooms
-            .nick(to)
-            .ok_or_else(|| refusal(request, Why::NoSuchPerson, "there is no such account"))?;
-        let body = Body::Direct(Direct { nick, to, to_nick, text });
+        // A message that was accepted before its recipient was deleted can still be retried.
+        if self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to) {
+            return Err(refusal(request, Why::NoSuchPerson, "there is no such account"));
+        }
+        let body = Body::Direct(Direct { nick, to, to_nick: self.nick_of(to), text });
         Ok((RoomId::direct(account, to), body))
     }
 
@@ -253,6 +253,9 @@ impl Chat {
             self.authorize_send(node, now, (id, request), (room, name))?;
             self.check_can_create(node, now, id, (room, name), Naming::Implicit)
                 .map_err(refused)?;
+        }
+        if matches!(body, Body::Direct(direct) if self.rooms.is_account_deleted(direct.to)) {
+            return Err(refusal(request, Why::NoSuchPerson, "that account was deleted"));
         }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {

@@ -78,6 +78,11 @@ impl RequestContext<'_> {
         self.node.all_peers_announced()
     }
 
+    /// Whether every server is known to have an event.
+    pub(crate) fn is_everywhere(&self, event: crate::types::id::EventId) -> bool {
+        crate::chat::withheld::is_everywhere(self.node, event)
+    }
+
     /// Whether a first-write-wins register is final: its event is on a majority of disks and on all
     /// linked servers, and this server has everything that they had by then. Any earlier write is
     /// therefore known here.

@@ -179,6 +179,17 @@ impl<What> CommitContext<'_, What> {
         self.chat.credentials_changed(self.node, self.event);
     }
 
+    /// Drops what is in memory about a deleted account, and updates the member lists.
+    pub(crate) fn forget_account(&mut self, account: AccountId) {
+        self.chat.addresses.forget(account);
+        self.chat.login_cache.forget(account);
+        self.chat.away_statuses.forget(account);
+        for room in self.open_rooms() {
+            self.chat.sessions.subscriptions.room_changed(room);
+        }
+        self.chat.erase_when_replicated(self.now, self.event.id(self.log));
+    }
+
     /// Hides an account's messages and reactions, which the event has deleted.
     pub(crate) fn hide_messages_of(&mut self, account: AccountId) {
         self.chat.on_account_erased(self.node, self.now, account);

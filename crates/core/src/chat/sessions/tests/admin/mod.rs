@@ -1,5 +1,6 @@
 //! Tests of the cluster owner's features.
 
+mod account_deletion;
 pub(crate) mod census;
 pub(crate) mod cluster_roles;
 pub(crate) mod free_name;

@@ -31,7 +31,8 @@ fn by<T: Ord>(
 fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |ask| ask.cost());
     let changes = [
-        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
+        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 101, 102, 103, 104,
+        107,
     ];
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 43, 48, 102])),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::password::ChangePassword;
@@ -148,6 +149,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &StartTyping::new(room)),
         asked(n, &Search::new("words".into())),
         asked(n, &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) }),
+        asked(n, &DeleteAccount::new(eve.account, true)),
+        asked(n, &DeleteAccount::new(secret.author, true)),
         reply(&name()),
         reply("lobby"),
     ];

@@ -1,0 +1,138 @@
+//! Deleting an account, with or without its messages.
+//!
+//! A deletion is one event, so no crash can leave half of it. `rooms/deleted_accounts.rs` and
+//! `store/deleted_accounts.rs` derive its effects.
+//!
+//! The account's sessions end as each server receives the event, with [`DELETED`] or
+//! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that is the
+//! response. A retry at another server gets the same one, from the attach if not from the request.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::admin::owner::{self, owner};
+use crate::chat::features::kept::{DELETED_ACCOUNT, ERASED_ACCOUNT};
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::ownership::{granted_by, owners};
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Why;
+
+/// The reason with which a deleted account's sessions end and its tokens are refused.
+pub const DELETED: &str = "this account was deleted";
+/// The same if its messages were deleted too.
+pub const DELETED_WITH_MESSAGES: &str = "this account and its messages were deleted";
+
+/// The maximum number of deleted accounts. Each one leaves a small record permanently.
+const DELETED_MAX: usize = 1_000_000;
+
+/// Deletes the requester's account, or anyone's if they own the cluster. The owner can repeat it
+/// with `messages` for an account that was deleted without them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DeleteAccount {
+    /// The account.
+    pub account: AccountId,
+    /// Whether to delete all its messages and reactions too.
+    pub messages: bool,
+}
+
+impl DeleteAccount {
+    /// Creates the request.
+    pub const fn new(account: AccountId, messages: bool) -> Self {
+        Self { account, messages }
+    }
+
+    /// Whether the reason with which the account's session ended shows that this request is done.
+    pub(crate) fn is_confirmed_by(self, reason: &str) -> bool {
+        reason == DELETED_WITH_MESSAGES || (reason == DELETED && !self.messages)
+    }
+}
+
+impl Feature for DeleteAccount {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+/// Whether a token was refused for this reason because its account no longer exists.
+pub fn is_deletion(reason: &str) -> bool {
+    [DELETED, DELETED_WITH_MESSAGES].contains(&reason)
+}
+
+/// The refusal for an account's sessions, or `None` if it was not deleted.
+pub(crate) fn deletion(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
+    rooms.account_deletion(account)?;
+    let reason = if rooms.is_account_erased(account) { DELETED_WITH_MESSAGES } else { DELETED };
+    Some((Why::BadToken, reason.into()))
+}
+
+impl FeatureHandler for DeleteAccount {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.account != context.account() {
+            context.require_owner()?;
+        }
+        let rooms = context.rooms();
+        if !rooms.is_account_deleted(self.account) {
+            if !self.check_deletable(context)? {
+                return Ok(());
+            }
+        } else if !self.messages || rooms.is_account_erased(self.account) {
+            context.done();
+            return Ok(());
+        }
+        let feature = if self.messages { ERASED_ACCOUNT } else { DELETED_ACCOUNT };
+        context.change(feature, RoomId::cluster(), self.account.bits(), Merge::First, &())?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+impl DeleteAccount {
+    /// Checks that the account can be deleted. `false` means that the request runs again once the
+    /// other servers have answered.
+    fn check_deletable(self, context: &mut RequestContext<'_>) -> Result<bool, Refusal> {
+        let rooms = context.rooms();
+        if rooms.nick(self.account).is_none() {
+            return Err((Why::NoSuchPerson, "there is no such account".into()));
+        }
+        if owner(rooms) == Some(self.account) {
+            let why = "the owner's account can't be deleted; transfer ownership first";
+            return Err((Why::Forbidden, why.into()));
+        }
+        if rooms.deleted_accounts() >= DELETED_MAX {
+            let why =
+                format!("this cluster has reached the limit of {DELETED_MAX} deleted accounts");
+            return Err((Why::Full, why));
+        }
+        // A server that has not heard of the current owner could still delete their account, and
+        // ownership would then return to a former owner.
+        let grant = granted_by(rooms).filter(|_| owners(rooms).contains(&self.account));
+        let Some(grant) = grant.map(|key| key.event()) else { return Ok(true) };
+        if context.is_everywhere(grant) {
+            return Ok(context.has_heard_peers(grant));
+        }
+        let why = "a former owner's account can only be deleted once every server knows the new \
+                   owner; try again when all servers are connected";
+        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, why.into()))
+    }
+}
+
+/// Ends the account's sessions, and removes it from everyone's lists.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    let account = after.subject();
+    if let Some(refusal) = deletion(after.rooms(), account) {
+        after.end_sessions(account, refusal);
+    }
+    after.forget_account(account);
+    if after.change.feature == ERASED_ACCOUNT {
+        after.hide_messages_of(account);
+    }
+    if owners(after.rooms()).contains(&account) {
+        owner::changed(after);
+    }
+}
