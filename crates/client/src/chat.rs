@@ -1,6 +1,7 @@
 //! The session API for programs: async calls that return their answer, and a stream of events.
 
 pub(crate) mod stored_account;
+mod account_deletion;
 pub mod accounts;
 mod connect;
 mod invitations;

@@ -336,7 +336,7 @@ pub fn known_nick() -> Option<String> {
 
 /// The default nick in this cluster. If no variable names the user and they have an account as
 /// `guest`, they keep using it until they have one under their login name.
-pub(crate) fn nick_in(cluster: &Cluster) -> String {
+pub fn nick_in(cluster: &Cluster) -> String {
     if let Some(nick) = nick_of_environment() {
         return nick;
     }

@@ -290,6 +290,7 @@ impl ViewSession {
 
     /// Keeps the account's file up to date during the session.
     fn handle_event(&mut self, event: ClientEvent) -> Option<Update> {
+        self.account.forget_if_deleted(&event, self.driver.machine().client());
         let renewals = self.driver.machine().renewals();
         if std::mem::replace(&mut self.renewals, renewals) != renewals {
             self.save();
@@ -349,5 +350,6 @@ impl ViewSession {
             drafts.finish().await;
         }
         self.driver.settle(CLOSE_TIMEOUT).await;
+        self.account.remove_deleted_files();
     }
 }

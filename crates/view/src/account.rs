@@ -2,9 +2,11 @@
 //! invitations, and the cluster's users and rooms. The results are stored here for the front end to
 //! show.
 
+pub mod deletion;
 pub mod user_commands;
 pub(crate) mod cluster_rooms;
 
+use chatty_core::chat::features::account::delete::DeleteAccount;
 use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
 use chatty_core::chat::features::account::login::Login;
 use chatty_core::chat::features::account::password::ChangePassword;
@@ -107,6 +109,18 @@ impl View {
             }
             AccountAction::ReleaseName(account) => {
                 self.send_account_request(&FreeName { account }, Refresh::People)
+            }
+            AccountAction::DeleteAccount { account, messages } => {
+                let then = if account.is_some() { Refresh::People } else { Refresh::Nothing };
+                match account.or(self.client.account()) {
+                    Some(account) => {
+                        self.send_account_request(&DeleteAccount::new(account, messages), then);
+                    }
+                    None => {
+                        self.account_state.status =
+                            RequestStatus::Failed(deletion::NOT_CONNECTED.into());
+                    }
+                }
             }
             AccountAction::SetClusterRole(account, role) => {
                 let appoint = Appoint { room: RoomId::cluster(), account, rank: role.into() };

@@ -1,5 +1,6 @@
 //! Chat features on real servers: rooms, accounts, moderation and retention.
 
+mod account_deletion;
 mod accounts;
 mod conversations;
 mod invitations;

@@ -125,6 +125,7 @@ pub(crate) async fn prepare(
         ..Timing::default()
     };
     let outbox = open_outbox(cluster, &options.outbox, &account)?;
+    account.open_outbox = outbox.as_ref().map(|outbox| outbox.path().to_owned());
     let journal = outbox.as_ref().map(|outbox| outbox.journal().clone());
     let config = Config {
         servers: cluster.servers.clone(),

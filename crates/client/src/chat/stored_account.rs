@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_core::client::Client;
+use chatty_core::client::{Client, ClientEvent};
 use chatty_core::id::AccountId;
 use chatty_core::session::check_nick;
 
+use super::account_deletion::{deleted_account, files_of, neighbors};
 use super::{ConnectError, Options};
 use crate::cluster::Cluster;
 use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Minting};
@@ -32,6 +33,10 @@ pub(crate) struct Account {
     found_by: String,
     /// Copies of the account's file, under names that it has taken since.
     copies: Vec<IdentityFile>,
+    /// The outbox that this session has open.
+    pub(super) open_outbox: Option<PathBuf>,
+    /// The files to remove, once the account is known to be deleted.
+    deleted_files: Vec<PathBuf>,
 }
 
 impl Account {
@@ -70,6 +75,8 @@ impl Account {
             saved_at,
             found_by,
             copies: Vec::new(),
+            open_outbox: None,
+            deleted_files: Vec::new(),
         };
         match &account.file {
             // A temporary guest claims no name unless they asked for one.
@@ -167,6 +174,26 @@ impl Account {
         self.file = None;
     }
 
+    /// Removes the account's files if this event says that it was deleted.
+    pub(crate) fn forget_if_deleted(&mut self, event: &ClientEvent, client: &Client) {
+        let Some(account) = deleted_account(event, client) else { return };
+        let candidates = match self.file.take() {
+            Some(file) if self.cluster.is_some() => neighbors(&file),
+            file => file.into_iter().collect(),
+        };
+        self.deleted_files = files_of(account, candidates);
+        self.deleted_files.extend(self.open_outbox.take());
+        self.remove_deleted_files();
+    }
+
+    /// Call this again after the last write to the outbox and the drafts, which may recreate them.
+    pub(crate) fn remove_deleted_files(&self) {
+        for file in &self.deleted_files {
+            // Most of them don't exist. A token that remains is refused again.
+            let _ = std::fs::remove_file(file);
+        }
+    }
+
     /// Makes the account findable under its new name as well.
     pub(crate) fn renamed(&mut self, nick: &str) {
         if let (Some(file), Some(cluster)) = (&self.file, &self.cluster)
@@ -206,6 +233,8 @@ mod tests {
             saved_at: Instant::now(),
             found_by: String::new(),
             copies: vec![copy],
+            open_outbox: None,
+            deleted_files: Vec::new(),
         }
     }
 

@@ -168,6 +168,7 @@ impl Task {
         self.save();
         self.window.close();
         self.driver.settle(Duration::from_millis(200)).await;
+        self.account.remove_deleted_files();
         for done in self.detach_waiters {
             // An error means that the caller has stopped waiting.
             let _ = done.send(());
@@ -233,6 +234,7 @@ impl Task {
             ClientEvent::Ended(_) => Flow::Stop,
             _ => Flow::Continue,
         };
+        self.account.forget_if_deleted(&event, self.driver.client());
         self.update_state(&event);
         if Removals::concerns(&event) {
             self.removals.send_modify(|removals| removals.note(&event, self.driver.client()));

@@ -13,6 +13,11 @@ export type AccountAction = { "register": [string, string] }
   | { "suspend": [string, string] }
   | { "unsuspend": string }
   | { "release_name": string }
+  | { "delete_account": {
+/** The account, or `None` for the user's own. Only the owner can delete others. */
+account: string | null,
+/** Whether to delete its messages and reactions too. */
+messages: boolean, } }
   | { "set_cluster_role": [string, Role] }
   | { "appoint_moderator": [string, string] }
   | { "create_room": {

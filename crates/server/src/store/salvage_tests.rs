@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use chatty_core::event::{
-    Body, Change, Event, Identity, Join, Leave, Merge, Msg, RoomCreate, Topic,
+    Body, Change, Event, Identity, Join, Leave, Merge, Msg, Nick, RoomCreate, Topic,
 };
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
 use chatty_core::io::Standing;
@@ -321,6 +321,19 @@ fn only_copy_of_a_deleted_message_is_not_salvaged() {
         assert!(with_tables(&begun.store.shared, deletion).unwrap().is_some());
         assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
     }
+}
+
+#[test]
+fn name_of_a_deleted_account_is_not_salvaged() {
+    let folder = TempDir::new().unwrap();
+    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    log.send(&mut store, "damaged");
+    log.append(&mut store, Nick { nick: "ann".into(), before: String::new() }.into());
+    log.send(&mut store, "later");
+    drop(store);
+    let (mut begun, aside) = start_damaged(folder.path());
+    LogWriter::of(51, 2_000_000).erase_account(&mut begun.store);
+    assert_eq!(rewrite_salvaged(&mut begun, &aside), 0);
 }
 
 #[test]

@@ -14,6 +14,7 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::calendar::utc_minute;
 
 use crate::account::cluster_rooms::ClusterRoomAction;
+use crate::account::deletion::{self, Deletion};
 use crate::commands::format::{listed, people};
 use crate::commands::grammar::{optional_target, required_nick, split};
 use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
@@ -44,6 +45,8 @@ pub enum AccountCommand {
     Appoint(String, Option<String>),
     /// Set a user's cluster role: owner, inviter or neither.
     ClusterRole(String, Rank),
+    /// Delete an account.
+    Delete(Deletion),
 }
 
 /// The progress of a password change.
@@ -67,6 +70,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AccountCommand,
         "whois" => AccountCommand::Whois(nick()?),
         "unsuspend" => AccountCommand::Unsuspend(nick()?),
         "reset-password" => AccountCommand::ResetPassword(nick()?),
+        "delete-account" => AccountCommand::Delete(Deletion::parse(command, rest)?),
         "free" => AccountCommand::FreeName(nick()?),
         "appoint" => match split(more) {
             ("as" | "--as", what) if !what.is_empty() => {
@@ -98,6 +102,7 @@ impl AccountCommand {
             | Self::FreeName(nick)
             | Self::Appoint(nick, _)
             | Self::ClusterRole(nick, _) => Some(nick),
+            Self::Delete(deletion) => deletion.nick.as_deref(),
             Self::Password(_) | Self::Devices | Self::LogOut(_) => None,
         }
     }
@@ -107,6 +112,9 @@ impl View {
     pub(crate) fn run_account_command(&mut self, front: ConversationId, errand: AccountCommand) {
         if let AccountCommand::Password(typed) = errand {
             return self.type_password(front, typed);
+        }
+        if let AccountCommand::Delete(own @ Deletion { nick: None, .. }) = &errand {
+            return deletion::delete(self, front, own, None);
         }
         match errand.target_nick().map(|nick| format!("@{nick}")) {
             Some(room) => {
@@ -151,6 +159,9 @@ impl View {
             (AccountCommand::FreeName(_), Some(Participant { account, nick, .. })) => {
                 let text = format!("The name {nick} is available again.");
                 self.request_feature(conv, RequestPurpose::Done(text), &FreeName { account });
+            }
+            (AccountCommand::Delete(request), Some(person)) => {
+                deletion::delete(self, conv, &request, Some(person.account));
             }
             (AccountCommand::Appoint(_, None), Some(person)) => match conv {
                 ConversationId::Room(room) => self.appoint(conv, room, &person),

@@ -35,6 +35,7 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
         ParsedInput::Account(AccountCommand::ClusterRole(nick, Rank::Founder)) => {
             format!("This transfers ownership of the cluster to {nick}")
         }
+        ParsedInput::Account(AccountCommand::Delete(deletion)) => deletion.effect(),
         ParsedInput::Account(AccountCommand::FreeName(nick)) => {
             format!("This lets anyone take the name {nick}")
         }

@@ -343,7 +343,9 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "transfer"
         | "group" => ParsedInput::Moderation(moderation::parse_command(command, rest)?),
         "password" | "devices" | "logout" | "whois" | "unsuspend" | "reset-password" | "free"
-        | "appoint" => ParsedInput::Account(user_commands::parse_command(command, rest)?),
+        | "appoint" | "delete-account" => {
+            ParsedInput::Account(user_commands::parse_command(command, rest)?)
+        }
         // The usual error would repeat the word, which may be a password.
         "register" | "login" if first.starts_with('#') => return Err(incomplete(command)),
         "register" => {

@@ -51,6 +51,14 @@ pub enum AccountAction {
     Unsuspend(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
     /// Makes a guest's name available to others.
     ReleaseName(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
+    /// Deletes an account permanently. If it is the user's own, the session ends.
+    DeleteAccount {
+        /// The account, or `None` for the user's own. Only the owner can delete others.
+        #[cfg_attr(feature = "ts", ts(type = "string | null"))]
+        account: Option<AccountId>,
+        /// Whether to delete its messages and reactions too.
+        messages: bool,
+    },
     /// Grants or revokes permission to invite people. [`Role::Founder`] transfers ownership.
     SetClusterRole(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, Role),
     /// Appoints a moderator for a room that has none.

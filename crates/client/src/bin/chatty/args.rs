@@ -130,6 +130,8 @@ pub enum Command {
         #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
         take_back: Option<DeviceId>,
     },
+    /// Delete your account permanently, or as the owner someone else's.
+    DeleteAccount(crate::commands::delete_account::Arguments),
     /// Send a message to a room.
     Send {
         /// The room's name, or @NICK for a direct message.

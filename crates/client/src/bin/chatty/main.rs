@@ -113,6 +113,9 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         }
         Some(Command::Password { from }) => commands::accounts::password(run, from.file()).await,
         Some(Command::Devices { take_back }) => commands::accounts::devices(run, *take_back).await,
+        Some(Command::DeleteAccount(arguments)) => {
+            commands::delete_account::run(run, arguments).await
+        }
         Some(Command::Send { room, text, stdin: true, level, reply }) => {
             debug_assert!(text.is_none());
             commands::send::stdin(run, room, (*level).into(), reply).await

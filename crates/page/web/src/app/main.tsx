@@ -45,6 +45,11 @@ async function begin(signInOptions: SignIn): Promise<Session> {
   }
   currentSession = await Session.open(how);
   currentSession.onLoginRequired((reason, lock) => {
+    if (lock === "deleted" && currentSession) {
+      localSettings.logoutReason = `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
+      void leave(currentSession);
+      return;
+    }
     isNameTaken = lock === "name_taken";
     if (lock === "locked") localSettings.logoutReason = reason;
     if (!resetLink) void showLogin(localSettings.logoutReason || reason);
@@ -208,7 +213,7 @@ guardComposition();
 register_service_worker();
 if (resetLink) showReset(resetLink);
 else if (localSettings.name) open().catch(fail);
-else void showLogin();
+else void showLogin(localSettings.logoutReason);
 onLogout(() => {
   if (currentSession && !isAtLogin) void leave(currentSession);
 });

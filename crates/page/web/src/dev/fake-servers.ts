@@ -97,6 +97,8 @@ export class FakeServers {
   cluster = 1;
   /** Whether existing tokens are rejected, so that users must log in again. */
   locked = false;
+  /** The reason that is given for that. */
+  lock_reason = "log in again";
   /** The number of accounts. */
   accounts = 0;
   readonly #sockets = new Set<FakeSocket>();
@@ -131,7 +133,7 @@ export class FakeServers {
         return [new Writer().number(0).number(7).text(WRONG_CLUSTER).number(0).frame(2)];
       }
       if (known !== undefined && this.locked) {
-        return [new Writer().number(0).number(7).text("log in again").number(0).frame(2)];
+        return [new Writer().number(0).number(7).text(this.lock_reason).number(0).frame(2)];
       }
       if (known === undefined && !this.guests && !socket.is_invited) {
         return [new Writer().number(0).number(2).text(NO_GUESTS).number(0).frame(2)];

@@ -28,8 +28,14 @@ export interface SignIn extends Partial<Visitor> {
   reset?: string;
 }
 
-/** Why the user has to log in: their token was revoked, they can't be a guest, or the name that they chose is taken. */
-export type LoginReason = "locked" | "refused" | "name_taken";
+/**
+ * Why the user has to log in: their token was revoked, their account was deleted, they can't be a guest, or the name that
+ * they chose is taken.
+ */
+export type LoginReason = "locked" | "deleted" | "refused" | "name_taken";
+
+/** The reasons with which servers refuse the token of a deleted account. See `docs/protocol.md`. */
+const DELETED = ["this account was deleted", "this account and its messages were deleted"];
 
 /**
  * How long a first visit waits for the servers' addresses; later visits have them stored. A poor mobile connection
@@ -377,6 +383,12 @@ export class Session {
   }
 
   async #renew_token(reason: string): Promise<void> {
+    if (DELETED.includes(reason) && !(await this.#store?.has_other_account(this.#token))) {
+      await this.forget();
+      this.#token = new Uint8Array();
+      this.#require_login(reason, "deleted");
+      return;
+    }
     const renewed = await this.#store?.renewed(this.#token);
     this.#token = renewed ?? new Uint8Array();
     if (renewed !== undefined) await this.#restart();

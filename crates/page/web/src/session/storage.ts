@@ -149,6 +149,12 @@ export class SessionStore {
     return undefined;
   }
 
+  /** Whether another tab has switched to a different account than this token's. */
+  async has_other_account(token: Bytes): Promise<boolean> {
+    const stored = await this.#get<Bytes>("token");
+    return stored !== undefined && account_of(stored) !== account_of(token);
+  }
+
   /** Deletes the account, and all stored messages and drafts. */
   async forget(): Promise<void> {
     this.#waiting.clear();

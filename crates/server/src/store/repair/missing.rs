@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use chatty_core::event::{Identity, Merge};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::store::annotations::AnnotationReader;
+use chatty_core::store::deleted_accounts::is_discarded;
 use chatty_core::store::register::{Register, RegisterKey, write_of};
 use chatty_core::store::{Entry, StoreError, View as _};
 use chatty_core::time::Key;
@@ -90,6 +91,9 @@ impl<'a> DamagedState<'a> {
         let Some((key, value)) = write_of(entry.log, &entry.event) else { return Ok(false) };
         let won = self.winners.get(&key).is_none_or(|won| won.winner() == value.winner());
         if !won || matches!(key, RegisterKey::Log(_) | RegisterKey::Floor(_)) {
+            return Ok(false);
+        }
+        if is_discarded(now, &key, &value)? {
             return Ok(false);
         }
         Ok(now

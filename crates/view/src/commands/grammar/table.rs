@@ -218,6 +218,13 @@ pub const COMMANDS: &[Command] = &[
         "/appoint bob as inviter",
         &[],
     ),
+    row(
+        OWNER,
+        "/delete-account [NICK] [--messages]",
+        "delete your or a user's account",
+        "/delete-account --messages",
+        &[],
+    ),
     row(OWNER, "/free NICK", "release a lost guest's name", "/free bob", &[("release", "free")]),
     row(
         ALSO,

@@ -19,6 +19,7 @@ use super::*;
 use crate::model::{AccountAction, RequestStatus};
 
 mod confirm;
+mod delete_account;
 
 impl TestFrontEnd {
     /// Submits a command, and confirms it.

@@ -11,7 +11,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &["send", "dm", "edit", "delete-message", "react", "tail", "history", "search", "pins"],
     ),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
-    ("Your account", &["nick", "register", "login", "password", "devices"]),
+    ("Your account", &["nick", "register", "login", "password", "devices", "delete-account"]),
     ("Invitations", &["invite", "invitations", "accept"]),
     (
         "Managing members (for moderators)",

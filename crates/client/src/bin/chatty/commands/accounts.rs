@@ -98,8 +98,8 @@ pub async fn sign_in<'a>(
     Ok((state.nick, nick))
 }
 
-/// Returns the account that is stored where the new one will be saved.
-fn stored_account(
+/// Returns the account that is stored where these options and this nick point.
+pub fn stored_account(
     cluster: &Cluster,
     options: &Options,
     nick: &str,

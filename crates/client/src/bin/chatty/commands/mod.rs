@@ -2,6 +2,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod admin;
+pub(crate) mod delete_account;
 pub(crate) mod health;
 pub(crate) mod invitations;
 pub(crate) mod line_reader;

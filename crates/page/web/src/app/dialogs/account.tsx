@@ -6,6 +6,7 @@ import { ConfirmButton } from "../components/confirm";
 import { ForgotPassword } from "../auth/login-screen";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
+import { DeleteOwnAccount } from "./delete-account";
 import type { ChatSession } from "../chat-session";
 import { formatDay, formatTime } from "../util/time-format";
 
@@ -92,6 +93,7 @@ export function AccountDialog({ session, me, now, intent, leave, onClose }: Prop
           owner of this chat could restore your account. To keep it, cancel and set a password first.
         </ConfirmButton>
       )}
+      <DeleteOwnAccount session={session} />
     </Dialog>
   );
 }

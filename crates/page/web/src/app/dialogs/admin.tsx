@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AccountAction, RoomSummary, UserSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
+import { DeleteAccount } from "./delete-account";
 import { ReleaseName } from "./release-name";
 import { ResetButton } from "../auth/password-reset";
 import { Field, RequestForm } from "../components/request-form";
@@ -136,6 +137,7 @@ function UserRow({ one, now, session }: UserRowProps) {
         </>
       )}
       {!one.is_registered && state !== "online" && <ReleaseName {...{ session, account, nick }} />}
+      {role !== "founder" && <DeleteAccount session={session} user={one} />}
       {role !== "founder" && suspended === null && (
         <>
           <hr />

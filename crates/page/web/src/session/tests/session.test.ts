@@ -181,6 +181,20 @@ test("drafts survive logging in again, even after a rejected attempt", async () 
   await until(() => expect(session.show(viewport).active?.draft).toBe("half a sen"));
 });
 
+test("a deleted account leaves no token or draft in the browser, and is not replaced by a guest", async () => {
+  const before = browser.open(S1);
+  (await open(before)).act({ set_draft: "half a sen" });
+  const page = browser.open(S1, before);
+  [servers.locked, servers.lock_reason] = [true, "this account was deleted"];
+  const deleted = await Session.open({}, page);
+  const lock = await new Promise((resolve) => deleted.onLoginRequired((_, lock) => resolve(lock)));
+  expect([lock, servers.accounts]).toEqual(["deleted", 1]);
+  // The next guest gets the same account ID, so a remaining draft would be shown.
+  servers.accounts = 0;
+  const next = await open(browser.open(S1, page));
+  expect([servers.accounts, next.show(viewport).active?.draft]).toEqual([1, ""]);
+});
+
 test("a restarted session knows that its tab is hidden", async () => {
   const page = browser.open(S1);
   const session = await open(page);

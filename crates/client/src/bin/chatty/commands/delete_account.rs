@@ -1,0 +1,72 @@
+//! `delete-account`: deletes an account after a confirmation.
+
+use std::io::{self, IsTerminal as _, Write as _};
+
+use chatty_client::identity::nick_in;
+use chatty_client::sanitize;
+use chatty_view::account::deletion::Deletion;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::accounts::stored_account;
+use crate::commands::run::{CommandContext, TIMEOUT};
+
+/// The command's arguments.
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// The user whose account to delete. Only the owner can name someone else.
+    #[arg(value_name = "NICK")]
+    user: Option<String>,
+    /// Also delete all of the account's messages and reactions.
+    #[arg(long)]
+    messages: bool,
+    /// Don't ask for confirmation. Required without a terminal.
+    #[arg(long, short)]
+    yes: bool,
+}
+
+#[derive(Serialize)]
+struct DeletedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    nick: &'a str,
+    messages: bool,
+}
+
+pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let Arguments { user, messages, yes } = arguments;
+    if !yes && !io::stdin().is_terminal() {
+        let why = "deleting an account can't be undone; pass --yes to confirm";
+        return Err(Trouble::Usage(why.into()));
+    }
+    // Connecting would create an account, and deleting that one would look like success.
+    let options = run.args.options(Answers::Anywhere, TIMEOUT)?;
+    let stored_as = options.nick.clone().unwrap_or_else(|| nick_in(&run.cluster));
+    if stored_account(&run.cluster, &options, &stored_as).is_none() {
+        let why = "no account is stored here; choose one with --nick or --identity, or run `chatty login` first";
+        return Err(Trouble::Say(why.into()));
+    }
+    let chat = run.connect(Answers::Anywhere).await?;
+    let user = user.as_deref().map(|user| user.trim_start_matches('@'));
+    let nick = user.map_or_else(|| chat.state().nick, str::to_owned);
+    let name = sanitize::one_line(&nick);
+    let deletion = Deletion::new(Some(name), *messages);
+    if !yes && !confirm(format!("{}. You can't undo it.", deletion.effect())).await? {
+        return Err(Trouble::Say("nothing was deleted".into()));
+    }
+    chat.delete_account(user, *messages).await?;
+    let object = DeletedObject { kind: "account-deleted", nick: &nick, messages: *messages };
+    run.out.print(&object, |_| deletion.result())
+}
+
+/// Asks on the terminal, in another thread so that the session stays alive.
+async fn confirm(warning: String) -> Result<bool, Trouble> {
+    let ask = move || -> io::Result<bool> {
+        write!(io::stderr(), "{warning}\nDelete it? [y/N] ")?;
+        let mut answer = String::new();
+        io::stdin().read_line(&mut answer)?;
+        Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
+    };
+    Ok(tokio::task::spawn_blocking(ask).await??)
+}

@@ -1,0 +1,50 @@
+// Deleting one's own account, and as the owner someone else's.
+
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { sentActions, site } from "./helpers";
+
+const chatty = await site();
+
+async function openFromProfile(scene: string, item: string): Promise<Page> {
+  const page = await chatty.open(`/?scene=${scene}`);
+  await page.getByRole("button", { name: "profile and settings" }).click();
+  await page.getByRole("button", { name: item }).click();
+  return page;
+}
+
+const deletions = async (page: Page) =>
+  (await sentActions(page)).filter((action) => JSON.stringify(action).includes("delete_account"));
+
+test("a user deletes their account after a confirmation, and keeps their messages by default", async () => {
+  const page = await openFromProfile("", "My account");
+  const ask = page.getByRole("button", { name: "Delete my account…" });
+  const question = page.getByRole("alertdialog", { name: "Delete your account?" });
+  await ask.click();
+  await question.getByRole("checkbox").check();
+  await question.getByRole("button", { name: "Cancel" }).click();
+  expect(await deletions(page)).toEqual([]);
+  await ask.click();
+  await question.getByRole("button", { name: "Delete account" }).click();
+  expect(await deletions(page)).toEqual([
+    { account: { delete_account: { account: null, messages: false } } },
+  ]);
+});
+
+test("the owner deletes a user with their messages", async () => {
+  const page = await openFromProfile("owner", "Manage people and rooms");
+  await page.locator("summary", { hasText: "cook" }).click();
+  await page.getByRole("button", { name: "Delete account…" }).click();
+  const question = page.getByRole("alertdialog", { name: "Delete the account cook?" });
+  await question.getByRole("checkbox", { name: "Also delete all their messages and reactions" }).check();
+  await question.getByRole("button", { name: "Delete account" }).click();
+  expect(await deletions(page)).toEqual([
+    { account: { delete_account: { account: "account-cook", messages: true } } },
+  ]);
+});
+
+test("the owner is told to transfer ownership first", async () => {
+  const page = await openFromProfile("owner", "My account");
+  await page.getByText("first transfer ownership").waitFor();
+  expect(await page.getByRole("button", { name: "Delete my account…" }).count()).toBe(0);
+});
