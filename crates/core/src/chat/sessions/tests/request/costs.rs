@@ -84,6 +84,7 @@ fn every_text_field_has_a_length_limit() {
         ("emoji", BTreeSet::from([47])),
         ("name, text", BTreeSet::from([48])),
         ("query", BTreeSet::from([51])),
+        ("query, name", BTreeSet::from([51])),
         ("text", BTreeSet::from([45])),
         ("link", BTreeSet::from([18, 20, 31])),
         ("link, password, device name", BTreeSet::from([41])),
