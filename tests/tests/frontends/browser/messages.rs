@@ -65,7 +65,7 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     bob.click("Delete…");
     bob.click("Delete");
     ann.wait_until("the password is gone", |screen| !screen.contains("hunter2"));
-    assert_eq!(cid.history(ROOM), ["The **winch** slips", "Use gear two", "That works"]);
+    cid.reads_soon(ROOM, &["The **winch** slips", "Use gear two", "That works"]);
 
     bob.evaluate(RECORD_COPIES);
     act(&bob, "winch", "More actions");
