@@ -44,7 +44,7 @@ export const SHORTCUTS: [string, string][] = [
   ["Alt ↑ ↓", "Previous or next conversation"],
   ["Page ↑ ↓", "Scroll up or down one page"],
   ["Home, End", "Oldest or newest message, if the message field is empty"],
-  ["Alt M", "Select a message. ↑ ↓ select another, Enter opens its menu, and Tab reaches its buttons"],
+  ["Alt S", "Select a message. ↑ ↓ select another, Enter opens its menu, and Tab reaches its buttons"],
   ["Esc", "Cancel an edit or reply, close a dialog or panel, or jump to the newest message"],
   ["Enter", "Send the message"],
   ["Shift Enter", "Start a new line"],
@@ -65,7 +65,7 @@ function shortcutOf(event: KeyboardEvent): Shortcut | null {
   const letter = letterOf(event);
   if (letter === "a") return "next_unread";
   if (letter === "u") return "first_unread";
-  if (letter === "m") return "select_message";
+  if (letter === "s") return "select_message";
   return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;
 }
 

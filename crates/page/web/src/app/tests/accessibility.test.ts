@@ -152,7 +152,7 @@ test.each([
   ["a user's card", "/?scene=owner", "cook > Moderate"],
   ["the account dialog", "/?scene=owner", "bosun profile and settings > My account > Change password"],
   ["the admin dialog", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
-  ["a selected message among reactions, quotes and formatting", "/?scene=discussion", "Alt+m"],
+  ["a selected message among reactions, quotes and formatting", "/?scene=discussion", "Alt+s"],
   ["a message's menu", "/?scene=discussion", "Anchor is out > More actions"],
   ["the emoji picker", "/?scene=discussion", "Insert emoji > Flags"],
   ["an edit", "/?scene=discussion", "Anchor is out > Edit"],

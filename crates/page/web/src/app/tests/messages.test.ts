@@ -120,7 +120,7 @@ test("a reaction shows who reacted, and a click toggles it", async () => {
 test("the keyboard reaches every message and its actions, and returns to the composer", async () => {
   const page = await chatty.open(DISCUSSION);
   const row = message(page, "dinner is at");
-  await page.keyboard.press("Alt+m");
+  await page.keyboard.press("Alt+s");
   await page.keyboard.press("ArrowUp");
   await button(row, "React with 👍").waitFor();
   await page.keyboard.press("Tab");
