@@ -70,6 +70,10 @@ impl NewerPeer {
             let came = came.clone();
             tokio::spawn(async move {
                 while let Ok(Some(raw)) = reader.next().await {
+                    // This announcement is not a frame of the replica.
+                    if raw.kind == crate::links::Topic::Purge as u8 {
+                        continue;
+                    }
                     let frame = Frame::decode(raw.kind, &raw.body).expect("what this version says");
                     if came.send(frame).is_err() {
                         return;

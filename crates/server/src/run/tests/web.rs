@@ -156,6 +156,7 @@ async fn messages_flow_between_websocket_and_quic() {
     let server = made.start("s1").await;
     let mut ann = made.attach("s1").await;
     ann.open("lobby").await;
+    ann.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     let mut page = made.web_client().await;
     page.enter("lobby").await;
 
