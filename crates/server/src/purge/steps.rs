@@ -56,7 +56,7 @@ impl LocalPurge {
         let search = self.search.clone();
         let rewrite = move |store: &Purger| {
             let copy = store.begin()?;
-            // After the snapshot, so that it covers the same deletions, and before the swap, which
+            // After the start, so that it covers the same deletions, and before the swap, which
             // records that no purge is needed.
             search.purge().map_err(PurgeError::Delete)?;
             copy.finish()

@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 use chatty_core::store::{StoreError, Successor};
 use fjall::{KvPair, PersistMode, Readable as _, UserKey};
 
-use super::change_log::ChangedRows;
+use super::change_log::{ChangeLog, ChangedRows};
 use super::encoding::{read_successor, tag};
 use super::integrity::manifest::KEYSPACES;
 use super::repair::quarantine;
@@ -149,10 +149,15 @@ impl Purger {
             discard(&self.folder, &damaged).map_err(PurgeError::Delete)?;
         }
         self.check_space()?;
-        // With the exclusive lock, no batch is half collected.
-        let shared = self.shared.write().unwrap_or_else(PoisonError::into_inner);
-        shared.iter().for_each(|tables| tables.changes.start());
+        self.between_batches(ChangeLog::start);
         Ok(Purge(self))
+    }
+
+    /// With the exclusive lock, no batch is half collected.
+    fn between_batches(&self, change: fn(&ChangeLog)) {
+        if let Some(tables) = &*self.shared.write().unwrap_or_else(PoisonError::into_inner) {
+            change(&tables.changes);
+        }
     }
 }
 
@@ -170,6 +175,7 @@ impl Purge<'_> {
     pub(super) fn copy(&self) -> Result<Tables, PurgeError> {
         let folder = copy_path(&self.0.folder);
         let copy = Tables::open(&folder, self.0.stagger).map_err(write_error)?;
+        self.0.between_batches(ChangeLog::start_rows);
         for table in Table::ALL {
             self.copy_table(table, &copy)?;
         }
@@ -232,9 +238,7 @@ impl Purge<'_> {
 
 impl Drop for Purge<'_> {
     fn drop(&mut self) {
-        let shared = self.0.shared.read().unwrap_or_else(PoisonError::into_inner);
-        shared.iter().for_each(|tables| tables.changes.stop());
-        drop(shared);
+        self.0.between_batches(ChangeLog::stop);
         // If this fails, the next purge or start deletes it.
         let _ = files::remove_folder(&copy_path(&self.0.folder));
     }

@@ -122,13 +122,14 @@ fn purge_fails_when_too_many_rows_change() {
     let (mut store, mut log) = with_erased_message(folder.path());
     let purger = store.purger();
     let running = purger.begin().unwrap();
+    let copy = running.copy().unwrap();
     let keys = (0..=CHANGED_ROWS_MAX).map(|n| (Table::Log, UserKey::from(n.to_be_bytes())));
     let record = |tables: &super::Tables| {
         tables.changes.record(keys.collect(), None);
         Ok(())
     };
     with_tables(&store.shared, record).unwrap();
-    assert!(matches!(running.finish(), Err(PurgeError::Overtaken)));
+    assert!(matches!(running.switch_to(copy), Err(PurgeError::Overtaken)));
     assert!(is_purge_needed(&store) && !folder.path().join("db.purge").exists());
     log.send(&mut store, "the database still works");
 }

@@ -233,14 +233,14 @@ impl<'a> Writes<'a> {
 struct RecordedBatch<'a> {
     tables: &'a Tables,
     batch: OwnedWriteBatch,
-    /// `None` unless a purge is in progress.
+    /// `None` unless a purge is copying the database.
     rows: Option<Vec<(Table, UserKey)>>,
 }
 
 impl<'a> RecordedBatch<'a> {
     fn new(tables: &'a Tables, capacity: usize) -> Self {
         let batch = OwnedWriteBatch::with_capacity(tables.db.clone(), capacity);
-        Self { tables, batch, rows: tables.changes.is_recording().then(Vec::new) }
+        Self { tables, batch, rows: tables.changes.records_rows().then(Vec::new) }
     }
 
     fn insert(&mut self, table: Table, key: impl Into<UserKey>, value: impl Into<UserValue>) {
@@ -263,9 +263,7 @@ impl<'a> RecordedBatch<'a> {
     /// The rows are reported afterwards, so that the purge reads their new values.
     fn commit(self, erased_ms: Option<u64>) -> fjall::Result<()> {
         self.batch.durability(Some(PersistMode::SyncData)).commit()?;
-        if let Some(rows) = self.rows {
-            self.tables.changes.record(rows, erased_ms);
-        }
+        self.tables.changes.record(self.rows.unwrap_or_default(), erased_ms);
         Ok(())
     }
 }
