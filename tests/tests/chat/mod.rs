@@ -4,6 +4,7 @@ mod account_deletion;
 mod accounts;
 mod conversations;
 mod invitations;
+mod messages;
 mod ownership;
 mod password_reset;
 mod pins;

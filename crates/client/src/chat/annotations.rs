@@ -15,17 +15,14 @@ use super::{Chat, invalid};
 /// # Errors
 /// A description of what is wrong.
 pub fn parse_emoji(text: &str) -> Result<String, String> {
-    let name = text.strip_prefix(':').and_then(|text| text.strip_suffix(':'));
-    let known = match name {
-        Some(name) => emojis::get_by_shortcode(&name.to_lowercase()),
-        None => emojis::get(text),
-    };
-    match (known, name) {
-        (Some(emoji), _) => Ok(emoji.as_str().to_owned()),
-        (None, Some(_)) => Err(format!("no emoji is named {text}; try :thumbsup: or paste one")),
+    match chatty_view::emoji::lookup(text) {
+        Some(emoji) => Ok(emoji.to_owned()),
         // It may be newer than the table.
-        (None, None) if check_emoji(text).is_ok() => Ok(text.to_owned()),
-        (None, None) => Err("expected one emoji, such as 👍, or a name such as :thumbsup:".into()),
+        None if check_emoji(text).is_ok() => Ok(text.to_owned()),
+        None if text.starts_with(':') => {
+            Err(format!("no emoji is named {text}; try :thumbsup: or paste one"))
+        }
+        None => Err("expected one emoji, such as 👍, or a name such as :thumbsup:".into()),
     }
 }
 
@@ -83,12 +80,12 @@ mod tests {
 
     #[test]
     fn emoji_and_names_have_one_form() {
-        for heart in ["\u{2764}", "\u{2764}\u{fe0f}", ":heart:", ":Heart:"] {
+        for heart in ["\u{2764}", "\u{2764}\u{fe0f}", ":heart:", ":Heart:", "heart"] {
             assert_eq!(parse_emoji(heart).unwrap(), "\u{2764}\u{fe0f}", "{heart}");
         }
         assert_eq!(parse_emoji(":+1:").unwrap(), "👍");
         assert_eq!(parse_emoji("👍🏽").unwrap(), "👍🏽");
-        for wrong in ["", ":", "::", "heart", ":no_such_name:", "👍👍", "👍 "] {
+        for wrong in ["", ":", "::", ":no_such_name:", "👍👍", "👍 "] {
             assert!(parse_emoji(wrong).is_err(), "{wrong:?}");
         }
     }

@@ -135,7 +135,7 @@ impl Chat {
     }
 
     /// Of messages that share an ID, the only one, or the only one by this author.
-    pub(super) async fn choose(
+    async fn choose(
         &self,
         mut messages: Vec<DetailedMessage>,
         author: Option<&str>,

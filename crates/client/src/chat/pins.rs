@@ -49,29 +49,16 @@ impl Chat {
         self.set_pin(message.id(), Place::Up).await
     }
 
-    /// Unpins a message.
+    /// Unpins a message. A room has at most one pin with each ID.
     ///
     /// # Errors
-    /// As [`Self::unpin_by`].
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn unpin(&self, room: &str, line: Mid) -> Result<(), Failure> {
-        self.unpin_by(room, line, None).await
-    }
-
-    /// Like [`Self::unpin`], for an ID that several pins may share: see [`Self::find_message`].
-    ///
-    /// # Errors
-    /// As [`Self::find_message`]. Only moderators can do this.
-    pub async fn unpin_by(
-        &self,
-        room: &str,
-        mid: Mid,
-        author: Option<&str>,
-    ) -> Result<(), Failure> {
-        let mut pins = self.detailed_pins(room).await?;
-        pins.retain(|pin| pin.mid == mid);
-        let Some(pinned) = self.choose(pins, author).await? else {
+        let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == line);
+        let Some(pinned) = pinned else {
             let room = id_and_name(room).1;
-            let why = format!("{mid} is not pinned in {room}; `pins {room} --json` lists the pins");
+            let why =
+                format!("{line} is not pinned in {room}; `pins {room} --json` lists the pins");
             return Err(Failure::Refused(Code::Unknown, why));
         };
         self.set_pin(pinned.id(), Place::Down).await

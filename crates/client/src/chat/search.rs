@@ -55,7 +55,8 @@ impl Chat {
                     left = left.saturating_sub(1);
                 }
             }
-            found.is_complete &= results.is_complete;
+            // An earlier page may only have stopped early.
+            found.is_complete = results.is_complete;
             found.next = results.next;
             if found.next.is_none() || found.next == search.before {
                 break;

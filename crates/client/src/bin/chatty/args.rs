@@ -244,8 +244,6 @@ pub enum Command {
         /// The message ID: `mid` in the output of `pins --json`.
         #[arg(value_name = "MID", value_parser = mid)]
         message: Mid,
-        #[command(flatten)]
-        author: AuthorArg,
     },
     /// Show a room's pinned messages.
     Pins {

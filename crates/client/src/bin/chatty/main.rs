@@ -152,11 +152,9 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
             commands::run::topic(run, room, text.as_deref()).await
         }
         Some(Command::Pin { room, message, author }) => {
-            commands::pins::set_pin(run, room, *message, author, commands::pins::Place::Up).await
+            commands::pins::pin(run, room, *message, author).await
         }
-        Some(Command::Unpin { room, message, author }) => {
-            commands::pins::set_pin(run, room, *message, author, commands::pins::Place::Down).await
-        }
+        Some(Command::Unpin { room, message }) => commands::pins::unpin(run, room, *message).await,
         Some(Command::Pins { room }) => commands::pins::list(run, room).await,
         Some(Command::Keep { room, days, messages, .. }) => {
             commands::run::keep(run, room, *days, *messages).await

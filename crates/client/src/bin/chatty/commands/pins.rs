@@ -5,8 +5,6 @@ use chatty_core::client::Failure;
 use chatty_core::id::Mid;
 use chatty_core::session::Code;
 
-pub use chatty_core::chat::features::timeline::pins::Place;
-
 use crate::Trouble;
 use crate::args::Answers;
 use crate::commands::messages::{AuthorArg, lookup_error};
@@ -14,25 +12,31 @@ use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 use crate::output::printer::{self, Printer};
 
-pub async fn set_pin(
+pub async fn pin(
     run: &CommandContext,
     room: &str,
     message: Mid,
     author: &AuthorArg,
-    place: Place,
 ) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
-    let kind = match place {
-        Place::Up => {
-            chat.pin_by(room, message, author.get()).await.map_err(lookup_error)?;
-            "pinned"
-        }
-        Place::Down => {
-            chat.unpin_by(room, message, author.get()).await.map_err(lookup_error)?;
-            "unpinned"
-        }
-    };
+    chat.pin_by(room, message, author.get()).await.map_err(lookup_error)?;
+    confirm(run, "pinned", room, message)
+}
+
+pub async fn unpin(run: &CommandContext, room: &str, message: Mid) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = &require_room(chat, room).await?;
+    chat.unpin(room, message).await?;
+    confirm(run, "unpinned", room, message)
+}
+
+fn confirm(
+    run: &CommandContext,
+    kind: &'static str,
+    room: &str,
+    message: Mid,
+) -> Result<(), Trouble> {
     let mid = Some(message.to_string());
     let object = DoneObject { kind, room: Some(room), mid, ..Default::default() };
     run.out.print(&object, |_| format!("{kind} in {}", sanitize::one_line(room)))
