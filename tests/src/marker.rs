@@ -6,8 +6,9 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use tantivy::index::SegmentId;
-use tantivy::{Index, SegmentReader};
+use tantivy::directory::CompositeFile;
+use tantivy::termdict::TermDictionary;
+use tantivy::{Directory as _, Index};
 
 use crate::cluster::TestCluster;
 use crate::wait::{LONG, eventually};
@@ -93,11 +94,12 @@ impl Marker {
                 self.scan(&path, found)?;
             } else if kind.is_file() {
                 let bytes = without_trailing_zeros(fs::read(&path)?);
-                let is_terms = path.extension().is_some_and(|extension| extension == "term");
+                // A server that stops while it writes a segment leaves empty files.
+                let is_terms = !bytes.is_empty() && path.extension().is_some_and(|it| it == "term");
                 let checks = [
                     (Encoding::Plain, self.is_in(&bytes)),
                     (Encoding::CompressedTable, self.is_in_compressed_block(&bytes)?),
-                    (Encoding::SearchTerm, is_terms && self.is_in_segment(&path)?),
+                    (Encoding::SearchTerm, is_terms && self.is_in_dictionary(&path)?),
                 ];
                 let hits = checks.into_iter().filter(|(_, is_found)| *is_found);
                 found.extend(hits.map(|(encoding, _)| (path.clone(), encoding)));
@@ -131,16 +133,15 @@ impl Marker {
         Ok(false)
     }
 
-    /// Opens the segment by its file name, since the index may no longer list it.
-    fn is_in_segment(&self, terms: &Path) -> io::Result<bool> {
-        let name = terms.file_stem().unwrap_or_default().to_string_lossy();
-        let id = SegmentId::from_uuid_string(&name).map_err(io::Error::other)?;
+    /// Opens the file by itself, since its segment may be unfinished or no longer in the index.
+    fn is_in_dictionary(&self, terms: &Path) -> io::Result<bool> {
+        let name = Path::new(terms.file_name().unwrap_or_default());
         let index = Index::open_in_dir(terms.with_file_name("")).map_err(io::Error::other)?;
-        let segment = index.segment(index.new_segment_meta(id, 0));
-        let reader = SegmentReader::open(&segment).map_err(io::Error::other)?;
-        for (field, _) in index.schema().fields().filter(|(_, entry)| entry.is_indexed()) {
-            let postings = reader.inverted_index(field).map_err(io::Error::other)?;
-            let mut terms = postings.terms().stream()?;
+        let file =
+            CompositeFile::open(&index.directory().open_read(name).map_err(io::Error::other)?)?;
+        for part in index.schema().fields().filter_map(|(field, _)| file.open_read(field)) {
+            let dictionary = TermDictionary::open(part)?;
+            let mut terms = dictionary.stream()?;
             while terms.advance() {
                 if self.is_in(terms.key()) {
                     return Ok(true);

@@ -287,7 +287,7 @@ impl Recorder {
             succeed(self.fixture.client_command("writer", &self.state).args(command))?;
         }
         server.stop()?;
-        if check_purged(&self.fixture).is_ok() {
+        if Marker::of(DELETED_TEXT).find_in(&self.fixture.server().data().join("db")).is_empty() {
             return Err("the deleted text is gone before the purge".into());
         }
         let before = self.begin()?;

@@ -111,6 +111,10 @@ impl Reader<'_> {
             words.and_then(|(thread, rest)| Some((thread, rest.trim_start().split_once(' ')?)));
         let (thread, (time, call)) = words.ok_or("a line of the recording is cut")?;
         let time: f64 = time.parse().map_err(|_| "no time")?;
+        // Another thread may get the same descriptor before `close` returns.
+        if let Some(file) = call.strip_prefix("close(").and_then(|file| number(file).ok()) {
+            self.files.remove(&file);
+        }
         let (time, call) = match (self.begun.remove(thread), call.strip_prefix("<... ")) {
             (None, None) => (time, Cow::Borrowed(call)),
             (Some((time, first)), Some(end)) => {
@@ -196,10 +200,8 @@ impl Reader<'_> {
                 let (made, empty) = (flags.contains("O_CREAT"), flags.contains("O_TRUNC"));
                 (made || empty).then_some(path).flatten().map(|path| FileOp::Open { path, empty })
             }
-            "close" => {
-                self.files.remove(&number(argument(0)?)?);
-                None
-            }
+            // It took effect when it began.
+            "close" => None,
             "lseek" => {
                 if let Some(Some(at)) = self.files.get_mut(&number(argument(0)?)?) {
                     *at = result;
@@ -312,7 +314,7 @@ fn two(name: &str, from: Option<PathBuf>, to: Option<PathBuf>) -> Result<Option<
 }
 
 fn number(file: &str) -> Result<u32, String> {
-    let digits = file.split('<').next().unwrap_or_default();
+    let digits = file.split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
     digits.parse().map_err(|_| "no file".into())
 }
 

@@ -16,9 +16,13 @@ const DEN: &str = "secret-den";
 
 /// What an outsider might try to learn about a room by guessing its name, and the command for each.
 /// Commands that use the room ID derive it from the name.
-const WAYS: [(&str, &[&str]); 17] = [
+const WAYS: [(&str, &[&str]); 21] = [
     ("its lines", &["history", DEN]),
     ("its lines as they come", &["tail", DEN, "--last", "9", "--until-idle", "0.2"]),
+    ("its words", &["search", "secret"]),
+    ("its words since a removal", &["search", "later", "--limit", "1"]),
+    ("its words, by naming it", &["search", "words", "--room", DEN]),
+    ("what its founder writes", &["search", "--from", "ann"]),
     ("who is in it", &["who", DEN]),
     ("its topic", &["topic", DEN]),
     ("its pinned lines", &["pins", DEN]),

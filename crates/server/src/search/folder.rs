@@ -61,9 +61,24 @@ pub(super) fn open(folder: &Path, store: &FjallReader) -> Result<(Index, Cursor)
         for segment in index.searchable_segments()? {
             SegmentReader::open(&segment)?;
         }
+        delete_leftovers(folder, &index)?;
         register_tokenizer(&index);
         Ok((index, cursor))
     })
+}
+
+/// Deletes what an interrupted commit or merge has written. Those files take space, and may have a
+/// name that the next commit needs.
+fn delete_leftovers(folder: &Path, index: &Index) -> Result<(), IndexError> {
+    let mut used = index.load_metas()?.list_segment_files();
+    used.extend(["meta.json", ".managed.json"].map(Into::into));
+    for file in fs::read_dir(folder)? {
+        let file = file?;
+        if !used.contains(Path::new(&file.file_name())) {
+            fs::remove_file(file.path())?;
+        }
+    }
+    Ok(())
 }
 
 /// Creates an empty index in place of whatever is in the folder.

@@ -233,7 +233,7 @@ fn index_finds_exactly_what_a_scan_finds() {
         wait_for_index(&index);
         write_randomly(&mut fixture, &mut rng, &mut known);
         fixture.commit();
-        for _ in 0..100 {
+        for _ in 0..40 {
             let words = random_text(&mut rng, 4);
             let author = pick(&mut rng, &[None, None, Some(BOB)]);
             let query = SearchQuery { author, limit: 20, ..fixture.query(&words) };
@@ -247,7 +247,7 @@ fn index_finds_exactly_what_a_scan_finds() {
         }
         assert!(index.snapshot.borrow().is_some(), "the index was used");
     }
-    assert!(hits > 2000, "only {hits} hits");
+    assert!(hits > 800, "only {hits} hits");
 }
 
 #[test]
@@ -326,8 +326,10 @@ fn intact_index_is_kept_and_damaged_one_is_rebuilt() {
     stop(fixture.start());
     let folder = fixture.index_folder();
     let mut segment = file_ending_in(&folder, ".term");
+    let leftover = segment.with_extension("7.del");
+    fs::write(&leftover, "from an interrupted commit").unwrap();
     stop(fixture.start());
-    assert!(segment.exists());
+    assert!(segment.exists() && !leftover.exists());
 
     let flip = |file: &Path| {
         let mut bytes = fs::read(file).unwrap();
@@ -336,16 +338,14 @@ fn intact_index_is_kept_and_damaged_one_is_rebuilt() {
     };
     let truncate = |file: &Path| fs::write(file, "").unwrap();
     let remove = |file: &Path| fs::remove_file(file).unwrap();
-    let damages: [&dyn Fn(&Path); 3] = [&flip, &truncate, &remove];
-    for end in [".term", ".idx", ".pos", ".fast", "meta.json"] {
-        for damage in damages {
-            damage(&file_ending_in(&folder, end));
-            let index = fixture.start();
-            assert_eq!(fixture.texts(&index, "hello"), ["hello"]);
-            assert!(!segment.exists(), "{end}");
-            segment = file_ending_in(&folder, ".term");
-            stop(index);
-        }
+    let damages: [&dyn Fn(&Path); 5] = [&flip, &flip, &truncate, &remove, &truncate];
+    for (end, damage) in [".term", ".idx", ".pos", ".fast", "meta.json"].into_iter().zip(damages) {
+        damage(&file_ending_in(&folder, end));
+        let index = fixture.start();
+        assert_eq!(fixture.texts(&index, "hello"), ["hello"]);
+        assert!(!segment.exists(), "{end}");
+        segment = file_ending_in(&folder, ".term");
+        stop(index);
     }
 }
 

@@ -20,8 +20,8 @@ const REPEATS: usize = 40;
 /// The rate at which messages are sent while the delay is measured, and for how long.
 const RATE: u32 = 200;
 const SECONDS: u32 = 12;
-/// Every so many of those messages are searched for.
-const SAMPLE_EVERY: u32 = 20;
+/// The pause between the additional messages that are searched for.
+const PROBE_INTERVAL: Duration = Duration::from_millis(100);
 /// How long to keep searching for one.
 const DELAY_MAX: Duration = Duration::from_secs(30);
 
@@ -117,30 +117,33 @@ async fn latency(cluster: &Cluster) -> Result<(), Failure> {
 async fn delay(cluster: &Cluster) -> Result<(), Failure> {
     let writer = connect(cluster, "steady-writer".into()).await?;
     let reader = connect(cluster, "steady-reader".into()).await?;
-    let (mut corpus, mut searches) = (Corpus::new(u64::MAX - 1), JoinSet::new());
-    let mut ticks = tokio::time::interval(Duration::from_secs(1) / RATE);
-    for nth in 0..RATE * SECONDS {
-        ticks.tick().await;
-        let (marker, sent) = (format!("marker{nth}x"), Instant::now());
-        let text = format!("{} {marker}", corpus.message());
-        writer.submit(room(corpus.below(ROOMS)), &text, Level::Stored).await?;
-        if nth % SAMPLE_EVERY == 0 {
-            searches.spawn(time_until_found(reader.clone(), marker, sent));
+    let load = tokio::spawn(send_steadily(writer.clone()));
+    let mut times = Vec::new();
+    // One at a time, because a session's searches would wait for each other.
+    while !load.is_finished() {
+        tokio::time::sleep(PROBE_INTERVAL).await;
+        let (word, sent) = (format!("marker{}x", times.len()), Instant::now());
+        writer.say(room(0), &word, Level::Stored).await?;
+        while reader.search(Search::new(word.clone())).await?.matches.is_empty() {
+            if sent.elapsed() > DELAY_MAX {
+                return Err(format!("{word} was not found within {DELAY_MAX:?}").into());
+            }
         }
+        times.push(sent.elapsed());
     }
-    let times = searches.join_all().await.into_iter().collect::<Result<_, _>>()?;
+    load.await??;
     println!("from sending until found, at {RATE} messages a second: {}", summary(times));
     Ok(())
 }
 
-async fn time_until_found(chat: Chat, word: String, sent: Instant) -> Result<Duration, Failure> {
-    while sent.elapsed() < DELAY_MAX {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-        if !chat.search(Search::new(word.clone())).await?.matches.is_empty() {
-            return Ok(sent.elapsed());
-        }
+async fn send_steadily(chat: Chat) -> Result<(), Failure> {
+    let mut corpus = Corpus::new(u64::MAX - 1);
+    let mut ticks = tokio::time::interval(Duration::from_secs(1) / RATE);
+    for _ in 0..RATE * SECONDS {
+        ticks.tick().await;
+        chat.submit(room(corpus.below(ROOMS)), &corpus.message(), Level::Stored).await?;
     }
-    Err(format!("{word} was not found within {DELAY_MAX:?}").into())
+    Ok(())
 }
 
 fn summary(mut times: Vec<Duration>) -> String {

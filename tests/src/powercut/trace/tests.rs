@@ -33,6 +33,20 @@ fn interrupted_write_is_ordered_by_completion() {
     );
 }
 
+#[test]
+fn descriptor_can_be_reused_before_its_close_returns() {
+    let (old, new) = (hex("/d/a"), hex("/d/b"));
+    let log = format!(
+        "7 2.0 close(3<{old}> <unfinished ...>\n\
+         8 2.1 open(\"{new}\", O_WRONLY) = 3<{new}>\n\
+         7 2.2 <... close resumed>) = 0\n\
+         8 2.3 write(3<{new}>, \"{}\", 2) = 2\n",
+        hex("hi"),
+    );
+    let steps = read(log.as_bytes(), Path::new("/d")).unwrap();
+    assert_eq!(steps[0].op, FileOp::Write { path: "b".into(), at: Some(0), bytes: b"hi".to_vec() });
+}
+
 /// Creates a directory containing a file `a` with the given content. Also returns the file's path
 /// in `strace` notation.
 fn folder(name: &str, a: &str) -> (PathBuf, String) {
