@@ -1,6 +1,6 @@
 //! Editing, deleting, replying, reacting and searching.
 
-use chatty_tests::{Terminal, TestCluster};
+use chatty_tests::{SHORT, Terminal, TestCluster, eventually};
 use nix::sys::signal::Signal;
 
 use super::{LOBBY, leave, opened};
@@ -23,7 +23,15 @@ fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {
         opened(&person)
     });
     let both_see = |text: &str| [&ann, &bob].map(|session| session.wait_for_text(text));
-    bob.send("Who has the **anchor** watch?");
+    bob.type_text("Who has the **anchor** watch?");
+    eventually("ann sees that bob is typing", SHORT, || {
+        // Typing is announced only by a key press, and at most every few seconds.
+        bob.type_text(" ");
+        bob.press("BSpace");
+        let screen = ann.screen();
+        if screen.contains("bob is typing…") { Ok(()) } else { Err(screen) }
+    });
+    bob.press("Enter");
     both_see("Who has the anchor watch?");
     ann.send("My password is hunter2");
     ann.send("I do, from eigth.");
@@ -46,7 +54,6 @@ fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {
     ann.press("r");
     ann.wait_for_text("Replying to bob: Who has");
     ann.type_text("With cid :tad");
-    bob.wait_for_text("ann is typing…");
     ann.press("Tab");
     ann.press("Enter");
     both_see("╭ bob: Who has the anchor watch?");
