@@ -9,6 +9,7 @@
 pub mod annotations;
 pub mod deleted_accounts;
 pub mod register;
+pub mod salvage;
 pub mod scrub;
 pub mod search;
 mod execute_query;

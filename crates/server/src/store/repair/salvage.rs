@@ -10,11 +10,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use chatty_core::event::Event;
+use chatty_core::event::{Event, Identity};
 use chatty_core::id::Log;
+use chatty_core::store::salvage::{DamagedState, is_gone};
 use chatty_core::store::{Entry, StoreError};
 
-use super::missing::DamagedState;
 use super::rebuild::{heads, logs};
 use crate::store::tables::Tables;
 use crate::store::view::SnapshotView;
@@ -40,7 +40,9 @@ pub fn salvage_events(
 ) -> Result<u64, StoreError> {
     let old = guarded("opening it", || Tables::open(aside, 0))?;
     let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
-    let mut damaged = DamagedState::new(&old);
+    let mut damaged = DamagedState::new(|message: &Identity| {
+        guarded("reading", || is_gone(&SnapshotView::now(&old), message)) == Ok(true)
+    });
     let mut first_look = cursors(&old, &held);
     while let Some(entry) = next(&old, &mut first_look) {
         damaged.add(&entry);

@@ -2,35 +2,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::event::{Identity, Merge};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::store::annotations::AnnotationReader;
-use chatty_core::store::deleted_accounts::is_discarded;
-use chatty_core::store::register::{Register, RegisterKey, write_of};
-use chatty_core::store::{Entry, StoreError, View as _};
-use chatty_core::time::Key;
-use chatty_core::types::annotation::{AnnotationKind, ERASED_ACCOUNT};
-
-use crate::store::guarded;
-use crate::store::tables::Tables;
-use crate::store::view::SnapshotView;
+use super::annotations::AnnotationReader;
+use super::deleted_accounts::is_discarded;
+use super::register::{Register, RegisterKey, write_of};
+use super::{Entry, View};
+use crate::types::annotation::{AnnotationKind, ERASED_ACCOUNT};
+use crate::types::event::{Identity, Merge};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Key;
 
 /// What a damaged database knows beyond the events that were kept.
-pub(super) struct DamagedState<'a> {
-    tables: &'a Tables,
+pub struct DamagedState<F> {
+    /// Whether its derived rows say that a message is deleted or expired.
+    was_gone: F,
     /// The registers that its remaining events write.
     winners: BTreeMap<RegisterKey, Register>,
     /// The messages that they delete.
     deleted: BTreeSet<Identity>,
 }
 
-impl<'a> DamagedState<'a> {
-    pub(super) const fn new(tables: &'a Tables) -> Self {
-        Self { tables, winners: BTreeMap::new(), deleted: BTreeSet::new() }
+impl<F: Fn(&Identity) -> bool> DamagedState<F> {
+    /// `was_gone` is [`is_gone`] on the damaged database, or `false` where that cannot be read.
+    pub const fn new(was_gone: F) -> Self {
+        Self { was_gone, winners: BTreeMap::new(), deleted: BTreeSet::new() }
     }
 
     /// Adds one of the remaining events.
-    pub(super) fn add(&mut self, entry: &Entry) {
+    pub fn add(&mut self, entry: &Entry) {
         if let Some((key, value)) = write_of(entry.log, &entry.event) {
             self.winners.entry(key).and_modify(|won| _ = won.merge(&value)).or_insert(value);
         }
@@ -43,11 +41,10 @@ impl<'a> DamagedState<'a> {
 
     /// Whether an event's effect is missing from the database in use. The text of a message that
     /// either database knows to be deleted or expired is never missing.
-    pub(super) fn is_missing(
-        &self,
-        now: &SnapshotView<'_>,
-        entry: &Entry,
-    ) -> Result<bool, StoreError> {
+    ///
+    /// # Errors
+    /// A read failed.
+    pub fn is_missing<V: View>(&self, now: &V, entry: &Entry) -> Result<bool, V::Error> {
         let event = &entry.event;
         if let Some(message) = event.identity() {
             return Ok(now.keys(&message)?.is_empty()
@@ -81,13 +78,13 @@ impl<'a> DamagedState<'a> {
         self.deleted.contains(message)
             || self.winners.contains_key(&erasure_of(message.account))
             || is_expired(message, self.winners.get(&RegisterKey::Floor(message.room)))
-            || guarded("reading", || is_gone(&SnapshotView::now(self.tables), message)) == Ok(true)
+            || (self.was_gone)(message)
     }
 
     /// If a register was written several times, only the winning write counts, because the others
     /// would be newer than it once rewritten. For first-write-wins registers, such as a room's
     /// creator, an existing value precedes anything that is rewritten.
-    fn is_write_missing(&self, now: &SnapshotView<'_>, entry: &Entry) -> Result<bool, StoreError> {
+    fn is_write_missing<V: View>(&self, now: &V, entry: &Entry) -> Result<bool, V::Error> {
         let Some((key, value)) = write_of(entry.log, &entry.event) else { return Ok(false) };
         let won = self.winners.get(&key).is_none_or(|won| won.winner() == value.winner());
         if !won || matches!(key, RegisterKey::Log(_) | RegisterKey::Floor(_)) {
@@ -103,7 +100,10 @@ impl<'a> DamagedState<'a> {
 }
 
 /// Whether a message is deleted or expired.
-fn is_gone(view: &SnapshotView<'_>, message: &Identity) -> Result<bool, StoreError> {
+///
+/// # Errors
+/// A read failed.
+pub fn is_gone<V: View>(view: &V, message: &Identity) -> Result<bool, V::Error> {
     Ok(is_expired(message, view.register(&RegisterKey::Floor(message.room))?.as_ref())
         || AnnotationReader::new(view).deletion(message)?.is_some())
 }
