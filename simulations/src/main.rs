@@ -7,7 +7,7 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
-use chatty_simulations::scenarios::membership::SCRIPTS;
+use chatty_simulations::scenarios::{annotations, membership};
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
@@ -27,6 +27,15 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Run the scripts on edits, deletions, reactions and replies, with many seeds each.
+    Annotations {
+        /// Run only this script.
+        #[arg(value_parser = PossibleValuesParser::new(annotations::SCRIPTS.iter().map(|it| it.name)))]
+        script: Option<String>,
+        /// How many seeds.
+        #[arg(long, default_value_t = 20)]
+        seeds: u64,
+    },
     /// Run directed schedules with many seeds each. They cover cases that random schedules rarely
     /// reach.
     Directed {
@@ -68,7 +77,7 @@ enum Command {
     /// Run the scripted changes of a cluster's servers, with many seeds each.
     Rosters {
         /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(SCRIPTS.iter().map(|script| script.name)))]
+        #[arg(value_parser = PossibleValuesParser::new(membership::SCRIPTS.iter().map(|script| script.name)))]
         script: Option<String>,
         /// How many seeds.
         #[arg(long, default_value_t = 20)]
@@ -92,6 +101,10 @@ fn main() -> ExitCode {
         choose(*bug);
     }
     match cli.command {
+        Command::Annotations { script, seeds } => {
+            let scripts = annotations::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
+            run_scripts(scripts, script.as_deref(), seeds)
+        }
         Command::Directed { seeds } => directed(seeds),
         Command::Feeds { seed } => feeds(seed),
         Command::Gates => chatty_simulations::scale::command::gates(),
@@ -108,7 +121,10 @@ fn main() -> ExitCode {
         Command::Page(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::RosterModel(command) => command.run(),
-        Command::Rosters { script, seeds } => rosters(script.as_deref(), seeds),
+        Command::Rosters { script, seeds } => {
+            let scripts = membership::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
+            run_scripts(scripts, script.as_deref(), seeds)
+        }
         Command::Run(command) => command.run(),
     }
 }
@@ -141,17 +157,21 @@ fn directed(seeds: u64) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-fn rosters(only: Option<&str>, seeds: u64) -> ExitCode {
+fn run_scripts(
+    scripts: impl Iterator<Item = (&'static str, impl Fn(u64) -> Result<(), Failure>)>,
+    only: Option<&str>,
+    seeds: u64,
+) -> ExitCode {
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
     let mut code = ExitCode::SUCCESS;
-    for script in SCRIPTS.iter().filter(|script| only.is_none_or(|name| name == script.name)) {
-        let failure = |seed| Some((seed, catch_panic(|| script.run(seed)).err()?));
+    for (name, run) in scripts.filter(|(name, _)| only.is_none_or(|only| only == *name)) {
+        let failure = |seed| Some((seed, catch_panic(|| run(seed)).err()?));
         match (1..=seeds).find_map(failure) {
             Some((seed, Failure { what, at })) => {
-                eprintln!("seed {seed} FAILED, {}, at {at:?}: {what}", script.name);
+                eprintln!("seed {seed} FAILED, {name}, at {at:?}: {what}");
                 code = ExitCode::FAILURE;
             }
-            None => println!("{}: {seeds} seeds passed", script.name),
+            None => println!("{name}: {seeds} seeds passed"),
         }
     }
     code

@@ -1,6 +1,7 @@
 //! Records what a run's clients did and received as a history for the checker.
 //!
-//! Direct messages are omitted. Nobody else receives them, and `user.rs` checks them.
+//! Direct messages are omitted. Nobody else receives them, and `user.rs` checks them. So is the
+//! private room, which `annotations` checks.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -15,13 +16,21 @@ use chatty_core::time::{Key, Time};
 use crate::history::{self, ClientOp, History, Op, OpKind, SeenMessage};
 use crate::injection::clones::ForkOutcome;
 use crate::server::slot_of;
-use crate::user::{BUSY_ROOM, room_name};
+use crate::user::{BUSY_ROOM, PRIVATE_ROOM, room_name};
 use crate::world::{self, World};
 
-fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
+/// The hash omits what annotations change. Every text that a server sends is compared with its
+/// request instead.
+pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
     let identity = event.identity()?;
+    let (mut body, mut details, besides) = (event.body(), event.details(), event.besides());
+    if let Some(Body::Msg(message)) = &mut body {
+        message.text.clear();
+    }
+    details.annotations = None;
     let mut hash = DefaultHasher::new();
-    (event.kind, &event.body, event.wall_ms).hash(&mut hash);
+    let body = body.map(|body| body.encode());
+    (event.kind, body, besides.mentions, besides.access, details, event.wall_ms).hash(&mut hash);
     let (account, mid): (AccountId, _) = (identity.account, identity.mid);
     Some(SeenMessage { account, mid, key, body: hash.finish() })
 }
@@ -97,6 +106,15 @@ impl World {
     pub(crate) fn record_client_ops(&mut self, p: usize) {
         let session = self.users[p].session;
         for mut did in std::mem::take(&mut self.users[p].recorded_ops) {
+            if let ClientOp::Opened { room, .. }
+            | ClientOp::Closed(room)
+            | ClientOp::Saw { room, .. }
+            | ClientOp::Joined { room, .. }
+            | ClientOp::Kicked { room, .. } = &did
+                && *room == RoomId::public(PRIVATE_ROOM)
+            {
+                continue;
+            }
             // A client that has seen one run of a cloned machine cannot know that it lacks the
             // other's events.
             if let ClientOp::Attached { server, stale, .. } = &mut did {
@@ -168,6 +186,14 @@ impl World {
                 let lines =
                     lines.iter().filter_map(|e| seen_message(&e.event, e.event.key(e.log.origin)));
                 self.record_op(OpKind::Final(n, *room, lines.collect()));
+            }
+        }
+        self.history.deleted = self.deleted_messages();
+        // A resent message that is deleted is acknowledged with the position of its deletion.
+        let deletions = self.deletion_keys();
+        for op in &mut self.history.ops {
+            if let OpKind::Client(_, ClientOp::Answered { key, .. }) = &mut op.what {
+                key.take_if(|key| deletions.contains(key));
             }
         }
         // A retention cutoff hides older messages immediately. If its disk is lost before it

@@ -64,6 +64,10 @@ pub struct Report {
     pub looks: u64,
     /// How many messages users typed into a front end.
     pub typed: u64,
+    /// How many annotations of each kind were written.
+    pub annotations: BTreeMap<&'static str, u64>,
+    /// How many messages on screens were compared with the model of annotations.
+    pub compared: u64,
     /// How often each scenario ran to completion.
     pub played: BTreeMap<Scene, u64>,
     /// How long the healed world took to converge.

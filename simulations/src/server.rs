@@ -211,6 +211,11 @@ impl Server {
         std::mem::take(&mut self.disk)
     }
 
+    /// Whether it has lost a disk, or a part of one.
+    pub(crate) const fn has_lost_a_disk(&self) -> bool {
+        !self.lost_disks.is_empty()
+    }
+
     /// Records a disk that this server name once had.
     pub(crate) fn add_lost_disk(&mut self, disk: Disk) {
         self.lost_disks.push(disk);
@@ -295,6 +300,12 @@ impl Server {
         let (kept, behind) = self.disk.salvage_before(damaged);
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
         behind
+    }
+
+    /// The input that salvages those events, once the disk has caught up with the others.
+    pub(crate) fn salvaged(&self, behind: Vec<Entry>) -> Input {
+        let damaged = self.lost_disks.last().unwrap_or(&self.disk);
+        Input::Recovered(self.disk.missing_from(damaged, behind))
     }
 
     /// Truncates the logs at their corrupted events, as for damage.

@@ -4,13 +4,19 @@
 //! In the current edition, the user also has a front end. The real [`chatty_view::View`] owns the
 //! client, the program makes requests alongside it, and `ui_actions.rs` simulates the user's
 //! interaction. `snapshot_checks.rs` compares what the view shows with what it received.
+//!
+//! `annotations.rs` has the user edit, delete, react and reply, `program.rs` keeps messages current
+//! for a user without a front end, and `screens.rs` compares a front end with the model.
 
 mod actions;
+mod annotations;
 mod drive;
 mod front_end;
 mod ui_actions;
 mod crashes;
 mod guarantees;
+mod program;
+mod screens;
 mod snapshot_checks;
 mod events;
 
@@ -30,7 +36,9 @@ use crate::injection::effects::Cause;
 use crate::server::{addr_of, slot_of};
 use crate::world::Edition;
 
+use annotations::KnownDeletions;
 use front_end::FrontEnd;
+use program::Program;
 use ui_actions::UiModel;
 
 /// The name of a room where users only chat, so every member receives everything.
@@ -41,6 +49,9 @@ pub(crate) fn room_name(n: usize) -> String {
 /// The room where users join, leave, kick and rename. Its shared state must converge.
 pub(crate) const BUSY_ROOM: &str = "square";
 
+/// The room that is made private, and from which users are banned.
+pub(crate) const PRIVATE_ROOM: &str = "team";
+
 /// In one of this many worlds with more than two clients, the last client is a second device of the
 /// first.
 const TWO_DEVICES_ONE_IN: u64 = 3;
@@ -49,6 +60,7 @@ const TWO_DEVICES_ONE_IN: u64 = 3;
 #[derive(Clone, Debug)]
 struct SentMessage {
     text: String,
+    /// Whether it is a direct message or in the private room. The history omits those.
     direct: bool,
     account: Option<AccountId>,
     mid: Option<Mid>,
@@ -96,8 +108,10 @@ pub(crate) enum CrashLoss {
 /// A simulated user and their client.
 pub(crate) struct SimUser {
     n: usize,
-    edition: Edition,
     front_end: FrontEnd,
+    /// What it knows of messages, if it is a program that follows their updates.
+    program: Option<Program>,
+    deletions: KnownDeletions,
     ui_state: UiModel,
     /// The user whose account this device will share, until it has the token.
     device_of: Option<usize>,
@@ -108,6 +122,8 @@ pub(crate) struct SimUser {
     pub(crate) dials: BTreeSet<u64>,
     /// The faults that cut the client off from its server.
     pub(crate) cut: Vec<Cause>,
+    /// The only server that a script lets the client connect to.
+    pub(crate) only_server: Option<usize>,
     rooms: BTreeSet<String>,
     opened: BTreeSet<String>,
     asked: bool,
@@ -171,9 +187,11 @@ impl SimUser {
             && Rng::new(!seed).one_in(TWO_DEVICES_ONE_IN);
         Self {
             n,
-            edition,
+            program: (n < swarm.programs).then(Program::default),
+            deletions: KnownDeletions::default(),
+            only_server: None,
             front_end: FrontEnd::new(
-                edition,
+                edition == Edition::Current && n >= swarm.programs,
                 config.clone(),
                 seed,
                 default_room(&rooms),
@@ -247,7 +265,10 @@ impl SimUser {
     /// Restarts the front end with its saved state.
     fn restart_front_end(&mut self, seed: u64) {
         let (client, kept) = (self.config.clone(), self.ui_state.saved());
-        self.front_end = FrontEnd::new(self.edition, client, seed, default_room(&self.rooms), kept);
+        let has_view = self.front_end.view().is_some();
+        self.front_end = FrontEnd::new(has_view, client, seed, default_room(&self.rooms), kept);
+        self.program = self.program.is_some().then(Program::default);
+        self.deletions = KnownDeletions::default();
     }
 
     /// Whether all its rooms are open.
@@ -278,6 +299,7 @@ impl SimUser {
         room: Option<RoomId>,
         words: TextOrigin,
     ) {
+        let room = room.filter(|room| *room != RoomId::public(PRIVATE_ROOM));
         if let Some(room) = room {
             self.recorded_ops.push(ClientOp::Sent { ticket: ticket.0, room });
         }

@@ -19,6 +19,7 @@ use chatty_core::rng::Rng;
 use chatty_core::time::{Now, Time};
 use chatty_core::vector::Vector;
 
+use crate::annotations::Ledger;
 use crate::environment::client_connections::ClientConnection;
 use crate::environment::randomness::{RandomStream, Randomness};
 use crate::environment::server_links::{RouteFaults, ServerLink, Stalls};
@@ -107,6 +108,8 @@ pub struct World {
     /// The accounts whose clients crashed with messages that may be lost.
     pub(crate) orphans: BTreeSet<AccountId>,
     pub(crate) history: History,
+    /// What clients did to messages.
+    pub(crate) ledger: Ledger,
     /// How often each history rule was exercised, once the history is checked.
     pub(crate) exercised: BTreeMap<Rule, u64>,
     /// Whether some servers cannot reach some others.
@@ -208,6 +211,7 @@ impl World {
             clock_off_until: None,
             orphans: BTreeSet::new(),
             history: History::default(),
+            ledger: Ledger::default(),
             exercised: BTreeMap::new(),
             cut: false,
             trace: None,

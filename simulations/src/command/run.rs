@@ -37,6 +37,9 @@ pub struct Command {
     /// Skip the seeds in which no servers join or leave.
     #[arg(long)]
     rosters: bool,
+    /// Skip the seeds in which nobody edits, deletes, reacts or replies.
+    #[arg(long)]
+    annotations: bool,
     /// Fail unless every kind of fault happened this many times.
     #[arg(long, default_value_t = 0)]
     each_fault: u64,
@@ -68,6 +71,8 @@ struct Total {
     missed: Counts,
     judged: BTreeMap<Rule, u64>,
     played: BTreeMap<Scene, u64>,
+    annotations: BTreeMap<&'static str, u64>,
+    compared: u64,
     settled_ms: Vec<u128>,
 }
 
@@ -104,6 +109,8 @@ impl Command {
                     let seeds = (0..).map(|nth| self.first.wrapping_add(nth));
                     let seeds =
                         seeds.filter(|seed| !self.rosters || Schedule::changes_servers(*seed));
+                    let seeds =
+                        seeds.filter(|seed| !self.annotations || Schedule::annotates(*seed));
                     let seeds = seeds.take(self.seeds as usize);
                     for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                         if send.send((seed, crate::run(seed))).is_err() {
@@ -214,6 +221,9 @@ impl Command {
         let played: Vec<String> =
             total.played.iter().map(|(scene, count)| format!("{} {count}", scene.name())).collect();
         println!("scenes played to their end: {}", played.join(", "));
+        let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
+        let (written, compared) = (Vec::from_iter(written).join(", "), total.compared);
+        println!("{written}; {compared} messages on screens compared with the model");
         let failed = total.failed.len() as u64;
         println!("{} seeds passed, {failed} failed", total.seeds - failed);
         let rare: Vec<&str> =
@@ -260,6 +270,10 @@ impl Total {
                 }
                 for (rule, count) in report.exercised {
                     *self.judged.entry(rule).or_insert(0) += count;
+                }
+                self.compared += report.compared;
+                for (kind, count) in report.annotations {
+                    *self.annotations.entry(kind).or_insert(0) += count;
                 }
                 for (scene, count) in report.played {
                     *self.played.entry(scene).or_insert(0) += count;

@@ -62,6 +62,9 @@ impl World {
             self.record_client_cut_effect(person);
             return self.dial_again(person, conn, place, sent); // nothing answers
         }
+        if self.users[person].only_server.is_some_and(|only| only != server) {
+            return self.later(0, Action::Disconnected { user: person, conn });
+        }
         let target = &self.servers[server];
         if target.is_paused(self.time) {
             self.record_effect(Fault::Pause, FaultSite::Server(server));

@@ -5,16 +5,19 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-use chatty_core::event::Identity;
+use chatty_core::event::{Event, Identity};
 use chatty_core::id::{EventId, Log, RoomId};
 use chatty_core::io::Standing;
 use chatty_core::kit;
 use chatty_core::rng::Rng;
 use chatty_core::store::Successor;
+use chatty_core::store::annotations::AnnotationReader;
 use chatty_core::store::register::{Register, RegisterKey};
+use chatty_core::store::salvage::{DamagedState, is_gone};
 use chatty_core::store::scrub;
 use chatty_core::store::{Batch, Entry, RoomChecksum};
 use chatty_core::time::Key;
+use chatty_core::types::annotation::ERASED_ACCOUNT;
 
 use crate::environment::bit_rot::BitRot;
 
@@ -91,6 +94,17 @@ impl Disk {
         (kept, behind.unwrap_or_default().to_vec())
     }
 
+    /// The events of a damaged disk that the server would write again to this one. `behind` are
+    /// those that follow the damage.
+    pub(crate) fn missing_from(&self, damaged: &Self, mut behind: Vec<Entry>) -> Vec<Arc<Event>> {
+        behind.retain(|entry| entry.event.seq > self.upto(entry.log));
+        let mut state =
+            DamagedState::new(|message: &Identity| is_gone(&damaged.written, message) == Ok(true));
+        behind.iter().for_each(|entry| state.add(entry));
+        behind.retain(|entry| state.is_missing(&self.written, entry) == Ok(true));
+        behind.into_iter().map(|entry| entry.event).collect()
+    }
+
     /// Builds a new disk from each log's prefix before its first corrupted event.
     #[must_use]
     pub(crate) fn salvage_rot(&self) -> Self {
@@ -143,12 +157,17 @@ impl Disk {
             registers
         };
         assert_eq!(registers(self), registers(&made), "registers are what the logs say");
-        // Messages below a retention cutoff are erased gradually.
-        let kept = |identity: &Identity| identity.mid.unix_ms() > self.floor_ms(identity.room);
-        // A change stays in the index after it is gone from the logs.
+        // Expired messages and those of erased accounts are removed gradually.
+        let kept = |identity: &Identity| {
+            let erasure =
+                RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), identity.account.bits());
+            !self.has_expired(identity) && !self.registers.contains_key(&erasure)
+        };
+        // A change stays in the index after it is gone from the logs, and so does a message that
+        // only an erased reply or annotation referred to.
         let keys = |disk: &Self| {
             let mut keys = disk.keys.clone();
-            keys.retain(|identity, _| kept(identity) && !identity.is_of_change());
+            keys.retain(|of, keys| kept(of) && !of.is_of_change() && !keys.is_empty());
             keys
         };
         assert_eq!(keys(self), keys(&made), "every message in the logs is in the index");
@@ -225,9 +244,9 @@ impl Disk {
             .collect()
     }
 
-    /// The rooms that hold messages.
+    /// The rooms that hold messages. Threads are timelines too, but have no checksum.
     pub fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
-        self.places.keys().copied()
+        self.places.keys().copied().filter(|room| self.sums.contains_key(room))
     }
 
     /// The value of every register.
@@ -241,9 +260,10 @@ impl Disk {
         full.map(|(room, sum)| (*room, *sum)).collect()
     }
 
-    /// Whether it holds this message.
+    /// Whether it holds this message or its deletion.
     pub fn has(&self, identity: &Identity) -> bool {
-        self.keys.contains_key(identity)
+        self.keys.get(identity).is_some_and(|keys| !keys.is_empty())
+            || matches!(AnnotationReader::new(&self.written).deletion(identity), Ok(Some(_)))
     }
 }
 

@@ -106,8 +106,8 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     world.restart_severed(alone);
     let sound = move |world: &World| world.servers[alone].disk.standing() == Standing::Sound;
     world.expect(sound, "the damaged disk does not get what the others have")?;
-    world
-        .send_input(alone, Input::Recovered(behind.into_iter().map(|entry| entry.event).collect()));
+    let salvaged = world.servers[alone].salvaged(behind);
+    world.send_input(alone, salvaged);
     let wanted: Vec<Mid> = said.into_iter().map(|(mid, _)| mid).collect();
     let all_have = move |world: &World| {
         let has = |disk: &Disk| messages(disk).into_iter().map(|(mid, _)| mid).eq(wanted.clone());

@@ -18,6 +18,8 @@ pub struct Swarm {
     pub founding: Option<Founding>,
     /// The number of clients.
     pub clients: usize,
+    /// The first this many clients are programs without a front end, which use the client library.
+    pub programs: usize,
     /// The number of rooms.
     pub rooms: usize,
     /// The total number of messages sent.
@@ -36,6 +38,8 @@ pub struct Swarm {
     pub clocks_ms: u64,
     /// The minimum duration of an fsync and the added jitter, in microseconds.
     pub fsync_micros: (u64, u64),
+    /// The longest time between a disk read and its result, in microseconds. Writes overtake it.
+    pub read_micros: u64,
     /// How many links push a log to a server.
     pub feeds: Feeds,
     /// The initial state of the broadcast mesh.
@@ -121,6 +125,8 @@ impl Swarm {
         Self {
             servers,
             founding: None,
+            programs: 0,
+            read_micros: 0,
             clients,
             rooms: 1,
             messages: 0,
@@ -150,6 +156,8 @@ impl Swarm {
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
+            programs: 0,
+            read_micros: 0,
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,
@@ -181,6 +189,8 @@ impl Swarm {
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
+            programs: 0,
+            read_micros: 0,
             clients: 2 + rng.below(4) as usize,
             rooms: 1 + rng.below(3) as usize,
             messages: 40 + rng.below(160) as usize,

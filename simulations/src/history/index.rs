@@ -161,7 +161,15 @@ impl<'a> HistoryIndex<'a> {
                 }
             }
         }
+        for (identity, deleted) in &history.deleted {
+            facts.positions.extend(deleted.was.map(|line| (*identity, line)));
+        }
         facts
+    }
+
+    /// Whether some server had deleted a message by this time.
+    pub(super) fn is_deleted(&self, identity: &Identity, at: Time) -> bool {
+        self.history.deleted.get(identity).is_some_and(|deleted| deleted.since <= at)
     }
 
     fn heal(&mut self, at: Time) {
@@ -282,8 +290,11 @@ impl<'a> HistoryIndex<'a> {
         self.disks_lost.get(&server).is_some_and(|lost| *lost > index)
     }
 
-    /// The servers whose final timeline of the room lacks this message.
+    /// The servers whose final timeline of the room lacks this message, unless it is deleted.
     pub(super) fn absent(&self, identity: &Identity) -> Vec<Server> {
+        if self.history.deleted.get(identity).is_some_and(|deleted| deleted.is_final) {
+            return Vec::new();
+        }
         let readers = self.finals.get(&identity.room).into_iter().flat_map(BTreeMap::keys);
         readers.copied().filter(|server| !self.held.contains(&(*identity, *server))).collect()
     }

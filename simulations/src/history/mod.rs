@@ -48,12 +48,26 @@ pub struct History {
     pub directs: BTreeMap<RoomId, [AccountId; 2]>,
     /// Messages that a session with the room open may legitimately have missed.
     pub may_be_undelivered: BTreeSet<(RoomId, Mid)>,
+    /// The messages that were deleted.
+    pub deleted: BTreeMap<Identity, DeletedMessage>,
     /// Runs that two machines continued at once.
     pub forked_runs: BTreeSet<Origin>,
     /// The true start time of the run, in Unix milliseconds.
     pub began_ms: u64,
     /// The operations, in recording order.
     pub ops: Vec<Op>,
+}
+
+/// A message that some server deleted. The rules still apply to it, except that sessions may not
+/// receive it after that.
+#[derive(Clone, Copy, Debug)]
+pub struct DeletedMessage {
+    /// When the first server deleted it.
+    pub since: Time,
+    /// Whether it is deleted in the end. A deletion can be lost with a disk.
+    pub is_final: bool,
+    /// What the final timelines would hold without the deletion, if they would hold it.
+    pub was: Option<SeenMessage>,
 }
 
 /// The servers of which a majority had to hold a *replicated* message during some period. Periods
@@ -77,6 +91,7 @@ impl History {
 
     /// Removes everything about the messages that `keeps` rejects, to which no guarantees apply.
     pub fn forget(&mut self, keeps: impl Fn(&RoomId, Mid) -> bool) {
+        self.deleted.retain(|message, _| keeps(&message.room, message.mid));
         let mut gone: BTreeSet<(Session, u64)> = BTreeSet::new();
         let mut rooms = BTreeMap::new();
         for op in &self.ops {
@@ -288,7 +303,7 @@ pub struct SeenMessage {
     pub mid: Mid,
     /// Its timeline position.
     pub key: Key,
-    /// A hash of its visible content.
+    /// A hash of the content that it has whenever it is received.
     pub body: u64,
 }
 

@@ -8,7 +8,10 @@ use chatty_core::id::{AccountId, Mid, Origin, RoomId};
 use chatty_core::session::Level;
 use chatty_core::time::{Hlc, Key, Time};
 
-use super::{ClientOp, History, Op, OpKind, Quantiles, Rule, SeenMessage, Voters, check, stats};
+use super::{
+    ClientOp, DeletedMessage, History, Op, OpKind, Quantiles, Rule, SeenMessage, Voters, check,
+    stats,
+};
 
 mod mixed;
 
@@ -117,6 +120,7 @@ fn history(ops: Vec<OpKind>) -> History {
         rooms: [(ROOM, "lobby".to_owned())].into(),
         directs: [].into(),
         may_be_undelivered: [].into(),
+        deleted: [].into(),
         forked_runs: [].into(),
         began_ms: 0,
         ops: ops.into_iter().enumerate().map(at).collect(),
@@ -168,6 +172,25 @@ fn expired_messages_are_not_missed() {
     let mut history = with(END, all_read(&[line(3)]));
     history.forget_below(&floor(0));
     assert_eq!(check(&history), [], "the ids of these are of the year 1970: below any floor");
+}
+
+#[test]
+fn deleted_message_is_judged_until_its_deletion() {
+    let broken = |since, is_final, was| {
+        let mut history = with(END, all_read(&[line(1), line(3)]));
+        let page =
+            Op { at: Time::from_micros(22_000), what: read(BOB, 22_000, &[line(1), line(3)]) };
+        history.ops.insert(22, page);
+        let deleted = DeletedMessage { since: Time::from_micros(since), is_final, was };
+        history.deleted.insert(line(2).identity(ROOM), deleted);
+        BTreeSet::from_iter(check(&history).into_iter().map(|violation| violation.rule))
+    };
+    assert_eq!(broken(22_000, true, Some(line(2))), [].into());
+    let too_early = [Rule::ReadYourWrites, Rule::MonotonicReads];
+    assert_eq!(broken(22_001, true, Some(line(2))), too_early.into());
+    assert_eq!(broken(22_000, false, None), [Rule::Lost, Rule::DirtyRead].into());
+    let moved = line_at(2, key_of(25, 2));
+    assert_eq!(broken(22_000, true, Some(moved)), [Rule::Lost, Rule::Reordered].into());
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::user::CrashLoss;
 use crate::world::{Action, World};
 
 impl World {
-    pub(super) fn reset_client(&mut self, p: usize) -> bool {
+    pub(crate) fn reset_client(&mut self, p: usize) -> bool {
         let line = self.connections.iter().rev().find(|(_, l)| l.user == p && l.up_at_client);
         match line.map(|(id, line)| (*id, line.conn.0)) {
             Some((id, conn)) => {
@@ -33,7 +33,7 @@ impl World {
         true
     }
 
-    pub(super) fn crash_client(&mut self, p: usize, long: u64, loses: CrashLoss) -> bool {
+    pub(crate) fn crash_client(&mut self, p: usize, long: u64, loses: CrashLoss) -> bool {
         if !self.users[p].is_running() {
             return false;
         }

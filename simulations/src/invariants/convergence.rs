@@ -18,7 +18,7 @@ impl World {
         }
         let behind = || self.is_behind().then(|| "a client has not heard all".to_string());
         let differs = self.disks_differ().or_else(|| self.users_pending()).or_else(behind);
-        differs.or_else(|| self.unread_counts_differ())
+        differs.or_else(|| self.annotations_differ()).or_else(|| self.unread_counts_differ())
     }
 
     fn disks_differ(&self) -> Option<String> {

@@ -6,6 +6,8 @@
 
 mod account_deletion;
 mod admission;
+pub mod annotations;
+mod conversation_lists;
 mod retries;
 mod room_access;
 mod invitations;
@@ -27,7 +29,8 @@ use crate::schedule::{Redraws, Schedule};
 use crate::world::{Failure, World};
 
 use context::ScenarioContext;
-pub(crate) use visitors::Visitors;
+pub(crate) use room_access::make_private;
+pub(crate) use visitors::{Visitors, entries_of};
 
 /// One world in this many has scenarios, and then up to `PLAYS_MAX`.
 const PLAYS_ONE_IN: u64 = 3;

@@ -55,7 +55,11 @@ fn script_sends(
 }
 
 /// Starts a session that receives direct messages.
-fn attach(stage: &mut ScenarioContext<'_>, n: usize, token: &[u8]) -> ScenarioResult<Visitor> {
+pub(super) fn attach(
+    stage: &mut ScenarioContext<'_>,
+    n: usize,
+    token: &[u8],
+) -> ScenarioResult<Visitor> {
     let session = stage.connect(n);
     let attach = Attach {
         minor: CLIENT_MINOR,

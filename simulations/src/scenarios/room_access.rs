@@ -22,7 +22,7 @@ const SECRET: &str = "he is gone";
 pub(super) const SHOWN_WITHIN: Duration = Duration::from_millis(50);
 
 /// The request that makes a room private.
-pub(super) const fn make_private(room: RoomId) -> SetRoom {
+pub(crate) const fn make_private(room: RoomId) -> SetRoom {
     SetRoom { room, door: Some(Door::Invited), listing: None, writers: None }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::{Close, Feature, Open};
+use chatty_core::chat::features::{Close, Feature, Open, Tell};
 use chatty_core::event::Body;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use chatty_core::io::Input;
@@ -131,6 +131,12 @@ impl ScenarioContext<'_> {
     /// The true time in Unix milliseconds.
     pub(super) fn wall_ms(&self) -> u64 {
         kit::WALL_MS + self.world.time.as_micros() / 1000
+    }
+
+    /// The updates of one kind that a visitor has received.
+    pub(super) fn facts<T: Tell>(&self, who: Visitor) -> impl Iterator<Item = T> {
+        let items = self.visit_of(who).into_iter().flat_map(|visit| &visit.received);
+        items.filter_map(|item| if let Item::Fact(fact) = &**item { T::read(fact) } else { None })
     }
 
     fn find<T>(&self, who: Visitor, pick: impl Fn(&Item) -> Option<T>) -> Option<T> {
@@ -315,7 +321,7 @@ impl ScenarioContext<'_> {
 }
 
 /// The timeline entries in an item.
-fn entries_of(item: &Item) -> &[Line] {
+pub(crate) fn entries_of(item: &Item) -> &[Line] {
     match item {
         Item::Event(shown) => std::slice::from_ref(&shown.line),
         Item::Moved(moved) => std::slice::from_ref(&moved.shown.line),

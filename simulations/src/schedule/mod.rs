@@ -4,6 +4,7 @@
 //! were injected, which yields a schedule without randomness. That can be minimized ([`shrink`]),
 //! and saved and replayed ([`text`]).
 
+mod annotations;
 pub mod shrink;
 pub mod text;
 
@@ -16,6 +17,8 @@ use chatty_core::time::Time;
 use crate::faults::{Fault, Founding, Swarm};
 use crate::scenarios::ScenarioRun;
 
+pub use annotations::{EMOJI, MessageAction};
+
 /// One in this many messages and reads is moved to the busy room.
 const BUSY_ONE_IN: u64 = 4;
 
@@ -27,6 +30,8 @@ const LATER_STRENGTH_MIN: u64 = 60;
 
 /// One seed in this many changes the cluster's servers.
 const ROSTERS_ONE_IN: u64 = 8;
+/// In one seed of this many, users edit, delete, react and reply.
+const ANNOTATIONS_ONE_IN: u64 = 5;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -152,6 +157,24 @@ pub enum UserAction {
     },
     /// Reads this many of the busy room's newest entries.
     ReadBusy(u32),
+    /// Does something to a message that the user has received, in any conversation.
+    Annotate {
+        /// Which of the suitable messages, counting from the newest at 0.
+        nth: usize,
+        /// What they do.
+        action: MessageAction,
+    },
+    /// Joins the private room, which is public at first.
+    JoinPrivate,
+    /// Makes that room private. Only a program does this.
+    MakePrivate,
+    /// Sends a message of this length to it.
+    SendPrivate(usize),
+    /// Bans a user from it. Only a program does this.
+    Ban(usize),
+    /// Deletes the user's account with its messages. Only a program does this, and then starts again
+    /// as a new user.
+    DeleteAccount,
 }
 
 impl Schedule {
@@ -178,6 +201,11 @@ impl Schedule {
         if Self::changes_servers(seed) {
             add_roster_changes(seed, &mut swarm, &mut entries);
         }
+        // An older release refuses to open data with annotations.
+        let upgrades = swarm.faults.iter().any(|(fault, _)| *fault == Fault::Upgrade);
+        if Self::annotates(seed) && !upgrades {
+            annotations::add(seed, &mut swarm, &mut entries);
+        }
         entries.sort_by_key(|entry| entry.at);
         let plays = ScenarioRun::draw(seed);
         Self {
@@ -193,6 +221,11 @@ impl Schedule {
     /// Whether servers join and leave in the schedule of this seed.
     pub const fn changes_servers(seed: u64) -> bool {
         seed % ROSTERS_ONE_IN == 2
+    }
+
+    /// Whether users edit, delete, react and reply in the schedule of this seed.
+    pub const fn annotates(seed: u64) -> bool {
+        seed.is_multiple_of(ANNOTATIONS_ONE_IN)
     }
 
     /// Whether it contains a fault of this kind.

@@ -186,10 +186,16 @@ impl Schedule {
                             super::UserAction::Send { room, .. }
                             | super::UserAction::Read { room, .. } => room < rooms,
                             super::UserAction::SendDirect { client, .. }
+                            | super::UserAction::Ban(client)
                             | super::UserAction::Kick(client) => client < clients,
                             super::UserAction::Rename(_)
                             | super::UserAction::Topic(_)
                             | super::UserAction::JoinBusy
+                            | super::UserAction::Annotate { .. }
+                            | super::UserAction::JoinPrivate
+                            | super::UserAction::MakePrivate
+                            | super::UserAction::SendPrivate(_)
+                            | super::UserAction::DeleteAccount
                             | super::UserAction::SendBusy { .. }
                             | super::UserAction::ReadBusy(_) => true,
                         }

@@ -10,7 +10,10 @@ use chatty_core::event::Retention;
 use chatty_core::session::Level;
 use serde::Deserialize;
 
-use super::{Act, Entry, Injection, Planned, PlantedFault, Redraws, Schedule, UserAction};
+use super::{
+    Act, EMOJI, Entry, Injection, MessageAction, Planned, PlantedFault, Redraws, Schedule,
+    UserAction,
+};
 use crate::faults::{Fault, Founding, RANDOM_LIMITS, Swarm};
 use crate::scenarios::{ScenarioRun, Scene};
 
@@ -53,12 +56,16 @@ struct World {
     #[serde(default)]
     roster: bool,
     clients: usize,
+    #[serde(default)]
+    programs: usize,
     rooms: usize,
     turmoil: f64,
     delay: [u64; 2],
     unlike: u8,
     clocks_ms: u64,
     fsync: [u64; 2],
+    #[serde(default)]
+    read: u64,
     feeds: u8,
     start: String,
     keep_ms: u64,
@@ -81,6 +88,7 @@ struct Line {
     to: Option<usize>,
     number: Option<u64>,
     level: Option<String>,
+    emoji: Option<usize>,
 }
 
 impl ScheduleFile {
@@ -135,6 +143,7 @@ impl ScheduleFile {
             writeln!(out, "world.roster = {has_roster} # false: a fixed list until it is adopted")?;
         }
         writeln!(out, "world.clients = {}", swarm.clients)?;
+        writeln!(out, "world.programs = {} # the first clients have no front end", swarm.programs)?;
         writeln!(out, "world.rooms = {}", swarm.rooms)?;
         writeln!(out, "world.turmoil = {:.6}", swarm.fault_period.as_secs_f64())?;
         let (least, jitter) = swarm.delay_micros;
@@ -146,6 +155,7 @@ impl ScheduleFile {
         )?;
         writeln!(out, "world.clocks_ms = {}", swarm.clocks_ms)?;
         writeln!(out, "world.fsync = [{}, {}]", swarm.fsync_micros.0, swarm.fsync_micros.1)?;
+        writeln!(out, "world.read = {} # microseconds: at most", swarm.read_micros)?;
         writeln!(out, "world.feeds = {feeds} # 0: all")?;
         writeln!(out, "world.start = \"{start}\"")?;
         writeln!(out, "world.keep_ms = {}", swarm.retention.age_ms)?;
@@ -222,7 +232,9 @@ impl World {
         };
         Ok(Swarm {
             founding: self.founders.map(|founders| Founding { founders, has_roster: self.roster }),
+            programs: self.programs,
             rooms: self.rooms,
+            read_micros: self.read,
             fault_period: seconds(self.turmoil)?,
             delay_micros: (self.delay[0], self.delay[1]),
             delay_spread: self.unlike.max(1),
@@ -311,10 +323,32 @@ fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
                     write!(out, "does = \"calls\", number = {length}, level = \"{}\"", level(*at))
                 }
                 UserAction::ReadBusy(lines) => write!(out, "does = \"looks\", number = {lines}"),
+                UserAction::Annotate { nth, action } => write_message_action(out, *nth, *action),
+                UserAction::JoinPrivate => write!(out, "does = \"joins-private\""),
+                UserAction::MakePrivate => write!(out, "does = \"makes-private\""),
+                UserAction::SendPrivate(length) => {
+                    write!(out, "does = \"sends-private\", number = {length}")
+                }
+                UserAction::Ban(client) => write!(out, "does = \"bans\", to = {client}"),
+                UserAction::DeleteAccount => write!(out, "does = \"deletes-account\""),
             }?;
         }
     }
     writeln!(out, " }},")
+}
+
+fn write_message_action(out: &mut String, nth: usize, action: MessageAction) -> std::fmt::Result {
+    let (does, emoji) = match action {
+        MessageAction::Edit => ("edits", None),
+        MessageAction::Delete => ("deletes", None),
+        MessageAction::Moderate => ("moderates", None),
+        MessageAction::React(emoji) => ("reacts", Some(emoji)),
+        MessageAction::Unreact(emoji) => ("unreacts", Some(emoji)),
+        MessageAction::Reply => ("replies", None),
+        MessageAction::Type => ("types", None),
+    };
+    write!(out, "does = \"{does}\", number = {nth}")?;
+    emoji.map_or(Ok(()), |emoji| write!(out, ", emoji = {emoji}"))
 }
 
 impl Line {
@@ -359,6 +393,8 @@ impl Line {
         let length = usize::try_from(number).unwrap_or(usize::MAX).min(1000);
         let room = || self.named(self.room, "room", swarm.rooms);
         let to = || self.named(self.to, "client", swarm.clients);
+        let emoji = || self.named(self.emoji, "emoji", EMOJI.len());
+        let annotate = |action| UserAction::Annotate { nth: length, action };
         let level = match self.level.as_deref() {
             None | Some("replicated") => Level::Replicated,
             Some("stored") => Level::Stored,
@@ -376,6 +412,18 @@ impl Line {
             "enters" => UserAction::JoinBusy,
             "calls" => UserAction::SendBusy { level, length },
             "looks" => UserAction::ReadBusy(u32::try_from(number).unwrap_or(u32::MAX)),
+            "edits" => annotate(MessageAction::Edit),
+            "deletes" => annotate(MessageAction::Delete),
+            "moderates" => annotate(MessageAction::Moderate),
+            "reacts" => annotate(MessageAction::React(emoji()?)),
+            "unreacts" => annotate(MessageAction::Unreact(emoji()?)),
+            "replies" => annotate(MessageAction::Reply),
+            "types" => annotate(MessageAction::Type),
+            "joins-private" => UserAction::JoinPrivate,
+            "makes-private" => UserAction::MakePrivate,
+            "sends-private" => UserAction::SendPrivate(length),
+            "bans" => UserAction::Ban(to()?),
+            "deletes-account" => UserAction::DeleteAccount,
             other => return Err(format!("at {}: nobody can do {other:?}", self.at)),
         };
         Ok(Act { client: self.named(self.client, "client", swarm.clients)?, action: does })

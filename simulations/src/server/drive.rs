@@ -93,6 +93,9 @@ impl World {
     /// Queues an input for a server's loop.
     pub(crate) fn send_input(&mut self, n: usize, input: Input) {
         if self.servers[n].is_alive() {
+            if let Input::Request(session, request) = &input {
+                self.record_request(n, *session, request);
+            }
             self.servers[n].inbox.push_back(input);
             self.tick_soon(n);
         }
@@ -136,6 +139,7 @@ impl World {
             return Ok(());
         }
         let Some(mut replica) = server.replica.take() else { return Ok(()) };
+        let applied = replica.durable().clone();
         let off_by = server.skewed_by.filter(|_| server.skew_ms != 0);
         for input in std::mem::take(&mut server.inbox) {
             replica.handle(now, input);
@@ -167,6 +171,9 @@ impl World {
         }
         for output in outputs {
             self.record_fork_events(n, &output)?;
+            if let Output::Deliver { sessions, item, .. } = &output {
+                self.check_delivery(n, &applied, sessions, item)?;
+            }
             self.perform(n, output)?;
         }
         if let Some(at) = deadline {
@@ -189,6 +196,7 @@ impl World {
             Output::DropQueue(LinkId(cable), class) => self.drop_queue(cable, n, class),
             Output::Close(LinkId(cable), _) => self.hang_up(cable, n),
             Output::Persist(token, batch) => {
+                self.ledger.record_batch(self.time, &batch);
                 let (least, jitter) = self.swarm.fsync_micros;
                 let slow = self.servers[n].slow_micros;
                 if slow > 0 {
@@ -282,7 +290,13 @@ impl World {
         }
         let read = server.disk.try_read(query);
         let found = read.as_ref().err().cloned();
-        self.send_input(n, Input::ReadDone(token, read.unwrap_or_else(Rows::Failed)));
+        let (rows, most) = (read.unwrap_or_else(Rows::Failed), self.swarm.read_micros);
+        if most == 0 {
+            self.send_input(n, Input::ReadDone(token, rows));
+        } else {
+            let micros = self.randomness.of(RandomStream::Disk(n)).below(most);
+            self.later(micros, Action::ReadDone { server: n, run, token, rows });
+        }
         found.map_or(Ok(()), |why| self.on_damage(n, &why))
     }
 

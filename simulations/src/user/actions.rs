@@ -1,10 +1,14 @@
 //! What simulated users do: send, read, join and leave.
 
+use chatty_core::chat::features::account::delete::DeleteAccount;
+use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
+use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::client::{Ask, Command, Input, Ticket};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Level, Mode, Target};
 
-use super::{BUSY_ROOM, TextOrigin, room_name};
+use super::{BUSY_ROOM, PRIVATE_ROOM, TextOrigin, room_name};
+use crate::scenarios::make_private;
 use crate::schedule::UserAction;
 use crate::world::World;
 
@@ -87,6 +91,31 @@ impl World {
                 person.opens.insert(ticket, BUSY_ROOM.into());
                 Ask::Open { room: BUSY_ROOM.into(), last: 5, mode: Mode::Join }
             }
+            UserAction::JoinPrivate => {
+                person.rooms.insert(PRIVATE_ROOM.into());
+                person.opens.insert(ticket, PRIVATE_ROOM.into());
+                let ask = Ask::Open { room: PRIVATE_ROOM.into(), last: 5, mode: Mode::Join };
+                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))?;
+                return self.open_initial_room(p, PRIVATE_ROOM.into());
+            }
+            UserAction::SendPrivate(length) => {
+                let to = Target::Room(PRIVATE_ROOM.into());
+                return self.send_with_ticket(p, ticket, to, Level::Stored, *length);
+            }
+            UserAction::MakePrivate => {
+                return self.ask_feature(p, &make_private(RoomId::public(PRIVATE_ROOM)));
+            }
+            UserAction::Ban(client) => {
+                let Some(account) = self.users[*client].account() else { return Ok(()) };
+                let (room, whom) = (RoomId::public(PRIVATE_ROOM), UserRef::Account(account));
+                let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+                return self.ask_feature(p, &Ban { room, whom, sentence });
+            }
+            UserAction::DeleteAccount => {
+                let Some(account) = person.account() else { return Ok(()) };
+                return self.ask_feature(p, &DeleteAccount::new(account, true));
+            }
+            UserAction::Annotate { nth, action } => return self.annotate(p, *nth, *action),
         };
         self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))
     }

@@ -1,10 +1,13 @@
 //! Drives a client in the simulated world: delivers its inputs and performs its outputs.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::delete::is_deletion;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
-use chatty_core::client::{Ask, Command, Conn, Input, Output};
+use chatty_core::chat::features::timeline::replies::SendReply;
+use chatty_core::chat::features::{Feature as _, Tell as _};
+use chatty_core::client::{Ask, ClientEvent, Command, Conn, Failure, Input, Output};
 use chatty_core::session::{Code, Item, Mode, Request};
 
+use super::CrashLoss;
 use crate::environment::randomness::RandomStream;
 use crate::environment::server_links::remove_cause;
 use crate::injection::effects::Cause;
@@ -12,6 +15,8 @@ use crate::world::{Action, World};
 
 /// How long a second device waits before checking again for the account, in microseconds.
 const SECOND_DEVICE_RETRY_MICROS: u64 = 50_000;
+/// How long the user of a deleted account waits before they return as a new user, in microseconds.
+const NEW_ACCOUNT_MICROS: u64 = 200_000;
 
 impl World {
     /// Gives a client an input or a timeout, and performs its outputs.
@@ -58,9 +63,13 @@ impl World {
                     }
                 }
                 Output::Request(conn, request) => {
-                    if let Request::Send(send) = &request {
-                        self.users[p].sends.insert(send.request, send.mid);
-                    }
+                    self.users[p].sends.extend(match &request {
+                        Request::Send(send) => Some((send.request, send.mid)),
+                        Request::Feature(asked) if asked.number == SendReply::NUMBER => {
+                            Some((asked.request, asked.mid))
+                        }
+                        _ => None,
+                    });
                     let conn = self.users[p].world_conn(conn);
                     if let Some(line) = self.connection_of(p, conn) {
                         self.send_request(line, request);
@@ -74,10 +83,20 @@ impl World {
                     }
                 }
                 Output::Keep(batch, notes) => self.write_journal(p, batch, notes),
-                // A bare client requested no updates, and a view consumes them itself.
-                Output::Tell(_) => {}
+                Output::Tell(fact) => self.users[p].on_fact(now, &fact)?,
+                // The user of a deleted account starts again with nothing, and never learns what
+                // became of their messages.
+                Output::Emit(ClientEvent::Failed { failure, .. })
+                    if self.is_deleted_with(p, &failure) => {}
+                Output::Emit(ClientEvent::Ended(Some(failure)))
+                    if self.is_deleted_with(p, &failure) =>
+                {
+                    self.crash_client(p, NEW_ACCOUNT_MICROS, CrashLoss::All);
+                    return Ok(());
+                }
                 Output::Emit(event) => {
                     self.users[p].connection_history.note(now, &event);
+                    self.users[p].follow_event(now, &event)?;
                     let told = self.users[p].on_event(event);
                     self.record_client_ops(p);
                     told?;
@@ -92,6 +111,15 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    /// Whether a failure reports that the user's account is deleted, and a server has written that.
+    fn is_deleted_with(&self, p: usize, failure: &Failure) -> bool {
+        let (Failure::Refused(_, reason) | Failure::Unsure(_, reason)) = failure else {
+            return false;
+        };
+        let account = self.users[p].account();
+        is_deletion(reason) && account.is_none_or(|account| self.ledger.is_erased(account))
     }
 
     pub(crate) fn on_timer(&mut self, p: usize) -> Result<(), String> {
@@ -152,17 +180,16 @@ impl World {
     pub(crate) fn deliver_item(&mut self, p: usize, conn: Conn, item: Item) -> Result<(), String> {
         let Some(conn) = self.users[p].own_conn(conn.0) else { return Ok(()) };
         match &item {
-            Item::Refused(refused) if refused.code == Code::Kicked => {
-                self.users[p].on_kicked(refused.request);
-            }
             Item::Refused(refused) if refused.code == Code::Busy => {
                 let wait = std::time::Duration::from_millis(2 * u64::from(refused.retry_ms));
                 self.users[p].retrying_until = self.time + wait;
             }
+            Item::Refused(refused) => self.users[p].on_refused(refused),
             Item::Moved(moved) => self.users[p].ui_state.record_move(&moved.shown.line),
             Item::Fact(fact) if fact.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;
             }
+            Item::Fact(fact) => self.users[p].deletions.learn(fact),
             _ => {}
         }
         self.drive(p, Some(Input::Item(conn, item)))

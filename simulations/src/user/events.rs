@@ -3,10 +3,10 @@
 
 use chatty_core::client::{Answer, ClientEvent, MessageState, Ticket};
 use chatty_core::event::Body;
-use chatty_core::id::RequestId;
-use chatty_core::session::Line;
+use chatty_core::id::RoomId;
+use chatty_core::session::{Code, Line, Refused};
 
-use super::SimUser;
+use super::{PRIVATE_ROOM, SimUser};
 use crate::history::ClientOp;
 use crate::recorder;
 
@@ -87,12 +87,16 @@ impl SimUser {
         Ok(())
     }
 
-    /// Records a refusal because the user was kicked. If the message was stored earlier, the
-    /// program is not told.
-    pub(super) fn on_kicked(&mut self, request: RequestId) {
-        let Some(mid) = self.sends.get(&request) else { return };
-        let said = self.sent.values_mut().filter(|said| said.mid == Some(*mid));
-        said.for_each(|said| said.was_kicked = true);
+    /// Records a refusal because the user was kicked, is not in the private room, or wrote to a
+    /// deleted account. If the message was stored earlier, the program is not told.
+    pub(super) fn on_refused(&mut self, refused: &Refused) {
+        let Some(mid) = self.sends.get(&refused.request) else { return };
+        let is_outside = matches!(refused.code, Code::Unknown | Code::Forbidden);
+        let is_final = refused.code == Code::Kicked || refused.reason.contains("was deleted");
+        for said in self.sent.values_mut().filter(|said| said.mid == Some(*mid)) {
+            let is_private = said.room == Some(RoomId::public(PRIVATE_ROOM));
+            said.was_kicked |= is_final || (is_private && is_outside);
+        }
     }
 
     fn on_answer(&mut self, ticket: Ticket, answer: Answer) {

@@ -5,11 +5,9 @@ use chatty_core::client::{self, Client};
 use chatty_core::time::Time;
 use chatty_view::{Config, Input, Output, View};
 
-use crate::world::Edition;
-
 /// A client, with or without a view.
 pub(super) enum FrontEnd {
-    /// Only the client state machine, for first-edition worlds and hand-built ones.
+    /// Only the client state machine, for programs and in first-edition worlds.
     Bare(Client),
     /// A view that owns the client.
     WithView(Box<View>),
@@ -19,17 +17,16 @@ impl FrontEnd {
     /// `landing` is the room for a user who is in none, and `kept` is the state that an earlier
     /// front end saved.
     pub(super) fn new(
-        edition: Edition,
+        has_view: bool,
         client: client::Config,
         seed: u64,
         landing: String,
         kept: Vec<u8>,
     ) -> Self {
-        match edition {
-            Edition::First => Self::Bare(Client::new(client, seed)),
-            Edition::Current => {
-                Self::WithView(Box::new(View::new(Config { client, seed, landing, kept })))
-            }
+        if has_view {
+            Self::WithView(Box::new(View::new(Config { client, seed, landing, kept })))
+        } else {
+            Self::Bare(Client::new(client, seed))
         }
     }
 
@@ -37,6 +34,14 @@ impl FrontEnd {
         match self {
             Self::Bare(client) => client,
             Self::WithView(view) => view.client(),
+        }
+    }
+
+    /// The client, unless a view owns it.
+    pub(super) const fn bare(&mut self) -> Option<&mut Client> {
+        match self {
+            Self::Bare(client) => Some(client),
+            Self::WithView(_) => None,
         }
     }
 

@@ -8,7 +8,7 @@ use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Level;
 use chatty_core::store::Entry;
 
-use super::{BUSY_ROOM, CrashOutcome, SentMessage, SimUser, TextOrigin};
+use super::{BUSY_ROOM, CrashOutcome, PRIVATE_ROOM, SentMessage, SimUser, TextOrigin};
 use crate::injection::clones::ForkOutcome;
 use crate::world::World;
 
@@ -77,6 +77,8 @@ impl World {
             }
             _ => said.was_kicked,
         };
+        // The model decides whether a deletion is final.
+        let gone = gone || self.ledger.hidden_since(&identity).is_some();
         if times != due && !((said.after_crash == CrashOutcome::Unknown || gone) && times < due) {
             return Err(format!("{:?} is {times} times in its room", said.text));
         }
@@ -86,8 +88,10 @@ impl World {
     /// Describes the messages that a room's member missed or wrongly received.
     fn delivery_mismatch(&self, person: &SimUser) -> Option<String> {
         let disk = &self.servers[0].disk;
-        // Users are kicked from the busy room, so they may miss messages there.
-        person.opened.iter().filter(|room| *room != BUSY_ROOM).find_map(|room| {
+        // Users are removed from two rooms, so they may miss messages there.
+        let is_calm = |room: &&String| ![BUSY_ROOM, PRIVATE_ROOM].contains(&room.as_str());
+        let is_kept = |identity: &&Identity| self.ledger.hidden_since(identity).is_none();
+        person.opened.iter().filter(is_calm).find_map(|room| {
             let id = RoomId::public(room);
             let there: BTreeSet<Identity> =
                 disk.timeline(id).iter().filter_map(|e| e.event.identity()).collect();
@@ -106,13 +110,13 @@ impl World {
             // A client that heard one run of a cloned machine believes that it has the other's
             // messages too. And a message that came with opening its room is not delivered again.
             let is_due = |id: &&Identity| made(id).is_none() && !person.ui_state.read.contains(*id);
-            let missed = there.difference(&told).filter(is_due).count();
+            let missed = there.difference(&told).filter(is_due).filter(is_kept).count();
             let missed = if person.crashes == 0 { missed } else { 0 };
             let is_wrong = |identity: &&Identity| {
                 !self.orphans.contains(&identity.account)
                     && made(identity) != Some(ForkOutcome::Wiped)
             };
-            let wrong = told.difference(&there).filter(is_wrong).count();
+            let wrong = told.difference(&there).filter(is_wrong).filter(is_kept).count();
             (missed > 0 || wrong > 0).then(|| {
                 format!(
                     "person{} at {:?} missed {missed} lines of {room} and was told {wrong} that \

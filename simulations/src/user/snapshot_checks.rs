@@ -15,8 +15,8 @@ use chatty_core::session::Request;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::time::Key;
 use chatty_view::{
-    Action, ActiveConversation, ConversationId, DeliveryState, EntryId, EntryKind, Input, Output,
-    TimelineEntry, View, Viewport, Visibility,
+    Action, ActiveConversation, ConversationId, DeliveryState, EntryId, EntryKind, Input,
+    MessageStatus, Output, TimelineEntry, View, Viewport, Visibility,
 };
 
 use super::SimUser;
@@ -94,6 +94,12 @@ impl World {
             if !sight.messages.insert(identity) {
                 return wrong(line, "twice in");
             }
+            let parent = self.reply_of(&identity).map(|reply| reply.parent.in_room(room));
+            let is_quoted = line.quote.as_ref().is_some_and(|it| it.state == MessageStatus::Loaded);
+            let mut shown = parent.filter(|_| is_quoted).into_iter().chain([identity]);
+            if shown.any(|message| person.deletions.includes(&message)) {
+                return wrong(line, "or its quote after its deletion in");
+            }
             let was_there = self.servers.iter().any(|server| server.ever_had(&identity));
             if !was_there && !self.is_expired(room, mid) {
                 return wrong(line, "that was never said in");
@@ -110,7 +116,7 @@ impl World {
     }
 
     /// Whether a message is below a retention cutoff that its room has or once had.
-    fn is_expired(&self, room: RoomId, mid: Mid) -> bool {
+    pub(crate) fn is_expired(&self, room: RoomId, mid: Mid) -> bool {
         self.servers.iter().any(|server| mid.unix_ms() <= server.highest_cutoff_ms(room))
     }
 
@@ -162,7 +168,10 @@ impl World {
             keys.flatten().any(|key| sight.first.is_some_and(|first| *key < first))
         };
         let is_missing = |(message, key): &(&Identity, &Key)| {
-            is_due(key) && !sight.messages.contains(*message) && !has_moved_out(message)
+            is_due(key)
+                && !sight.messages.contains(*message)
+                && !has_moved_out(message)
+                && self.ledger.hidden_since(message).is_none()
         };
         let missing = told.filter(is_missing);
         match missing.count() {
@@ -290,7 +299,7 @@ impl World {
     }
 
     /// The room that stores one of a user's conversations.
-    fn room_of(&self, p: usize, conv: ConversationId) -> RoomId {
+    pub(super) fn room_of(&self, p: usize, conv: ConversationId) -> RoomId {
         match conv {
             ConversationId::Room(room) => room,
             ConversationId::Person(other) => {

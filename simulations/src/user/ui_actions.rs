@@ -116,7 +116,7 @@ impl SimUser {
     }
 
     /// The ticket of a message that the front end has just submitted and that is not recorded yet.
-    fn newest_unrecorded_ticket(&self) -> Option<Ticket> {
+    pub(super) fn newest_unrecorded_ticket(&self) -> Option<Ticket> {
         let tickets = self.front_end.view()?.saying().map(|(ticket, _)| ticket);
         tickets.filter(|ticket| !ticket.is_restored() && !self.sent.contains_key(ticket)).max()
     }
@@ -124,7 +124,7 @@ impl SimUser {
 
 impl World {
     /// Makes the front end open a room that its program joins.
-    pub(super) fn open_initial_room(&mut self, p: usize, room: String) -> Result<(), String> {
+    pub(crate) fn open_initial_room(&mut self, p: usize, room: String) -> Result<(), String> {
         if self.users[p].front_end.view().is_none() {
             return Ok(());
         }
@@ -272,7 +272,7 @@ impl World {
     }
 
     /// Gives the front end an input from the user.
-    fn ui_input(&mut self, p: usize, input: Input) -> Result<(), String> {
+    pub(super) fn ui_input(&mut self, p: usize, input: Input) -> Result<(), String> {
         let now = self.time;
         self.users[p].front_end.act(now, input);
         self.perform_client_outputs(p)

@@ -31,6 +31,7 @@ impl World {
         self.run_to(end.max(self.time))?;
         let settled = self.settle()?;
         self.check_history()?;
+        let compared = self.check_front_ends()?;
         let mut fates = self.injection_outcomes();
         let mut of = |fate| fates.remove(&fate).unwrap_or_default();
         let (faults, idle, missed) = (
@@ -51,6 +52,8 @@ impl World {
             exercised: self.exercised.clone(),
             looks,
             typed,
+            annotations: self.ledger.counts(),
+            compared,
             played: self.completed_scenarios.clone(),
             settled,
         })
@@ -68,6 +71,16 @@ impl World {
         self.final_checks().map_err(|what| self.failure(what))?;
         self.overload.messages = self.users.iter().map(SimUser::sent).sum();
         Ok(settled)
+    }
+
+    /// After convergence, compares what users see of annotated messages with the model. Returns how
+    /// many messages were on screens.
+    pub(crate) fn check_front_ends(&mut self) -> Result<u64, Failure> {
+        if !self.ledger.is_annotated() {
+            return Ok(0);
+        }
+        self.check_conversation_lists()?;
+        self.check_screens()
     }
 
     /// Whether a client may still lack something that its server has: it hasn't noticed that the

@@ -7,7 +7,7 @@ use std::time::Duration;
 use chatty_core::id::{LinkId, PersistToken, ReadToken};
 use chatty_core::io::Input;
 use chatty_core::session::{Item, Level, Request, Target};
-use chatty_core::store::Query;
+use chatty_core::store::{Query, Rows};
 use chatty_core::time::Time;
 use chatty_core::wire::frame::Class;
 
@@ -27,6 +27,8 @@ pub(crate) enum Action {
     Persisted { server: usize, run: u64, token: PersistToken },
     /// A disk read completes.
     Read { server: usize, run: u64, token: ReadToken, query: Query },
+    /// The result of an earlier disk read reaches the server's loop.
+    ReadDone { server: usize, run: u64, token: ReadToken, rows: Rows },
     /// A stopped server starts.
     Start { server: usize },
     /// A frame arrives.
@@ -89,6 +91,7 @@ impl World {
                 Action::Tick { server, .. }
                 | Action::Persisted { server, .. }
                 | Action::Read { server, .. }
+                | Action::ReadDone { server, .. }
                     if *server == n =>
                 {
                     *server = clone;
@@ -163,6 +166,11 @@ impl World {
             }
             Action::Read { server, run, token, query } => {
                 return self.on_read(server, run, token, &query);
+            }
+            Action::ReadDone { server, run, token, rows } => {
+                if self.servers[server].run == run {
+                    self.send_input(server, Input::ReadDone(token, rows));
+                }
             }
             Action::Start { server } => self.start_server(server),
             Action::Frame { link: cable, to, class, payload: said, cost, sent } => {

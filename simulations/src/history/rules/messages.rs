@@ -215,6 +215,7 @@ pub(super) fn missed(facts: &HistoryIndex<'_>, found: &mut Findings) {
         let told = told.remove(&(session, room)).unwrap_or_default();
         let due = |identity: &&Identity| {
             identity.room == room
+                && !facts.history.deleted.contains_key(*identity)
                 && !facts.history.may_be_undelivered.contains(&(room, identity.mid))
         };
         let there: BTreeSet<_> = facts.positions.keys().filter(due).copied().collect();

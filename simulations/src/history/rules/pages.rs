@@ -45,7 +45,7 @@ pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
             });
             if there.contains(&identity) {
                 judged = true;
-            } else if belongs {
+            } else if belongs && !facts.is_deleted(&identity, *at) {
                 missing.push((answer, identity.mid));
             }
         }

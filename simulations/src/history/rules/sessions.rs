@@ -129,7 +129,7 @@ fn missing_on(
     }
     let mut missing = Vec::new();
     for (identity, (keys, since)) in messages {
-        if there.contains(identity) || *since > page.asked {
+        if there.contains(identity) || *since > page.asked || facts.is_deleted(identity, page.at) {
             continue;
         }
         // Its final position may be the smaller key of an alias that this server already knew.

@@ -22,12 +22,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 pub(super) struct Author(Visitor, String);
 
 impl ScenarioContext<'_> {
-    pub(super) fn require(&self, what: &str, holds: bool) -> ScenarioResult {
+    pub(in crate::scenarios) fn require(&self, what: &str, holds: bool) -> ScenarioResult {
         if holds { Ok(()) } else { Err(self.violation(format!("expected that {what}"))) }
     }
 
     /// Runs the world until a condition holds, which it must.
-    pub(super) fn eventually(
+    pub(in crate::scenarios) fn eventually(
         &mut self,
         what: &str,
         holds: impl Fn(&Self) -> bool,
@@ -88,11 +88,11 @@ impl ScenarioContext<'_> {
     }
 
     /// How many peers have told a server what they hold.
-    pub(super) fn links(&self, n: usize) -> usize {
+    pub(in crate::scenarios) fn links(&self, n: usize) -> usize {
         self.replica(n).map_or(0, |replica| replica.broadcast().links_announced())
     }
 
-    pub(super) fn holds(&self, n: usize, event: EventId) -> bool {
+    pub(in crate::scenarios) fn holds(&self, n: usize, event: EventId) -> bool {
         self.world.servers[n].disk.upto(event.log) >= event.seq
     }
 
@@ -100,12 +100,12 @@ impl ScenarioContext<'_> {
         self.replica(n).is_some_and(|it| it.broadcast().replicated_upto(event.log) >= event.seq)
     }
 
-    pub(super) fn start(&mut self, n: usize) {
+    pub(in crate::scenarios) fn start(&mut self, n: usize) {
         self.world.start_server(n);
     }
 
     /// Kills a server, and breaks its links at once.
-    pub(super) fn kill(&mut self, n: usize) {
+    pub(in crate::scenarios) fn kill(&mut self, n: usize) {
         self.world.kill(n);
         self.world.reset(|ends| ends.contains(&n));
     }
@@ -130,7 +130,7 @@ impl ScenarioContext<'_> {
     }
 
     /// From now on, exactly these servers receive no events: of one server's log, or of any.
-    pub(super) fn stall(&mut self, stalls: &[(usize, Option<usize>)]) {
+    pub(in crate::scenarios) fn stall(&mut self, stalls: &[(usize, Option<usize>)]) {
         let log = |n: usize| Log::of(self.world.servers[n].origin);
         let stalls = stalls.iter().map(|(n, of)| (*n, of.map(log))).collect();
         self.world.set_stalls(stalls);

@@ -1,0 +1,102 @@
+//! Scripts in which edits, deletions, reactions and replies meet partitions, failovers and damaged
+//! disks.
+//!
+//! A script has a world of its own without random faults. Visitors act at chosen servers, while two
+//! programs and two front ends watch. A script asserts that it has set up its case. The outcome is
+//! also checked as in every run: all servers, programs and screens must agree with the model.
+
+mod clients;
+mod servers;
+mod steps;
+
+use chatty_core::rng::Rng;
+
+use super::context::ScenarioContext;
+use super::{ScenarioResult, ScenarioStop};
+use crate::faults::Swarm;
+use crate::schedule::{Redraws, Schedule};
+use crate::world::{Failure, World};
+
+/// The servers, as the scripts call them.
+const A: usize = 0;
+const B: usize = 1;
+const C: usize = 2;
+
+/// A scripted case.
+#[derive(Clone, Copy)]
+pub struct Script {
+    /// Its name on the command line.
+    pub name: &'static str,
+    configure: fn(&mut Swarm),
+    play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
+}
+
+/// All scripts.
+pub const SCRIPTS: &[Script] = &[
+    script("resend-after-deletion", servers::a_deleted_message_is_resent),
+    script("stalled-edit", servers::a_stalled_server_holds_an_older_edit),
+    script("return-from-cache", clients::clients_return_after_a_deletion),
+    script("return-from-disk", clients::clients_return_after_a_deletion)
+        .with(|swarm| swarm.limits.recent_lines = 1),
+    script("edit-before-ban", servers::an_edit_overtakes_a_ban),
+    script("edit-with-ban", servers::an_edit_arrives_together_with_a_ban),
+    script("edited-message-expires", servers::an_edited_message_expires)
+        .with(|swarm| swarm.retention.messages = 2),
+    script("salvage", servers::a_damaged_disk_has_the_only_copy),
+    script("conversation-after-wipe", servers::the_only_direct_message_is_deleted)
+        // Otherwise the wiped server gets the whole message from the memory of the others.
+        .with(|swarm| swarm.limits.tail_events = 1),
+    script("account-erased", servers::an_account_is_erased_across_a_partition),
+    script("annotation-first", servers::annotations_arrive_before_their_message),
+    script("reaction-storm", clients::clients_fail_over_during_a_reaction_storm),
+    script("gap-over-edit", clients::slow_clients_miss_an_edit)
+        .with(|swarm| swarm.limits.session_queue_bytes = 2000),
+    script("deletion-during-read", clients::a_message_is_deleted_while_it_is_read)
+        .with(|swarm| swarm.read_micros = 200_000),
+];
+
+const fn script(
+    name: &'static str,
+    play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
+) -> Script {
+    Script { name, configure: |_| {}, play }
+}
+
+impl Script {
+    const fn with(self, configure: fn(&mut Swarm)) -> Self {
+        Self { configure, ..self }
+    }
+
+    /// Runs the script, with delays that depend on the seed.
+    ///
+    /// # Errors
+    /// What the script expected and did not happen, or a violated invariant.
+    pub fn run(&self, seed: u64) -> Result<(), Failure> {
+        let (delay_micros, fsync_micros) = ((2000, 1000), (2000, 1000));
+        let mut swarm = Swarm { programs: 2, delay_micros, fsync_micros, ..Swarm::calm(3, 4) };
+        (self.configure)(&mut swarm);
+        let mut world = World::of(&Schedule {
+            swarm,
+            seed,
+            entries: Vec::new(),
+            redraws: Redraws::Never,
+            planted_fault: None,
+            scenarios: Vec::new(),
+        });
+        world.wait_for_clients()?;
+        let mut stage = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
+        match stage.gather_users().and_then(|()| (self.play)(&mut stage)) {
+            Ok(()) => {}
+            Err(ScenarioStop::Violation(failure)) => return Err(failure),
+            Err(ScenarioStop::Inconclusive) => {
+                return Err(world.failure("a visitor's request was not served".into()));
+            }
+        }
+        stage.heal();
+        stage.stall(&[]);
+        world.end_visits();
+        world.settle()?;
+        world.check_history()?;
+        world.check_front_ends().map(drop)
+    }
+}
