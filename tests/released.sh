@@ -303,6 +303,15 @@ scene_format_4() {
     accounts=(state/chatty/*/)
     reset=$(as ann reset-password bob | grep -o 'chatty://[^"]*')
     on laptop bob accept "$reset" --identity "${accounts[0]}laptop.id" <<<'battery staple'
+
+    root=$(mid_of ann lobby 'tee at five?')
+    as ann edit lobby "$root" 'tea at five?'
+    as laptop react lobby "$root" 👍
+    as laptop send lobby 'count me in' --reply-to "$root"
+    as ann delete-message lobby "$(mid_of laptop lobby 'tea is dull')"
+    for nick in dora eve; do as "$nick" send lobby "tea for $nick"; done
+    as ann delete-account dora --yes
+    as ann delete-account eve --messages --yes
   } >/dev/null
   agree
   back_up
@@ -310,6 +319,10 @@ scene_format_4() {
     told ann chat-name
     told laptop history bridge
     told laptop devices
+    told ann history lobby
+    told ann history lobby --thread "$root"
+    told ann search tea
+    refused 'was deleted' dora rooms
     refused 'was revoked' carl accept "$swept"
     refused 'was revoked' carl accept "$revoked"
     refused 'with a link from ann' bob rooms
