@@ -71,12 +71,15 @@ pub(super) fn a_message_overtakes_a_deletion(stage: &mut ScenarioContext<'_>) ->
     let [a, b, c] = stage.servers()?;
     let (_, name, [owner, guest, writer]) = stage.private_room([a, b, c])?;
     stage.claim_ownership(&owner)?;
-    stage.cut(a, b);
+    stage.wait_for_sync(&[a, b, c])?;
+    // Unlike a cut, this also keeps the third server from passing the deletion on.
+    stage.stall(&[(b, Some(a))]);
     let deletion = stage.perform(owner.id, &DeleteAccount::new(guest.account, false))?;
     stage.wait_for_events(c, deletion)?;
     let sent = stage.send_secret(writer.id, &name)?;
     stage.wait_for_events(b, sent)?;
-    stage.heal();
+    stage.advance(SHOWN_WITHIN)?;
+    stage.stall(&[]);
     stage.wait_for_events(b, deletion)?;
     stage.advance(SHOWN_WITHIN)?;
     stage.expect_secret_not_received(&guest, deletion)
