@@ -76,8 +76,10 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
     })
 }
 
-const NO_MATCH: &str = "No loaded message fits. Scroll up to it first, or find it with /search.";
-const NONE_OF_YOURS: &str = "There is no message of yours here that you can edit.";
+const NO_MATCH: &str =
+    "No loaded message fits. Scroll up to it, find it with /search, or wait until it is sent.";
+const NONE_OF_YOURS: &str =
+    "There is no message of yours here that you can edit, or it is still being sent.";
 
 impl View {
     /// Runs a command. If it fails, `draft` returns to the composer.

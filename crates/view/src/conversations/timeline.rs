@@ -377,6 +377,11 @@ impl Timeline {
         self.below = below;
     }
 
+    /// The messages that no server has acknowledged yet.
+    pub(crate) fn outgoing(&self) -> impl Iterator<Item = &RawEntry> {
+        self.outgoing.iter().map(|(_, entry)| entry)
+    }
+
     /// The positioned entries, newest first.
     pub(crate) fn newest_first(&self) -> impl Iterator<Item = &RawEntry> {
         self.placed.values().rev()

@@ -6,6 +6,7 @@ use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMess
 use chatty_core::chat::features::timeline::pins::{Pin, Place};
 use chatty_core::client::Failure;
 use chatty_core::event::{Identity, Rank, TEXT_BYTES_MAX};
+use chatty_core::id::Mid;
 use chatty_core::types::annotation::check_emoji;
 use chatty_core::types::message::{MessageRef, Reply};
 
@@ -66,11 +67,16 @@ impl View {
     }
 
     /// The active conversation's last loaded message that fits. While a thread is open, only its messages count.
+    /// `None` if that message is still being sent, because the user doesn't mean an earlier one.
     pub(crate) fn last_message(
         &self,
         fits: impl Fn(MessageRef, &RawEntry) -> bool,
     ) -> Option<&RawEntry> {
         let conversation = self.conversations.get(&self.active?)?;
+        let unsent = MessageRef::new(self.me(), Mid::default());
+        if conversation.lines.outgoing().any(|entry| fits(unsent, entry)) {
+            return None;
+        }
         let thread = conversation.thread.as_ref();
         let lines = thread.map_or(&conversation.lines, |thread| &thread.replies);
         let root = thread.and_then(|thread| conversation.message(thread.root));

@@ -67,6 +67,7 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
     let mut exit_by: Option<Instant> = None;
     let mut failed = false;
     loop {
+        session.resume();
         print(&mut session)?;
         if exit_by.is_some() && session.is_idle() && session.unacknowledged() == 0 {
             break;

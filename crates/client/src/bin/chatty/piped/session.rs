@@ -20,6 +20,7 @@ use super::conversations::Conversations;
 use super::echoes::Echoes;
 use super::format::{Span, error, failure_prefix, info, message, room_name};
 use super::late_messages::LateMessages;
+use super::messages::{Action, Which};
 use super::outage_reasons::Outage;
 use super::queries;
 use super::room_names::RoomName;
@@ -87,6 +88,9 @@ pub struct Session {
     restored: BTreeSet<Ticket>,
     pub rejected: Rejected,
     pending: usize,
+    /// A command about a message that waits for the earlier messages to be acknowledged, and since when. Otherwise
+    /// `last` could mean an older message, and a reply could overtake them.
+    deferred: Option<(Instant, Which, Action)>,
     lost: Option<(String, LostWhy)>,
     late: LateMessages,
     outage: Outage,
@@ -116,6 +120,7 @@ impl Session {
             unacknowledged: BTreeSet::new(),
             rejected: Rejected::default(),
             pending: 0,
+            deferred: None,
             lost: None,
             late: LateMessages::default(),
             outage: Outage::default(),
@@ -125,7 +130,7 @@ impl Session {
 
     /// Whether no command is in progress.
     pub fn is_idle(&self) -> bool {
-        self.pending == 0
+        self.pending == 0 && self.deferred.is_none()
     }
 
     /// Whether the next line may be read.

@@ -1,4 +1,4 @@
-// Carries out message actions, and holds the state that they need outside the session.
+// Runs message actions, and holds the state that they need outside the session.
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ActiveConversation, EntryId } from "../../types";

@@ -35,6 +35,19 @@ fn edit_and_deletion_reach_timeline_quote_thread_and_pins() {
 }
 
 #[test]
+fn message_that_is_being_sent_hides_the_one_before_from_commands() {
+    let mut face = in_deck(&[message(1, ME, "keep", None)]);
+    assert!(face.view.last_editable().is_some());
+    // The server doesn't respond.
+    for action in [Action::SetDraft("oops".into()), Action::Submit] {
+        face.view.handle(face.now(), Input::Action(action));
+    }
+    assert_eq!(face.view.last_editable(), None);
+    assert!(face.view.message_to_delete(room("deck"), "").is_none());
+    assert!(face.view.message_to_delete(room("deck"), "keep").is_some());
+}
+
+#[test]
 fn lagging_server_undoes_neither_edit_nor_deletion() {
     let lines = numbered(1..=2);
     let mut face = in_deck(&lines);

@@ -1,6 +1,7 @@
 //! Executes commands.
 
 use std::future::Future;
+use std::time::Instant;
 
 use chatty_client::{Failure, Target, sanitize};
 use chatty_core::event::Rank;
@@ -11,7 +12,7 @@ use crate::output::printer;
 use crate::piped::conversations::Membership;
 use crate::piped::format::{RoomLabel, Span, error, info, message, own_message, room_name};
 use crate::piped::parser::{self, Command};
-use crate::piped::{messages, queries, room_names, users};
+use crate::piped::{EXIT_TIMEOUT, messages, queries, room_names, users};
 
 /// The number of messages printed on joining a room.
 const LAST_ON_JOIN: u32 = 20;
@@ -55,7 +56,9 @@ impl Session {
             Command::Search(words) => {
                 self.lines(async move { messages::search(&chat, words).await })
             }
-            Command::OnMessage(which, action) => self.act_on_message(which, action),
+            Command::OnMessage(which, action) => {
+                self.deferred = Some((Instant::now(), which, action));
+            }
             Command::History(count) => self.history(count),
             Command::Nick(nick) => self.lines(async move {
                 let named = chat.nick(&nick).await?;
@@ -199,6 +202,19 @@ impl Session {
         F: Future<Output = Result<Vec<Vec<Span>>, Failure>> + Send + 'static,
     {
         self.run(async move { Outcome::Lines(task.await) });
+    }
+
+    /// Runs the deferred command once all earlier messages are acknowledged, or fails it after a timeout.
+    pub fn resume(&mut self) {
+        let is_ready = self.unacknowledged() == 0;
+        let due = self.deferred.take_if(|(since, ..)| is_ready || since.elapsed() >= EXIT_TIMEOUT);
+        let Some((_, which, action)) = due else { return };
+        let reason = "earlier messages are still waiting for a server";
+        match action {
+            action if is_ready => self.act_on_message(which, action),
+            messages::Action::Reply(_) => self.reject(reason),
+            _ => self.line(error(reason)),
+        }
     }
 
     fn act_on_message(&mut self, which: messages::Which, action: messages::Action) {

@@ -1,4 +1,4 @@
-//! Selects messages and carries out what the keys in `selection.rs` ask for.
+//! Selects messages and does what the keys in `selection.rs` ask for.
 
 use chatty_view::{Action, EntryId, TimelineEntry};
 
