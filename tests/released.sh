@@ -322,7 +322,7 @@ scene_format_4() {
     told ann history lobby
     told ann history lobby --thread "$root"
     told ann search tea
-    refused 'was deleted' dora rooms
+    refused 'no user is named' ann dm dora hello
     refused 'was revoked' carl accept "$swept"
     refused 'was revoked' carl accept "$revoked"
     refused 'with a link from ann' bob rooms
