@@ -91,7 +91,7 @@ impl View {
         self.last_message(|message, _| self.can_edit(conv, message)).map(|entry| entry.id)
     }
 
-    /// Returns whether the text was accepted. If not, the user is told why.
+    /// Returns whether the text was accepted. If not, it shows an error.
     pub(crate) fn edit_entry(&mut self, id: EntryId, text: &str) -> bool {
         let Some((conv, message)) = self.editable(id) else {
             self.show_in_active(EntryKind::Error, format!("You can't edit that message: {text}"));
@@ -158,7 +158,7 @@ impl View {
         self.change(conv, message, Change::React { emoji, add: add.unwrap_or(!has_reacted) });
     }
 
-    /// Returns whether the text was accepted. If not, the user is told why.
+    /// Returns whether the text was accepted. If not, it shows an error.
     pub(crate) fn reply_to_entry(&mut self, id: EntryId, text: &str) -> bool {
         self.send_reply(self.reply_to(id), text)
     }

@@ -43,7 +43,7 @@ test("the owner deletes a user with their messages", async () => {
   ]);
 });
 
-test("the owner is told to transfer ownership first", async () => {
+test("the owner must transfer ownership first", async () => {
   const page = await openFromProfile("owner", "My account");
   await page.getByText("first transfer ownership").waitFor();
   expect(await page.getByRole("button", { name: "Delete my account…" }).count()).toBe(0);
