@@ -305,6 +305,12 @@ pub struct Limits {
     pub waiting_lines: usize,
     /// The maximum number of timeline entries scanned for those messages, across all conversations.
     pub waiting_scan: usize,
+    /// The maximum size of a file. 0 turns attachments off.
+    pub file_bytes: u64,
+    /// The maximum total size of one account's files.
+    pub account_file_bytes: u64,
+    /// The maximum total size of all files. Every server stores all of them.
+    pub cluster_file_bytes: u64,
 }
 
 impl Default for Limits {
@@ -342,6 +348,9 @@ impl Default for Limits {
             sessions: 20_000,
             waiting_lines: 1000,
             waiting_scan: 100_000,
+            file_bytes: 100_000_000,
+            account_file_bytes: 5_000_000_000,
+            cluster_file_bytes: 50_000_000_000,
         }
     }
 }

@@ -10,6 +10,7 @@
 #[cfg(any(test, feature = "models"))]
 mod inspect;
 mod erasure;
+mod files;
 mod monitoring;
 
 use std::sync::Arc;
@@ -295,8 +296,10 @@ impl Replica {
     fn on_persisted(&mut self, now: Now, token: PersistToken, committed: &Committed) {
         let Self { node, chat } = self;
         let Some(batch) = node.persisted(now, token) else { return };
-        chat.persisted(node, now, &batch, committed);
         let own = node.own_log();
+        let own_upto = node.broadcast.durable().upto(own);
+        node.broadcast.files.committed(&committed.files, own_upto);
+        chat.persisted(node, now, &batch, committed);
         node.catch_up.saved(&batch, own);
         node.check_progress(now);
         chat.release(node, now);

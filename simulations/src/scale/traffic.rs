@@ -66,6 +66,7 @@ impl Traffic {
             | Frame::Roster(_)
             | Frame::Mark(_)
             | Frame::Vote(_)
+            | Frame::Files(_)
             | Frame::Lagging(_)
             | Frame::Leaving(_)
             | Frame::Load(_)

@@ -42,6 +42,10 @@ fn load(loaded: &mut LoadedState, found: DecodedRow) {
             loaded.sums.retain(|(held, _)| *held != room);
             loaded.sums.push((room, sum));
         }
+        DecodedRow::File(message, row) => {
+            loaded.files.retain(|(held, _)| *held != message);
+            loaded.files.push((message, row));
+        }
         DecodedRow::Disk(server, log, upto) => loaded.disks.push((server, log, upto)),
         DecodedRow::Slot(holder) => loaded.slots.push(holder),
         DecodedRow::Health(standing) => loaded.disk_health = standing,

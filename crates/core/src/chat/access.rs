@@ -99,6 +99,8 @@ deeds! {
     Join = "join": Kicked, Admitted;
     /// Open it and receive its events.
     Watch = "receive live updates": Outside, Member;
+    /// Download its files.
+    Download = "download files": Outside, Member;
     /// Post in it.
     Say = "post": Outside, Member;
     /// React to its messages.

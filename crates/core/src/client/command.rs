@@ -5,8 +5,9 @@ use super::outbox::SendStep;
 use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::chat::features::Feature;
+use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
-use crate::types::message::Reply;
+use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
 use crate::wire::session::{ANNOTATIONS_SINCE, Code, Level, Refused, Request, Target, Why};
 
@@ -14,7 +15,7 @@ impl Client {
     pub(super) fn on_command(&mut self, now: Time, command: Command) {
         match command {
             Command::Send { ticket, to, text, level } => {
-                self.submit(now, ticket, (to, text, level), None);
+                self.submit(now, ticket, (to, text, level), Extras::default());
             }
             Command::Ask { ticket, mut ask } => {
                 if matches!(self.phase, Phase::Ended) {
@@ -48,7 +49,19 @@ impl Client {
         level: Level,
         reply: Reply,
     ) {
-        self.submit(now, ticket, (to, text, level), Some(reply));
+        self.send_with(now, ticket, (to, text, level), Extras::new(Some(reply), None));
+    }
+
+    /// Sends a message that may be a reply or have a file. It is answered like [`Command::Send`],
+    /// with the same guarantees. A file's bytes are uploaded once its message is stored.
+    pub fn send_with(
+        &mut self,
+        now: Time,
+        ticket: Ticket,
+        message: (Target, String, Level),
+        extras: Extras,
+    ) {
+        self.submit(now, ticket, message, extras);
         self.pump(now);
         self.flush_journal();
     }
@@ -58,7 +71,7 @@ impl Client {
         now: Time,
         ticket: Ticket,
         (mut to, text, level): (Target, String, Level),
-        reply: Option<Reply>,
+        extras: Extras,
     ) {
         if matches!(self.phase, Phase::Ended) {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
@@ -68,7 +81,7 @@ impl Client {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,
         };
-        if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level, reply) {
+        if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level, extras) {
             self.emit(ClientEvent::Failed { ticket, failure });
         }
     }
@@ -127,13 +140,18 @@ impl Client {
                 SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
-                    match self.outbox.reply_of(send.mid) {
-                        None => self.send(conn, Request::Send(send)),
-                        Some(reply) if minor >= ANNOTATIONS_SINCE => {
+                    let Extras { reply, file } = self.outbox.extras_of(send.mid);
+                    match (reply, file) {
+                        (None, None) => self.send(conn, Request::Send(send)),
+                        (Some(reply), None) if minor >= ANNOTATIONS_SINCE => {
                             self.send(conn, SendReply::request(send, reply));
                         }
-                        Some(_) => {
-                            let reason = "this server is too old for replies; upgrade it".into();
+                        (reply, Some(file)) if minor >= ANNOTATIONS_SINCE => {
+                            self.send(conn, SendFile::request(send, reply, *file));
+                        }
+                        (_, file) => {
+                            let what = if file.is_some() { "files" } else { "replies" };
+                            let reason = format!("this server is too old for {what}; upgrade it");
                             let code = Code::Unknown;
                             self.on_refused(now, Refused { request, code, reason, retry_ms: 0 });
                         }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::message::Reply;
+use crate::types::message::{Extras, Reply};
 use crate::types::strings::hex;
 use crate::wire::session::{Level, Target, id_and_name};
 
@@ -105,28 +105,30 @@ pub struct Journal {
     messages: BTreeMap<u64, Waiting>,
     /// The rooms of the messages that are addressed by room id.
     rooms: BTreeMap<u64, RoomId>,
-    /// What the replies among them reply to.
-    replies: BTreeMap<u64, Reply>,
+    /// The extras of the messages that are replies or have files.
+    extras: BTreeMap<u64, Extras>,
 }
 
-/// [`Note`] can't grow, so a reply is recorded as a message to a room whose name is this prefix,
-/// followed by the encoded recipient and reply. No real name contains a control character.
-const REPLY_PREFIX: &str = "\0reply ";
+/// [`Note`] can't grow, so a message with extras is recorded as one to a room whose name is this
+/// prefix, followed by the encoded recipient and extras. No real name contains a control character.
+const EXTRAS_PREFIX: &str = "\0extras ";
 
 /// The target as it is stored in the journal, bound to `room` if that is known.
-pub(super) fn journal_target(to: &Target, room: Option<RoomId>, reply: Option<Reply>) -> Target {
+pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras) -> Target {
     let to = match (to, room) {
         (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
         _ => to.clone(),
     };
-    let Some(reply) = reply else { return to };
-    Target::Room(format!("{REPLY_PREFIX}{}", hex::encode(&crate::types::to_bytes(&(to, reply)))))
+    if extras.is_empty() {
+        return to;
+    }
+    Target::Room(format!("{EXTRAS_PREFIX}{}", hex::encode(&crate::types::to_bytes(&(to, extras)))))
 }
 
-/// The recipient and the reply in a journal's target, if it is that of a reply.
-fn reply_in(to: &Target) -> Option<(Target, Reply)> {
+/// The recipient and the extras in a journal's target, if it has any.
+fn extras_in(to: &Target) -> Option<(Target, Extras)> {
     let Target::Room(name) = to else { return None };
-    postcard::from_bytes(&hex::decode(name.strip_prefix(REPLY_PREFIX)?)?).ok()
+    postcard::from_bytes(&hex::decode(name.strip_prefix(EXTRAS_PREFIX)?)?).ok()
 }
 
 impl Journal {
@@ -135,9 +137,9 @@ impl Journal {
         match note {
             Note::Account(account) => self.account = Some(account),
             Note::Said { nth, mut to, text, level } => {
-                if let Some((recipient, reply)) = reply_in(&to) {
+                if let Some((recipient, extras)) = extras_in(&to) {
                     to = recipient;
-                    self.replies.insert(nth, reply);
+                    self.extras.insert(nth, extras);
                 }
                 if let Target::Room(said) = &mut to
                     && let (Some(room), name) = id_and_name(said)
@@ -160,7 +162,7 @@ impl Journal {
             Note::Done { nth } => {
                 self.messages.remove(&nth);
                 self.rooms.remove(&nth);
-                self.replies.remove(&nth);
+                self.extras.remove(&nth);
             }
         }
     }
@@ -170,7 +172,7 @@ impl Journal {
         let mut notes: Vec<Note> = self.account.map(Note::Account).into_iter().collect();
         for (nth, message) in &self.messages {
             let Waiting { to, text, level, mid } = message.clone();
-            let to = journal_target(&to, self.room(*nth), self.reply(*nth));
+            let to = journal_target(&to, self.room(*nth), &self.extras(*nth));
             notes.push(Note::Said { nth: *nth, to, text, level });
             notes.extend(mid.map(|mid| Note::Named { nth: *nth, mid }));
         }
@@ -194,7 +196,12 @@ impl Journal {
 
     /// What the message with this number replies to.
     pub fn reply(&self, nth: u64) -> Option<Reply> {
-        self.replies.get(&nth).copied()
+        self.extras.get(&nth)?.reply
+    }
+
+    /// What the message with this number has besides its text.
+    pub fn extras(&self, nth: u64) -> Extras {
+        self.extras.get(&nth).cloned().unwrap_or_default()
     }
 
     /// Whether no message is pending.

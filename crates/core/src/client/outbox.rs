@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
-use crate::types::message::Reply;
+use crate::types::message::Extras;
 use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
@@ -47,7 +47,7 @@ struct OutboxMessage {
     /// message.
     room: Option<RoomId>,
     text: String,
-    reply: Option<Reply>,
+    extras: Extras,
     wanted: Level,
     at: Time,
     reached: Option<Level>,
@@ -66,7 +66,7 @@ impl OutboxMessage {
             to: Target::Room(String::new()),
             room: None,
             text: String::new(),
-            reply: None,
+            extras: Extras::default(),
             wanted,
             at,
             reached: None,
@@ -151,9 +151,9 @@ impl Outbox {
         self.retained.get(&mid).map(|kept| kept.ticket)
     }
 
-    /// What a message replies to.
-    pub(super) fn reply_of(&self, mid: Mid) -> Option<Reply> {
-        self.retained.get(&mid)?.reply
+    /// What a message has besides its text.
+    pub(super) fn extras_of(&self, mid: Mid) -> Extras {
+        self.retained.get(&mid).map(|kept| kept.extras.clone()).unwrap_or_default()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -199,7 +199,7 @@ impl Outbox {
         (to, room): (Target, Option<RoomId>),
         text: String,
         wanted: Level,
-        reply: Option<Reply>,
+        extras: Extras,
     ) -> Result<(), Failure> {
         if self.drafts.len() >= DRAFTS_MAX {
             let reason = "too many unsent messages; wait until they are acknowledged".into();
@@ -208,7 +208,7 @@ impl Outbox {
         self.last_nth += 1;
         let nth = self.last_nth;
         if self.notes.wanted == Journaling::Yes {
-            let (to, text) = (journal_target(&to, room, reply), text.clone());
+            let (to, text) = (journal_target(&to, room, &extras), text.clone());
             self.notes.open.push(Note::Said { nth, to, text, level: wanted });
             self.notes.waits.submitted.push(ticket);
         }
@@ -216,7 +216,7 @@ impl Outbox {
             to,
             room,
             text,
-            reply,
+            extras,
             ..OutboxMessage::new(nth, ticket, at, wanted)
         });
         Ok(())

@@ -7,6 +7,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use crate::store::annotations::AnnotationRecord;
+use crate::store::files::FileRow;
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{
     Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, RoomChecksum, Row, Rows,
@@ -32,6 +33,8 @@ pub struct Disk {
     pub registers: BTreeMap<RegisterKey, Register>,
     /// The records of annotated messages.
     pub annotations: BTreeMap<Identity, AnnotationRecord>,
+    /// The rows of files.
+    pub files: BTreeMap<Identity, FileRow>,
     /// The events that are to be erased.
     pub lost: BTreeMap<Key, Successor>,
     /// Each room's checksum.
@@ -123,6 +126,12 @@ impl Disk {
             Row::ForgetAnnotations(message) => {
                 self.annotations.remove(&message);
             }
+            Row::File(message, Some(row)) => {
+                self.files.insert(message, row);
+            }
+            Row::File(message, None) => {
+                self.files.remove(&message);
+            }
             Row::Superseded(key, successor) => {
                 self.lost.insert(key, successor);
             }
@@ -165,6 +174,7 @@ impl Disk {
             logs: logs.collect(),
             registers: self.registers.iter().map(|(k, v)| (*k, v.clone())).collect(),
             sums: self.sums.iter().map(|(room, sum)| (*room, *sum)).collect(),
+            files: self.files.iter().map(|(message, row)| (*message, *row)).collect(),
             disks: self.disks.iter().map(|((server, log), upto)| (*server, *log, *upto)).collect(),
             slots: self.slots.values().cloned().collect(),
             disk_health: self.standing,

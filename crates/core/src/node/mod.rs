@@ -6,6 +6,7 @@
 
 pub mod broadcast;
 pub mod clock;
+pub mod files;
 pub mod health;
 pub mod membership;
 mod recovery;
@@ -150,6 +151,7 @@ impl Node {
         if self.date.needs_write(time) {
             self.broadcast.write_time();
         }
+        self.send_new_file_claims();
         self.membership.flush(&mut self.broadcast, now.time);
         self.broadcast.flush(now);
     }
@@ -190,6 +192,7 @@ impl Node {
         self.links.insert(link, peer.clone());
         self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
+        self.send_all_file_claims(link);
         true
     }
 
@@ -198,6 +201,7 @@ impl Node {
         let peer = self.links.remove(&link)?;
         self.health.link_down(link);
         self.broadcast.link_down(now, link);
+        self.broadcast.files.link_down(link);
         self.membership.link_down(link);
         self.settling.link_down(link);
         self.time.link_down(link);
@@ -248,6 +252,11 @@ impl Node {
             }
             Frame::Roster(_) | Frame::Mark(_) | Frame::Vote(_) => {
                 return self.membership.frame(&mut self.broadcast, now.time, link, frame);
+            }
+            Frame::Files(claims) => {
+                if let Some(peer) = self.links.get(&link) {
+                    self.broadcast.files.receive(now.time, link, &peer.slot, &claims);
+                }
             }
             Frame::Hello(_) => return Err("a second Hello".into()),
             frame => {

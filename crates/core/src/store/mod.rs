@@ -8,6 +8,7 @@
 
 pub mod annotations;
 pub mod deleted_accounts;
+pub mod files;
 pub mod register;
 pub mod salvage;
 pub mod scrub;
@@ -34,6 +35,7 @@ use crate::types::roster::StoredRoster;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use annotations::AnnotationRecord;
+use files::FileRow;
 use register::{Register, RegisterKey};
 
 pub use chain::ChainVerifier;
@@ -186,6 +188,8 @@ pub struct Committed {
     pub compacted: Option<Compacted>,
     /// The state after the batch of every annotated message that its events concern.
     pub annotated: BTreeMap<Identity, Annotations>,
+    /// The files whose messages entered a timeline, or left it (`None`).
+    pub files: BTreeMap<Identity, Option<FileRow>>,
 }
 
 /// The progress of an incremental erase.
@@ -293,6 +297,8 @@ pub enum Row {
     Annotations(Identity, AnnotationRecord),
     /// Remove that record.
     ForgetAnnotations(Identity),
+    /// Add or remove the row of a message's file.
+    File(Identity, Option<FileRow>),
     /// Queue an event to be erased.
     Superseded(Key, Successor),
     /// Remove an event from that queue.
@@ -410,6 +416,8 @@ pub struct LoadedState {
     pub registers: Vec<(RegisterKey, Register)>,
     /// Every room's checksum.
     pub sums: Vec<(RoomId, RoomChecksum)>,
+    /// Every file whose message is in a timeline.
+    pub files: Vec<(Identity, FileRow)>,
     /// What other servers have announced to hold.
     pub disks: Vec<(ServerId, Log, u64)>,
     /// The holder of each server name.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::annotations::AnnotationReader;
 use super::deleted_accounts::deleted_by;
+use super::files::FileRow;
 use super::{
     Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, Successor, SweepAfter,
     Swept, View, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
@@ -40,6 +41,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         superseded: BTreeMap::new(),
         annotations: AnnotationReader::new(view),
         annotated: BTreeSet::new(),
+        files: BTreeMap::new(),
     };
     let mut outcomes = Vec::with_capacity(batch.entries.len());
     for entry in &batch.entries {
@@ -71,7 +73,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         None => None,
     };
     planned.write_annotations();
-    let Plan { mut rows, first, sums, registers, mut keyless, superseded, .. } = planned;
+    let Plan { mut rows, first, sums, registers, mut keyless, superseded, files, .. } = planned;
     keyless.retain(|identity| !first.contains_key(&(identity.mid, *identity)));
     rows.extend(keyless.into_iter().map(|identity| Row::Keys(identity, Vec::new())));
     rows.extend(superseded.into_iter().map(|(key, successor)| match successor {
@@ -82,6 +84,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     rows.extend(sums.iter().map(|(room, sum)| Row::RoomChecksum(*room, *sum)));
     let written = registers.into_iter().filter_map(|(key, value)| Some((key, value?)));
     rows.extend(written.map(|(key, value)| Row::Register(key, value)));
+    rows.extend(files.iter().map(|(message, row)| Row::File(*message, *row)));
     rows.extend(batch.disks.iter().map(|(server, log, upto)| Row::Disk(*server, *log, *upto)));
     for holder in &batch.slots {
         if let Some(old) = view.slot(&holder.slot)?
@@ -94,7 +97,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
     let sums = sums.into_iter().collect();
-    Ok((rows, Committed { outcomes, sums, swept, compacted: tidied, annotated }))
+    Ok((rows, Committed { outcomes, sums, swept, compacted: tidied, annotated, files }))
 }
 
 /// How many message identities one batch of a sweep scans.
@@ -132,6 +135,8 @@ pub(super) struct Plan<'a, V> {
     pub(super) annotations: AnnotationReader<'a, V>,
     /// The annotated messages that the batch's events concern.
     pub(super) annotated: BTreeSet<Identity>,
+    /// Changes to the rows of files. `None` removes one.
+    files: BTreeMap<Identity, Option<FileRow>>,
 }
 
 impl<V: View> Plan<'_, V> {
@@ -226,7 +231,17 @@ impl<V: View> Plan<'_, V> {
     pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), V::Error> {
         self.rows.push(Row::RemoveFromTimeline(event.room, key));
         self.sum(event.room)?.remove(entry_hash(key, event));
-        self.update_thread(key, event, false)
+        self.index_details(key, event, false)
+    }
+
+    /// Adds or removes the rows for a message's thread and its file.
+    fn index_details(&mut self, key: Key, event: &Event, is_added: bool) -> Result<(), V::Error> {
+        let details = event.details();
+        if let Some((message, file)) = event.identity().zip(details.file) {
+            let row = FileRow { bytes: file.stored_bytes(), event: key.event() };
+            self.files.insert(message, is_added.then_some(row));
+        }
+        details.reply.map_or(Ok(()), |reply| self.update_thread(key, event, reply, is_added))
     }
 
     /// Makes sure that the retention sweep visits a message, even if it never arrives.
@@ -324,7 +339,7 @@ impl<V: View> Plan<'_, V> {
         };
         self.rows.push(Row::AddToTimeline(room, key));
         self.sum(room)?.add(entry_hash(key, &entry.event));
-        self.update_thread(key, &entry.event, true)?;
+        self.index_details(key, &entry.event, true)?;
         self.first.insert(by_mid, (keys, entry.event.clone()));
         Ok(outcome)
     }

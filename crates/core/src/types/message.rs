@@ -1,4 +1,4 @@
-//! What clients see of a message besides its text: what it replies to, and its edit, deletion,
+//! What clients see of a message besides its text: what it replies to, its file, and its edit, deletion,
 //! reactions and replies.
 //!
 //! A server sends each message with its current text and [`Annotations`], so clients that know
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::message_style::Manner;
 use crate::types::time::Key;
@@ -74,6 +75,28 @@ impl Reply {
     }
 }
 
+/// What a sender adds to a message besides its text.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Extras {
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Its file. The text must then be [`Attachment::text_with`] a caption.
+    pub file: Option<Box<Attachment>>,
+}
+
+impl Extras {
+    /// Creates them.
+    pub fn new(reply: Option<Reply>, file: Option<Attachment>) -> Self {
+        Self { reply, file: file.map(Box::new) }
+    }
+
+    /// Whether the message is plain text, which every server accepts.
+    pub const fn is_empty(&self) -> bool {
+        self.reply.is_none() && self.file.is_none()
+    }
+}
+
 /// The latest edit of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -82,7 +105,7 @@ pub struct Edit {
     pub mid: Mid,
     /// When it was made, in Unix milliseconds.
     pub time_ms: u64,
-    /// The new text.
+    /// The new text. For a message with a file, this is only the caption.
     pub text: String,
 }
 
@@ -158,19 +181,35 @@ pub struct MessageDetails {
     pub reply: Option<Reply>,
     /// Its current state. The server adds it when it sends the message, and never stores it here.
     pub annotations: Option<Annotations>,
+    /// Its file. It is encoded after the other fields, and only if there is one.
+    #[serde(skip)]
+    pub file: Option<Box<Attachment>>,
 }
 
 impl MessageDetails {
     /// The details of a new message.
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
-        Self { salt, reply, annotations: None }
+        Self { salt, reply, annotations: None, file: None }
+    }
+
+    /// The details of a new message that may have a file.
+    pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
+        Self { file: extras.file, ..Self::new(salt, extras.reply) }
+    }
+
+    /// The message's text without its file's label.
+    pub fn caption<'a>(&self, text: &'a str) -> &'a str {
+        self.file.as_ref().map_or(text, |file| file.caption(text))
     }
 
     /// The bytes of a whole message: its body, followed by `besides` and these details.
     pub fn encode_after(&self, body: &Body, besides: &Besides) -> Vec<u8> {
         let Besides { mentions, access, manner } = besides;
         // Serializing plain data into a vector cannot fail.
-        postcard::to_extend(&(mentions, access, manner, self), body.encode()).unwrap_or_default()
+        let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
+            .unwrap_or_default();
+        bytes.extend(self.file.iter().flat_map(to_bytes));
+        bytes
     }
 }
 
@@ -274,7 +313,10 @@ impl Event {
     pub fn details(&self) -> MessageDetails {
         type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
         let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
-        let mut details = postcard::from_bytes::<Trailing>(rest).unwrap_or_default().3;
+        let ((.., mut details), rest) =
+            postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
+        details.file = postcard::from_bytes(rest).ok();
+        let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
             text.clone_into(&mut edit.text);
         }
@@ -309,11 +351,14 @@ impl Event {
             return self.clone();
         };
         let mut besides = self.besides();
-        if let Some(new_text) = new_text {
+        let details = MessageDetails { annotations, ..self.details() };
+        if let Some(mut new_text) = new_text {
+            if let Some(file) = &details.file {
+                new_text = file.text_with(&new_text);
+            }
             besides.manner = Manner::of(&new_text).0;
             *text = new_text;
         }
-        let details = MessageDetails { annotations, ..self.details() };
         Self { body: details.encode_after(&body, &besides), ..*self }
     }
 

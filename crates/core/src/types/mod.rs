@@ -3,6 +3,8 @@
 pub mod annotation;
 pub mod strings;
 pub mod event;
+pub mod file;
+pub mod file_ticket;
 pub mod id;
 pub mod secret_link;
 pub mod message;

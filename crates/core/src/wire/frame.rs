@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Retention, first_eight};
+use crate::types::file::FileKey;
 use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, Slot};
 use crate::types::roster::SignedRoster;
 use crate::types::server::ServerState;
@@ -104,6 +105,8 @@ wire! {
         21 => Mark(Mark),
         /// A step in the vote on the next roster.
         22 => Vote(VoteMessage),
+        /// Which files the sender holds.
+        23 => Files(FileClaims),
     }
 }
 
@@ -126,6 +129,23 @@ pub const TIME_PONGS_FROM: u16 = 4;
 
 /// From this minor version on a server can have a roster.
 pub const ROSTERS_FROM: u16 = 4;
+
+/// From this minor version on a server reads [`FileClaims`].
+pub const FILES_FROM: u16 = 4;
+
+/// Changes to what a server holds of files. The first frames on a link list all whole files.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+pub struct FileClaims {
+    /// These are whole and synced on the sender's disk.
+    pub whole: Vec<FileKey>,
+    /// These no longer are: they were deleted or are damaged.
+    pub gone: Vec<FileKey>,
+    /// A client is uploading these to the sender.
+    pub receiving: Vec<FileKey>,
+}
+
+/// The maximum number of keys in one [`FileClaims`]. Longer lists use several frames.
+pub const FILE_KEYS_MAX: usize = 1024;
 
 /// Identifies the sender beyond its certificate. The connection's driver reads it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

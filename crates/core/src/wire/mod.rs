@@ -6,6 +6,7 @@ pub mod framing;
 pub mod frame;
 pub mod membership;
 pub mod session;
+pub mod transfer;
 
 pub use codec::{DecodeError, FRAME_BYTES_MAX, Raw, Wire};
 pub(crate) use codec::{Payload, wire};

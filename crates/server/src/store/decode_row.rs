@@ -5,6 +5,7 @@ use chatty_core::event::Identity;
 use chatty_core::id::{Log, Origin, RoomId, ServerId};
 use chatty_core::io::Standing;
 use chatty_core::store::annotations::AnnotationRecord;
+use chatty_core::store::files::FileRow;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::{
     Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError, Successor,
@@ -12,7 +13,7 @@ use chatty_core::store::{
 use chatty_core::time::Key;
 
 use super::encoding::{
-    event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_health,
+    event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_file, read_health,
     read_identity, read_key, read_log, read_position, read_register, read_register_key, read_slot,
     read_successor, read_sum, read_time, tag,
 };
@@ -85,6 +86,8 @@ pub enum DecodedRow {
     Disk(ServerId, Log, u64),
     /// The identity that holds a server name.
     Slot(NameHolder),
+    /// A file.
+    File(Identity, FileRow),
     /// The sum of a room.
     Sum(RoomId, RoomChecksum),
     /// The health of this disk.
@@ -134,6 +137,10 @@ fn read_meta(key: &[u8], value: &[u8]) -> Result<DecodedRow, StoreError> {
             Ok(DecodedRow::Disk(disk.0, disk.1, disk.2))
         }
         Some(&tag::SLOT) => read_slot(key, value).map(DecodedRow::Slot).ok_or_else(bad),
+        Some(&tag::FILE) => {
+            let (message, row) = read_file(key, value).ok_or_else(bad)?;
+            Ok(DecodedRow::File(message, row))
+        }
         Some(&tag::SUM) => {
             let (room, sum) = read_sum(key, value).ok_or_else(bad)?;
             Ok(DecodedRow::Sum(room, sum))

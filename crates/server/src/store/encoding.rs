@@ -10,6 +10,7 @@ use chatty_core::event::{Event, Identity};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId, SEQ_MAX, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::store::annotations::AnnotationRecord;
+use chatty_core::store::files::FileRow;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::{
     Entry, LoadedLog, NameHolder, RoomChecksum, SavedTime, StoreError, Successor,
@@ -39,6 +40,8 @@ pub(super) mod tag {
     pub(crate) const DISK: u8 = b'd';
     /// The identity that holds a server name.
     pub(crate) const SLOT: u8 = b's';
+    /// A file whose message is in a timeline.
+    pub(crate) const FILE: u8 = b'a';
     /// A room's sum.
     pub(crate) const SUM: u8 = b'r';
     /// The health of this disk.
@@ -328,6 +331,14 @@ pub(super) fn sum_key(room: RoomId) -> [u8; 17] {
     let mut key = [tag::SUM; 17];
     key[1..].copy_from_slice(&room.to_bytes());
     key
+}
+
+pub(super) fn file_key(message: &Identity) -> Vec<u8> {
+    [&[tag::FILE][..], &identity_key(message)].concat()
+}
+
+pub(super) fn read_file(key: &[u8], value: &[u8]) -> Option<(Identity, FileRow)> {
+    Some((read_identity(key.get(1..)?).ok()?, postcard::from_bytes(value).ok()?))
 }
 
 pub(super) fn sum_value(sum: RoomChecksum) -> [u8; 16] {

@@ -372,7 +372,7 @@ fn assume_unpurged(tables: &Tables) -> Result<(), StoreError> {
 }
 
 /// Bytes that are free for this process on the database's volume.
-fn free_bytes(folder: &Path) -> Option<u64> {
+pub(crate) fn free_bytes(folder: &Path) -> Option<u64> {
     // The database's own folder is briefly missing during a purge.
     let stat =
         rustix::fs::statvfs(folder).or_else(|_| rustix::fs::statvfs(folder.with_file_name(".")));
@@ -411,6 +411,8 @@ impl Store for FjallStore {
             }
             loaded.registers.sort_by_key(|(key, _)| *key);
             loaded.sums = meta_rows(tables, tag::SUM, read_sum).collect::<Result<_, _>>()?;
+            loaded.files =
+                meta_rows(tables, tag::FILE, encoding::read_file).collect::<Result<_, _>>()?;
             loaded.disks = meta_rows(tables, tag::DISK, read_disk).collect::<Result<_, _>>()?;
             loaded.slots = meta_rows(tables, tag::SLOT, read_slot).collect::<Result<_, _>>()?;
             if let Some(row) = tables.meta.get(tag::HEALTH).map_err(store_error)? {

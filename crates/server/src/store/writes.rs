@@ -17,9 +17,9 @@ use fjall::{OwnedWriteBatch, PersistMode, Readable, UserKey, UserValue};
 
 use super::Table;
 use super::encoding::{
-    Chunk, disk_key, disk_prefix, event_key, format_with, health_value, identity_key, key_bytes,
-    log_key, log_value, position_key, register_key, register_value, slot_key, slot_value,
-    successor_value, sum_key, sum_value, tag, time_value,
+    Chunk, disk_key, disk_prefix, event_key, file_key, format_with, health_value, identity_key,
+    key_bytes, log_key, log_value, position_key, register_key, register_value, slot_key,
+    slot_value, successor_value, sum_key, sum_value, tag, time_value,
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
@@ -99,6 +99,9 @@ impl<'a> Writes<'a> {
             }
             Row::ForgetAnnotations(message) => {
                 self.once.remove(Table::Annotations, identity_key(message));
+            }
+            Row::File(message, row) => {
+                self.meta.insert(file_key(message), row.as_ref().map(to_bytes));
             }
             Row::Superseded(key, successor) => {
                 self.once.insert(Table::Lost, key_bytes(*key), successor_value(successor));

@@ -17,7 +17,7 @@ use super::{Kind, LOG, account, count, event_of, events, named, text};
 use crate::input::Input;
 use crate::rows::next_row;
 
-named!(DecodedRow, found, FOUND = Events Position Keys Register Lost Annotations Head Disk Slot Sum Health Time Run Unknown);
+named!(DecodedRow, found, FOUND = Events Position Keys Register Lost Annotations Head Disk Slot File Sum Health Time Run Unknown);
 named!(RegisterKey, register,
     REGISTERS = Room Topic Member Role Nick Mark Direct Log Keep Floor Feature);
 

@@ -195,6 +195,9 @@ features! {
     50 => timeline::typing::StartTyping,
     51 => timeline::search::Search,
     52 => account::delete::DeleteAccount,
+    53 => timeline::files::SendFile,
+    54 => timeline::files::CheckUpload,
+    55 => timeline::files::GetFileTickets,
 }
 
 macro_rules! told {
@@ -231,6 +234,7 @@ told! {
     31 => timeline::annotations::MessagesStale,
     32 => timeline::typing::Typing,
     33 => timeline::search::SearchResults,
+    34 => timeline::files::FileTickets,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

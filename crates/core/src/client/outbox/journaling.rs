@@ -57,7 +57,7 @@ impl Outbox {
             self.last_nth = self.last_nth.max(*nth);
             let mut kept = OutboxMessage::new(*nth, Ticket::restored(*nth), at, message.level);
             (kept.to, kept.room) = (message.to.clone(), journal.room(*nth));
-            (kept.text, kept.reply) = (message.text.clone(), journal.reply(*nth));
+            (kept.text, kept.extras) = (message.text.clone(), journal.extras(*nth));
             match message.mid {
                 Some(mid) => {
                     kept.maybe_accepted = true;

@@ -19,7 +19,9 @@ fn with_ids(n: u64) -> Outbox {
     let mut outbox = Outbox::new();
     for n in 1..=n {
         let to = Target::Room("lobby".into());
-        outbox.submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, None).unwrap();
+        outbox
+            .submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, Extras::default())
+            .unwrap();
         outbox.assign_id(mid(n));
     }
     outbox
@@ -51,7 +53,16 @@ fn group_message_keeps_its_room_across_restart() {
     let (group, to) = (RoomId::new(7), Target::Room("den".into()));
     let (mut outbox, mut next) = (Outbox::new(), Outbox::new());
     outbox.restore(at(0), &Journal::default());
-    outbox.submit(at(0), Ticket(1), (to, Some(group)), "psst".into(), Level::Stored, None).unwrap();
+    outbox
+        .submit(
+            at(0),
+            Ticket(1),
+            (to, Some(group)),
+            "psst".into(),
+            Level::Stored,
+            Extras::default(),
+        )
+        .unwrap();
     let (_, notes) = outbox.take_notes().unwrap();
     next.restore(at(0), &notes.into_iter().collect());
     next.assign_id(mid(1));
@@ -65,7 +76,9 @@ fn group_message_keeps_its_room_across_restart() {
 fn counts_unacknowledged_and_unreplicated_messages() {
     let mut outbox = in_flight(2);
     let to = Target::Room("lobby".into());
-    outbox.submit(at(0), Ticket(3), (to, None), "3".into(), Level::Stored, None).unwrap();
+    outbox
+        .submit(at(0), Ticket(3), (to, None), "3".into(), Level::Stored, Extras::default())
+        .unwrap();
     let counts = |outbox: &Outbox| (outbox.len(), outbox.unanswered());
     assert_eq!(counts(&outbox), (3, 3));
     assert!(outbox.expects(RequestId(1)) && !outbox.expects(RequestId(9)));
@@ -93,7 +106,9 @@ fn unaccepted_id_is_regenerated_in_order() {
     let mut outbox = with_ids(3);
     for n in 4..=5 {
         let to = Target::Room("lobby".into());
-        outbox.submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, None).unwrap();
+        outbox
+            .submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, Extras::default())
+            .unwrap();
     }
     for n in 1..=3 {
         outbox.next(at(0), RequestId(n), 0);
@@ -161,7 +176,9 @@ fn only_possibly_accepted_id_older_than_a_minute_is_past() {
 fn halved_window_grows_with_every_response() {
     let mut outbox = in_flight(256);
     let to = Target::Room("lobby".into());
-    outbox.submit(at(0), Ticket(257), (to, None), String::new(), Level::Stored, None).unwrap();
+    outbox
+        .submit(at(0), Ticket(257), (to, None), String::new(), Level::Stored, Extras::default())
+        .unwrap();
     outbox.busy(RequestId(1), at(10));
     // 255 are in flight with a window of 128.
     for n in 2..=64 {
@@ -197,7 +214,7 @@ fn at_limit_new_messages_wait_and_stored_ones_are_retained() {
     }
     let say = |outbox: &mut Outbox| {
         let to = Target::Room("lobby".into());
-        outbox.submit(at(0), Ticket(0), (to, None), String::new(), Level::Stored, None)
+        outbox.submit(at(0), Ticket(0), (to, None), String::new(), Level::Stored, Extras::default())
     };
     (0..DRAFTS_MAX).for_each(|_| say(&mut outbox).unwrap());
     assert!(matches!(say(&mut outbox), Err(Failure::Refused(Code::Busy, _))));
@@ -219,7 +236,9 @@ fn ids_awaiting_journal_count_towards_window() {
     outbox.restore(at(0), &Journal::default());
     for n in 1..=WINDOW_MAX as u64 + 1 {
         let to = Target::Room("lobby".into());
-        outbox.submit(at(0), Ticket(n), (to, None), String::new(), Level::Stored, None).unwrap();
+        outbox
+            .submit(at(0), Ticket(n), (to, None), String::new(), Level::Stored, Extras::default())
+            .unwrap();
     }
     for n in 1..=WINDOW_MAX as u64 {
         assert_eq!(outbox.next_step(at(0)), Some(SendStep::AssignId));

@@ -53,6 +53,7 @@ use std::sync::Arc;
 
 use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
 use crate::io::{Output, Peer, Standing};
+use crate::node::files::FileLedger;
 use crate::store::{Entry, LoadedState, NameHolder, RetentionCutoffs, SavedTime};
 use crate::types::event::Event;
 use crate::types::id::{LinkId, Log, ReadToken, ServerId, Slot};
@@ -121,6 +122,8 @@ pub struct Broadcast {
     disk_health: Standing,
     /// Disks that hold less than they announced.
     rolled_back: BTreeSet<ServerId>,
+    /// Which disks hold which files. Marks cover these as well as the logs.
+    pub(crate) files: FileLedger,
     /// The retention cutoffs.
     floors: RetentionCutoffs,
     pushing: Vec<PendingPush>,
@@ -168,6 +171,7 @@ impl Broadcast {
             slots: loaded.slots.iter().map(|h| (h.slot.clone(), h.clone())).collect(),
             disk_health: loaded.disk_health,
             rolled_back: BTreeSet::new(),
+            files: FileLedger::new(&loaded.files),
             floors: RetentionCutoffs::default(),
             pushing: Vec::new(),
             writing: WriteQueue::default(),
@@ -350,6 +354,7 @@ impl Broadcast {
             | Frame::Roster(_)
             | Frame::Mark(_)
             | Frame::Vote(_)
+            | Frame::Files(_)
             | Frame::Leaving(_)
             | Frame::Load(_)
             | Frame::Words(_)

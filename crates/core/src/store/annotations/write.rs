@@ -15,7 +15,7 @@ use crate::store::{Entry, Row, Successor, SweepAfter, View, is_before_cutoff};
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::{Event, Identity};
 use crate::types::id::{AccountId, RoomId};
-use crate::types::message::Annotations;
+use crate::types::message::{Annotations, Reply};
 use crate::types::time::Key;
 
 /// How many message identities one step of erasing an account scans.
@@ -109,15 +109,14 @@ impl<V: View> Plan<'_, V> {
         Ok(())
     }
 
-    /// Adds a message to its thread or removes it, if it is a reply. A thread is a timeline of its
-    /// own, without a checksum.
+    /// Adds a reply to its thread or removes it. A thread is a timeline of its own, without a checksum.
     pub(in crate::store) fn update_thread(
         &mut self,
         key: Key,
         event: &Event,
+        reply: Reply,
         is_added: bool,
     ) -> Result<(), V::Error> {
-        let Some(reply) = event.details().reply else { return Ok(()) };
         let root = reply.root.in_room(event.room);
         let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
         self.rows.push(row(RoomId::thread(&root), key));

@@ -130,8 +130,9 @@ impl FeatureHandler for EditMessage {
         if self.message.account != context.account() {
             return Err((Why::Forbidden, "you can only edit your own messages".into()));
         }
-        if find(context, self.message)?.is_none() {
-            return Ok(());
+        let Some(details) = find(context, self.message)? else { return Ok(()) };
+        if let Some(file) = details.file {
+            check_text(&file.text_with(&self.text)).map_err(|why| (Why::Invalid, why))?;
         }
         let salt = context.chat.salts.next();
         context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })

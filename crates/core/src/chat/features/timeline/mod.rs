@@ -5,6 +5,7 @@ pub mod annotations;
 pub mod conversations;
 pub(crate) mod history;
 pub(crate) mod mark_read;
+pub mod files;
 pub mod pins;
 pub mod read_messages;
 pub(crate) mod read_state;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField};
 use crate::types::event::TEXT_BYTES_MAX;
-use crate::types::message::Reply;
+use crate::types::message::{Extras, Reply};
 use crate::wire::session::{Level, Request, Send, Target};
 
 /// Sends a reply. It is ordered, retried and acknowledged like [`Send`], and the request's ID for
@@ -44,19 +44,35 @@ impl FeatureHandler for SendReply {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let text = TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX };
-        match &self.to {
-            Target::Room(name) | Target::Nick(name) => vec![TextField::name(name), text],
-            Target::Account(_) => vec![text],
-        }
+        message_texts(&self.to, &self.text)
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Request::Feature(asked) = context.raw_request {
-            let Self { to, text, level, reply } = self.clone();
-            let send = Send { request: asked.request, to, mid: asked.mid, text, level };
-            context.chat.send_request(context.node, context.now, context.id, send, Some(reply));
-        }
+        let Self { to, text, level, reply } = self.clone();
+        context.send_message((to, text, level), Extras::new(Some(reply), None));
         Ok(())
+    }
+}
+
+/// The text fields of a message.
+pub(crate) fn message_texts<'a>(to: &'a Target, text: &'a str) -> Vec<TextField<'a>> {
+    let text = TextField { what: "text", text, max: TEXT_BYTES_MAX };
+    match to {
+        Target::Room(name) | Target::Nick(name) => vec![TextField::name(name), text],
+        Target::Account(_) => vec![text],
+    }
+}
+
+impl RequestContext<'_> {
+    /// Handles the request as a message, whose ID is the request's ID for the change.
+    pub(crate) fn send_message(
+        &mut self,
+        (to, text, level): (Target, String, Level),
+        extras: Extras,
+    ) {
+        if let Request::Feature(asked) = self.raw_request {
+            let send = Send { request: asked.request, to, mid: asked.mid, text, level };
+            self.chat.send_request(self.node, self.now, self.id, send, extras);
+        }
     }
 }

@@ -117,9 +117,14 @@ impl RequestContext<'_> {
         Ok(())
     }
 
+    /// How the requester logged in, if the account has a password.
+    pub(crate) fn login(&self) -> Option<LoginClaims> {
+        self.chat.sessions.all.get(&self.id)?.credentials.given
+    }
+
     /// The requesting device, if the account has a password.
     pub(crate) fn device(&self) -> Option<DeviceId> {
-        Some(self.chat.sessions.all.get(&self.id)?.credentials.given?.device)
+        Some(self.login()?.device)
     }
 
     /// The name of the requesting device.

@@ -19,8 +19,8 @@ impl Chat {
         self.rooms.feature(ANNOTATIONS_USED, RoomId::cluster(), 0).is_some()
     }
 
-    /// Prepares to write an annotation or a reply. Neither is a register, so the first one writes a
-    /// marker that keeps older servers away from the cluster and its data.
+    /// Prepares to write an annotation, a reply or a file. None is a register, so the first one writes
+    /// a marker that keeps older servers away from the cluster and its data.
     pub(crate) fn begin_using_annotations(
         &mut self,
         node: &mut Node,

@@ -15,6 +15,7 @@ use super::recent::{KnownMessage, MidLookup};
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::room::policy::{Door, RoomRules};
+use crate::chat::features::timeline::files;
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -26,7 +27,7 @@ use crate::node::Node;
 use crate::store::is_before_cutoff;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
 use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
-use crate::types::message::{MessageDetails, Reply};
+use crate::types::message::{Extras, MessageDetails};
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{
@@ -69,9 +70,9 @@ impl Chat {
         now: Now,
         id: SessionId,
         send: Send,
-        reply: Option<Reply>,
+        extras: Extras,
     ) {
-        if let Err(no) = self.accept(node, now, id, (&send, reply)) {
+        if let Err(no) = self.accept(node, now, id, (&send, &extras)) {
             self.refuse_message(node, now, id, send.mid, no);
         }
     }
@@ -97,7 +98,7 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, reply): (&Send, Option<Reply>),
+        (send, extras): (&Send, &Extras),
     ) -> Result<(), RequestRejection> {
         let request = send.request;
         let invalid = |why: String| refusal(request, Why::Invalid, why);
@@ -123,10 +124,10 @@ impl Chat {
             MidLookup::KnownMessage(known) => {
                 self.answer_known(node, now, id, send, (room, &body), known)
             }
-            MidLookup::New => self.append_message(node, now, id, (send, reply), (room, &body)),
+            MidLookup::New => self.append_message(node, now, id, (send, extras), (room, &body)),
             MidLookup::TooOld => {
                 let (why, query) = (
-                    ReadPurpose::Message(send.clone(), reply),
+                    ReadPurpose::Message(send.clone(), extras.clone()),
                     self.message_query(identity, &send.to),
                 );
                 self.sessions.read(node, id, why, query);
@@ -141,7 +142,7 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, reply): (&Send, Option<Reply>),
+        (send, extras): (&Send, &Extras),
         found: Option<Line>,
     ) {
         let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
@@ -167,7 +168,7 @@ impl Chat {
                 None => {
                     // The state of the disk and the clock may also have changed.
                     Self::check_writable(node, send.request)?;
-                    self.append_message(node, now, id, (send, reply), (room, &body))
+                    self.append_message(node, now, id, (send, extras), (room, &body))
                 }
             }
         });
@@ -226,7 +227,7 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, reply): (&Send, Option<Reply>),
+        (send, extras): (&Send, &Extras),
         (room, body): (RoomId, &Body),
     ) -> Result<(), RequestRejection> {
         let request = send.request;
@@ -235,7 +236,7 @@ impl Chat {
             let why = "the message id's time is in the future: use the server's clock";
             return Err(refusal(request, Why::BadMid, why));
         }
-        if reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
+        if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
             return Err(refusal(
                 request,
                 Why::Invalid,
@@ -257,6 +258,10 @@ impl Chat {
         if matches!(body, Body::Direct(direct) if self.rooms.is_account_deleted(direct.to)) {
             return Err(refusal(request, Why::NoSuchPerson, "that account was deleted"));
         }
+        if let Some(file) = &extras.file {
+            files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
+                .map_err(refused)?;
+        }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {
             self.check_conversation_limit(node, id, request, room)?;
@@ -271,21 +276,25 @@ impl Chat {
         let rate = self.sessions.rates.room(now.time, room, room_rate);
         rate.take(now.time, 1)
             .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
-        if reply.is_some() {
+        if !extras.is_empty() {
             self.begin_using_annotations(node, now, account).map_err(refused)?;
         }
         if let Some(name) = send.to.room_name() {
             self.create_room(node, now, id, (room, name), None).map_err(refused)?;
         }
-        let mentions = self.mentioned(room, account, body);
+        let details = MessageDetails::with_extras(self.salts.next(), extras.clone());
+        let mentions = self.mentioned(room, account, body, &details);
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.rooms, node, in_room);
         let besides = Besides { mentions, access, manner: manner_of(body) };
-        let bytes = MessageDetails::new(self.salts.next(), reply).encode_after(body, &besides);
+        let bytes = details.encode_after(body, &besides);
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
             .map_err(|why| refusal(request, Why::Invalid, why))?;
         self.withheld.record_own(node, key.seq, besides.access);
+        if let Some(file) = &extras.file {
+            node.broadcast.files.reserve(key.seq, account, file.stored_bytes());
+        }
         if begins {
             self.sessions.rates.conversations_started.entry(account).or_default().insert(room);
         }
@@ -301,10 +310,16 @@ impl Chat {
 
     /// The participants that a room message mentions, excluding its sender. A direct message always
     /// notifies its recipient, and lists nobody.
-    fn mentioned(&self, room: RoomId, writer: AccountId, body: &Body) -> Vec<AccountId> {
+    fn mentioned(
+        &self,
+        room: RoomId,
+        writer: AccountId,
+        body: &Body,
+        details: &MessageDetails,
+    ) -> Vec<AccountId> {
         let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
         let is_called = |who: &AccountId| *who != writer && self.is_participant(room, *who);
-        mentions(text, &self.rooms, is_called)
+        mentions(details.caption(text), &self.rooms, is_called)
     }
 
     /// Checks that this session can start a direct conversation. The total counts only persisted

@@ -17,7 +17,7 @@ use crate::io::{Output, PasswordWork};
 use crate::node::Node;
 use crate::store::{Query, Rows};
 use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
-use crate::types::message::Reply;
+use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
 use crate::wire::session::{self, Line, Request, Why};
 
@@ -39,7 +39,7 @@ pub(crate) enum ReadPurpose {
     /// A search.
     Search(Box<PendingSearch>),
     /// To check whether a message is a duplicate.
-    Message(session::Send, Option<Reply>),
+    Message(session::Send, Extras),
     /// To check whether a requested change was already applied.
     Change(Box<Request>),
     /// To check that the message a feature request refers to exists.
@@ -183,11 +183,11 @@ impl Chat {
                 let why = "the server is too busy to search; try again";
                 self.refuse(node, id, busy(search.request, why, BUSY_MS));
             }
-            (ReadPurpose::Message(send, reply), Rows::Message(found)) => {
-                self.send_looked_up(node, now, id, (&send, reply), found);
+            (ReadPurpose::Message(send, extras), Rows::Message(found)) => {
+                self.send_looked_up(node, now, id, (&send, &extras), found);
             }
-            (ReadPurpose::Message(send, reply), Rows::Page(lines, _)) => {
-                self.send_looked_up(node, now, id, (&send, reply), lines.into_iter().next());
+            (ReadPurpose::Message(send, extras), Rows::Page(lines, _)) => {
+                self.send_looked_up(node, now, id, (&send, &extras), lines.into_iter().next());
             }
             (ReadPurpose::Change(request), Rows::Message(found)) => {
                 let found = found.map(|line| line.key());

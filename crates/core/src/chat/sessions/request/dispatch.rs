@@ -14,6 +14,7 @@ use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
+use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
@@ -24,6 +25,7 @@ use crate::node::Node;
 use crate::store::Query;
 use crate::types::event::Identity;
 use crate::types::id::{Mid, RequestId, SessionId};
+use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain, Pong, Request, Why};
 
@@ -170,7 +172,7 @@ impl Chat {
             return self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
         }
         match request {
-            Request::Send(send) => self.send_request(node, now, id, send, None),
+            Request::Send(send) => self.send_request(node, now, id, send, Extras::default()),
             Request::Ping(Plain { request }) => self.pong(node, now, id, request),
             Request::Verify(Plain { request }) => self.verify(node, now, id, request),
             Request::Status(Plain { request }) => self.status(node, now, id, request),
@@ -280,7 +282,9 @@ const fn is_pipelined(request: &Request) -> bool {
 const fn message_id(request: &Request) -> Option<Mid> {
     match request {
         Request::Send(send) => Some(send.mid),
-        Request::Feature(asked) if asked.number == SendReply::NUMBER => Some(asked.mid),
+        Request::Feature(asked) if matches!(asked.number, SendReply::NUMBER | SendFile::NUMBER) => {
+            Some(asked.mid)
+        }
         _ => None,
     }
 }

@@ -1,0 +1,271 @@
+//! Attachments: sending a file's message, storage limits, and tickets for transferring the bytes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::admin::suspend::suspension;
+use crate::chat::features::timeline::read_messages::SELECTED_MAX;
+use crate::chat::features::timeline::replies::message_texts;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
+use crate::node::Node;
+use crate::node::files::FILES_MAX;
+use crate::types::event::Msg;
+use crate::types::file::{Attachment, FileState, format_size};
+use crate::types::file_ticket::{Bearer, FileTicket};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::message::{Extras, MessageRef, Reply};
+use crate::wire::session::{Asked, Item, Level, Line, Request, Send, ServerState, Target, Why};
+use crate::wire::transfer::{RefusalCode, TransferRefusal};
+
+/// A new message's file counts as being uploaded for this long, even before a piece has arrived.
+const UPLOAD_STARTS_MS: u64 = 60_000;
+
+/// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
+/// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SendFile {
+    /// The recipient.
+    pub to: Target,
+    /// The text: [`Attachment::text_with`] the caption.
+    pub text: String,
+    /// The durability level that the message must reach before the acknowledgement.
+    pub level: Level,
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// The file.
+    pub file: Attachment,
+}
+
+impl SendFile {
+    /// The request that sends this message with a file.
+    pub fn request(send: Send, reply: Option<Reply>, file: Attachment) -> Request {
+        let Send { request, to, mid, text, level } = send;
+        let what = crate::types::to_bytes(&Self { to, text, level, reply, file });
+        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
+    }
+}
+
+impl Feature for SendFile {
+    // Messages are deduplicated by their identity, not as changes.
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for SendFile {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let mut texts = message_texts(&self.to, &self.text);
+        texts.extend([&self.file.name, &self.file.media_type].map(|text| TextField::name(text)));
+        texts
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Self { to, text, level, reply, file } = self.clone();
+        file.validate().map_err(|why| (Why::Invalid, why.to_owned()))?;
+        if text != file.text_with(file.caption(&text)) {
+            return Err((Why::Invalid, "the text must start with the file's label".into()));
+        }
+        context.send_message((to, text, level), Extras::new(reply, Some(file)));
+        Ok(())
+    }
+}
+
+/// Asks whether a file of this size would be accepted now, before the work of hashing it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckUpload {
+    /// The file's size in bytes.
+    pub size: u64,
+}
+
+impl CheckUpload {
+    /// Creates the request.
+    pub const fn new(size: u64) -> Self {
+        Self { size }
+    }
+}
+
+impl Feature for CheckUpload {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for CheckUpload {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_limits(context.node, context.account(), self.size, self.size)?;
+        context.done();
+        Ok(())
+    }
+}
+
+/// Checks that an account may add a file of this size, which takes `bytes` with its thumbnail.
+pub(crate) fn check_limits(
+    node: &Node,
+    account: AccountId,
+    size: u64,
+    bytes: u64,
+) -> Result<(), Refusal> {
+    let (limits, ledger) = (&node.config.limits, &node.broadcast.files);
+    let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
+    let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
+    let (own_left, all_left) = (left(own, Some(account)), left(all, None));
+    let problem = if limits.file_bytes == 0 {
+        return Err((Why::Forbidden, "the server operator has turned off attachments".into()));
+    } else if size > limits.file_bytes {
+        format!("the limit is {}; {RAISE_LIMIT_HINT}", format_size(limits.file_bytes))
+    } else if bytes > own_left {
+        let (left, limit) = (format_size(own_left), format_size(own));
+        format!("your account has {left} of {limit} left; delete some of your files first")
+    } else if bytes > all_left {
+        let (left, limit) = (format_size(all_left), format_size(all));
+        format!("the cluster has {left} of {limit} left; {RAISE_LIMIT_HINT}")
+    } else if ledger.count() >= FILES_MAX {
+        format!("the cluster has reached the limit of {FILES_MAX} files; delete some first")
+    } else if ledger.free_bytes.is_some_and(|free| bytes > free) {
+        "this server's disk is nearly full; ask the server operator to free some space".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err((Why::Full, format!("the file is {}, but {problem}", format_size(size))))
+}
+
+/// Requests tickets for the files of up to [`SELECTED_MAX`] messages of a conversation. Answered by
+/// [`FileTickets`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GetFileTickets {
+    /// The conversation.
+    pub room: RoomId,
+    /// The messages.
+    pub messages: Vec<MessageRef>,
+}
+
+impl GetFileTickets {
+    /// Creates the request.
+    pub const fn new(room: RoomId, messages: Vec<MessageRef>) -> Self {
+        Self { room, messages }
+    }
+}
+
+/// The response to [`GetFileTickets`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FileTickets {
+    /// The conversation.
+    pub room: RoomId,
+    /// One for each requested message, even if this server doesn't have it.
+    pub files: Vec<FileAccess>,
+}
+
+impl FileTickets {
+    /// Creates the response.
+    pub const fn new(room: RoomId, files: Vec<FileAccess>) -> Self {
+        Self { room, files }
+    }
+}
+
+/// A ticket for a message's file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FileAccess {
+    /// The message.
+    pub message: MessageRef,
+    /// The ticket, which works on every server for at least 12 hours. Its author can also upload
+    /// with it.
+    pub ticket: String,
+    /// How far the file has got.
+    pub state: FileState,
+}
+
+impl FileAccess {
+    /// Creates it.
+    pub const fn new(message: MessageRef, ticket: String, state: FileState) -> Self {
+        Self { message, ticket, state }
+    }
+}
+
+impl Tell for FileTickets {}
+
+impl Feature for GetFileTickets {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for GetFileTickets {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.messages.len() > SELECTED_MAX {
+            return Err((Why::Invalid, format!("request at most {SELECTED_MAX} tickets at once")));
+        }
+        context.authorize_conversation(self.room, Permission::Download)?;
+        let (bearer, now_ms) =
+            (Bearer::User(context.account(), context.login()), context.clock_ms());
+        let access = |message: &MessageRef| {
+            let identity = message.in_room(self.room);
+            let state = context.node.file_state(context.now.time, &identity);
+            let is_new = now_ms.saturating_sub(message.mid.unix_ms()) < UPLOAD_STARTS_MS;
+            let state = state.map_or(FileState::Incomplete, |(state, _)| state);
+            let state = if is_new { state.max(FileState::Uploading) } else { state };
+            let ticket = FileTicket::new(bearer, identity, now_ms);
+            FileAccess::new(*message, ticket.seal(&context.node.config.token_key), state)
+        };
+        let tickets = FileTickets::new(self.room, self.messages.iter().map(access).collect());
+        context.answer(Item::Fact(tickets.to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+/// Checks that a ticket's holder may transfer its file now. `line` is the file's message, if this
+/// server has it.
+pub(crate) fn authorize_transfer(
+    chat: &Chat,
+    node: &Node,
+    now_ms: u64,
+    ticket: &FileTicket,
+    line: Option<&Line>,
+) -> Result<(), TransferRefusal> {
+    let Bearer::User(account, login) = ticket.bearer else { return Ok(()) };
+    let forbidden = |why: &str| TransferRefusal::new(RefusalCode::Forbidden, why);
+    let behind = || TransferRefusal::new(RefusalCode::Unavailable, "this server is catching up");
+    if ticket.expires_ms <= now_ms {
+        return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
+    }
+    // A server that is behind may not know yet that the user was removed.
+    if node.state() == ServerState::CatchingUp {
+        return Err(behind());
+    }
+    if chat.rooms.is_account_deleted(account) {
+        return Err(forbidden("this account was deleted"));
+    }
+    chat.rooms.accepts_token(account, login.as_ref()).map_err(forbidden)?;
+    if let Some(why) = suspension(&chat.rooms, now_ms, account) {
+        return Err(forbidden(&why));
+    }
+    // Tickets for a direct conversation are only issued to its two users, who never lose access.
+    let room = ticket.message.room;
+    if chat.rooms.name(room).is_some()
+        && chat.check_access(now_ms, (account, room), Permission::Download).is_err()
+    {
+        return Err(forbidden("you no longer have access to this room's files"));
+    }
+    match line {
+        Some(line) if chat.withheld.has(node, line) => Err(behind()),
+        Some(line) if line.event.kind == Msg::KIND => {
+            chat.rooms.name(room).map(drop).ok_or_else(behind)
+        }
+        _ => Ok(()),
+    }
+}

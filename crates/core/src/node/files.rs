@@ -1,0 +1,305 @@
+//! The file ledger: which files exist, and which servers hold them whole.
+//!
+//! The bytes are the driver's business. It reports what is on this disk, and asks what to fetch.
+//! Each server tells its peers the same on the control stream: everything on a new link, and then
+//! the changes. What a peer has claimed is forgotten with its link.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::Node;
+use crate::store::files::FileRow;
+use crate::types::event::Identity;
+use crate::types::file::{FileKey, FileState};
+use crate::types::id::{AccountId, LinkId, Slot};
+use crate::types::time::Time;
+use crate::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, Frame};
+
+/// The maximum number of files in a cluster. Each takes about 300 bytes of memory on every server.
+pub(crate) const FILES_MAX: usize = 250_000;
+/// How often an upload in progress is announced.
+const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
+/// An upload counts as in progress for this long after a piece arrived. A piece takes a minute at
+/// 70 kbit/s.
+const UPLOAD_LASTS: Duration = Duration::from_secs(60);
+
+/// What one server holds.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+struct Holdings {
+    /// The files that are whole on its disk.
+    whole: BTreeSet<FileKey>,
+    /// When it last announced that a client is uploading each file to it.
+    uploads: BTreeMap<FileKey, Time>,
+}
+
+impl Holdings {
+    fn is_receiving(&self, now: Time, key: FileKey) -> bool {
+        self.uploads.get(&key).is_some_and(|at| now.since(*at) < UPLOAD_LASTS)
+    }
+
+    fn apply(&mut self, now: Time, claims: &FileClaims) {
+        self.whole.extend(&claims.whole);
+        claims.gone.iter().for_each(|key| _ = self.whole.remove(key));
+        self.uploads.extend(claims.receiving.iter().map(|key| (*key, now)));
+        self.uploads.retain(|key, at| now.since(*at) < UPLOAD_LASTS && !self.whole.contains(key));
+    }
+}
+
+/// A file that this server lacks and can get.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WantedFile {
+    /// Its message.
+    pub message: Identity,
+    /// The linked servers that hold it whole, or else those to which it is being uploaded.
+    pub sources: Vec<Slot>,
+    /// Whether the sources hold it whole.
+    pub is_whole: bool,
+}
+
+/// Totals over the files whose messages this server has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+pub struct FileTotals {
+    /// The number of files, including incomplete ones.
+    pub files: usize,
+    /// Their declared size.
+    pub bytes: u64,
+    /// How many of them this server lacks, although a linked server holds them whole.
+    pub to_fetch: usize,
+    /// How many of them neither this server nor a linked one holds whole.
+    pub incomplete: usize,
+}
+
+/// The files of the cluster, as far as this server knows.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub struct FileLedger {
+    /// The files whose messages are in a timeline on this disk.
+    live: BTreeMap<FileKey, (Identity, FileRow)>,
+    /// The live files that are not whole here.
+    missing: BTreeSet<FileKey>,
+    /// The bytes of each account's live files, and of all.
+    usage: BTreeMap<AccountId, u64>,
+    total_bytes: u64,
+    /// The files in this server's log that are not on disk yet, by sequence number.
+    reserved: BTreeMap<u64, (AccountId, u64)>,
+    /// The bytes that still fit on this disk, once the driver has reported them.
+    pub(crate) free_bytes: Option<u64>,
+    own: Holdings,
+    peers: BTreeMap<LinkId, (Slot, Holdings)>,
+    /// The files whose holding changed since it was last announced.
+    unannounced: BTreeSet<FileKey>,
+    unannounced_uploads: Vec<FileKey>,
+    /// Files that are no longer live, until the driver takes them.
+    removed: Vec<Identity>,
+    version: u64,
+}
+
+impl FileLedger {
+    pub(crate) fn new(rows: &[(Identity, FileRow)]) -> Self {
+        let mut ledger = Self::default();
+        rows.iter().for_each(|(message, row)| ledger.set_row(*message, Some(*row)));
+        ledger
+    }
+
+    /// Applies a committed batch, after which this server's log is on disk up to `own_upto`.
+    pub(crate) fn committed(&mut self, rows: &BTreeMap<Identity, Option<FileRow>>, own_upto: u64) {
+        self.reserved.retain(|seq, _| *seq > own_upto);
+        rows.iter().for_each(|(message, row)| self.set_row(*message, *row));
+    }
+
+    fn set_row(&mut self, message: Identity, row: Option<FileRow>) {
+        let key = FileKey::of(&message);
+        let old = match row {
+            Some(row) => self.live.insert(key, (message, row)),
+            None => {
+                self.removed.push(message);
+                self.live.remove(&key)
+            }
+        };
+        let (old, new) = (old.map_or(0, |(_, row)| row.bytes), row.map_or(0, |row| row.bytes));
+        for sum in [self.usage.entry(message.account).or_default(), &mut self.total_bytes] {
+            *sum = sum.saturating_add(new).saturating_sub(old);
+        }
+        self.changed(key);
+    }
+
+    fn changed(&mut self, key: FileKey) {
+        if self.live.contains_key(&key) && !self.own.whole.contains(&key) {
+            self.missing.insert(key);
+        } else {
+            self.missing.remove(&key);
+        }
+        self.version += 1;
+    }
+
+    /// Counts a file whose message is not on disk yet.
+    pub(crate) fn reserve(&mut self, seq: u64, account: AccountId, bytes: u64) {
+        self.reserved.insert(seq, (account, bytes));
+    }
+
+    /// The declared bytes of an account's files, or of all files.
+    pub(crate) fn used_bytes(&self, account: Option<AccountId>) -> u64 {
+        let stored = account.map_or(Some(&self.total_bytes), |account| self.usage.get(&account));
+        let reserved = self.reserved.values().filter(|(of, _)| account.is_none_or(|it| it == *of));
+        reserved.map(|(_, bytes)| *bytes).chain(stored.copied()).fold(0, u64::saturating_add)
+    }
+
+    /// The number of files.
+    pub(crate) fn count(&self) -> usize {
+        self.live.len() + self.reserved.len()
+    }
+
+    /// Records whether a file is whole and synced on this disk.
+    pub(crate) fn set_whole(&mut self, message: &Identity, is_whole: bool) {
+        let key = FileKey::of(message);
+        let whole = &mut self.own.whole;
+        if if is_whole { whole.insert(key) } else { whole.remove(&key) } {
+            self.own.uploads.remove(&key);
+            self.unannounced.insert(key);
+            self.changed(key);
+        }
+    }
+
+    /// Records that a client has uploaded a part of a file to this server.
+    pub(crate) fn on_upload(&mut self, now: Time, message: &Identity) {
+        let key = FileKey::of(message);
+        let is_due = self.own.uploads.get(&key).is_none_or(|at| now.since(*at) >= UPLOAD_REPEAT);
+        if is_due && self.missing.contains(&key) {
+            self.own.apply(now, &FileClaims { receiving: vec![key], ..FileClaims::default() });
+            self.unannounced_uploads.push(key);
+        }
+    }
+
+    pub(super) fn receive(&mut self, now: Time, link: LinkId, peer: &Slot, claims: &FileClaims) {
+        let (_, held) =
+            self.peers.entry(link).or_insert_with(|| (peer.clone(), Holdings::default()));
+        held.apply(now, claims);
+        self.version += 1;
+    }
+
+    pub(super) fn link_down(&mut self, link: LinkId) {
+        self.version += u64::from(self.peers.remove(&link).is_some());
+    }
+
+    /// The claims that a new link starts with.
+    fn all_claims(&self) -> Vec<FileClaims> {
+        self.claims(self.own.whole.iter().copied().collect(), Vec::new())
+    }
+
+    /// The claims that have changed since the last call.
+    fn take_new_claims(&mut self) -> Vec<FileClaims> {
+        let changed = std::mem::take(&mut self.unannounced).into_iter().collect();
+        let uploads = std::mem::take(&mut self.unannounced_uploads);
+        self.claims(changed, uploads)
+    }
+
+    fn claims(&self, changed: Vec<FileKey>, uploads: Vec<FileKey>) -> Vec<FileClaims> {
+        let changed = changed.chunks(FILE_KEYS_MAX).map(|keys| {
+            let (whole, gone) = keys.iter().partition(|key| self.own.whole.contains(key));
+            FileClaims { whole, gone, receiving: Vec::new() }
+        });
+        let uploads = uploads.chunks(FILE_KEYS_MAX);
+        let uploads = uploads.map(|it| FileClaims { receiving: it.to_vec(), ..Default::default() });
+        changed.chain(uploads).collect()
+    }
+
+    /// The linked servers of which something is true.
+    fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &Slot> {
+        self.peers.values().filter(move |(_, held)| test(held)).map(|(name, _)| name)
+    }
+
+    /// A number that changes whenever the result of another method may have.
+    pub const fn version(&self) -> u64 {
+        self.version
+    }
+
+    /// Whether the message is in a timeline on this disk, and has a file.
+    pub fn is_live(&self, message: &Identity) -> bool {
+        self.live.contains_key(&FileKey::of(message))
+    }
+
+    /// Takes the files whose messages were deleted or have expired since the last call.
+    pub(crate) fn take_removed(&mut self) -> Vec<Identity> {
+        std::mem::take(&mut self.removed)
+    }
+
+    /// Where this server can get a file, if it lacks it.
+    pub fn wanted(&self, now: Time, message: &Identity) -> Option<WantedFile> {
+        self.wanted_by_key(now, *self.missing.get(&FileKey::of(message))?)
+    }
+
+    /// The files that this server lacks and can get, newest first.
+    pub fn all_wanted(&self, now: Time) -> impl Iterator<Item = WantedFile> {
+        self.missing.iter().rev().filter_map(move |key| self.wanted_by_key(now, *key))
+    }
+
+    fn wanted_by_key(&self, now: Time, key: FileKey) -> Option<WantedFile> {
+        let mut sources: Vec<Slot> =
+            self.peers_where(|held| held.whole.contains(&key)).cloned().collect();
+        let is_whole = !sources.is_empty();
+        if !is_whole {
+            sources.extend(self.peers_where(|held| held.is_receiving(now, key)).cloned());
+        }
+        let (message, _) = *self.live.get(&key).filter(|_| !sources.is_empty())?;
+        Some(WantedFile { message, sources, is_whole })
+    }
+
+    /// Counts the files.
+    pub fn totals(&self) -> FileTotals {
+        let is_held =
+            |key: &&FileKey| self.peers.values().any(|(_, held)| held.whole.contains(key));
+        let to_fetch = self.missing.iter().filter(is_held).count();
+        let (files, bytes) = (self.live.len(), self.total_bytes);
+        FileTotals { files, bytes, to_fetch, incomplete: self.missing.len() - to_fetch }
+    }
+}
+
+impl Node {
+    /// Tells a new link which files this server holds.
+    pub(super) fn send_all_file_claims(&mut self, link: LinkId) {
+        let claims = self.broadcast.files.all_claims();
+        self.send_file_claims(link, &claims);
+    }
+
+    /// Tells all links what has changed.
+    pub(super) fn send_new_file_claims(&mut self) {
+        let claims = self.broadcast.files.take_new_claims();
+        if !claims.is_empty() {
+            for link in Vec::from_iter(self.links.keys().copied()) {
+                self.send_file_claims(link, &claims);
+            }
+        }
+    }
+
+    /// They go through the broadcast layer's queue, which orders them with rosters and marks.
+    fn send_file_claims(&mut self, link: LinkId, claims: &[FileClaims]) {
+        if self.links.get(&link).is_some_and(|peer| peer.minor >= FILES_FROM) {
+            claims
+                .iter()
+                .for_each(|it| self.broadcast.send_control(link, Frame::Files(it.clone())));
+        }
+    }
+
+    /// How far a message's file has got, and how many reachable servers hold it whole. Returns `None`
+    /// if this server has no such file.
+    pub(crate) fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
+        let (ledger, key) = (&self.broadcast.files, FileKey::of(message));
+        let (_, FileRow { event, .. }) = ledger.live.get(&key)?;
+        let own = ledger.own.whole.contains(&key).then_some(&self.members().me);
+        let holders: BTreeSet<&Slot> =
+            ledger.peers_where(|held| held.whole.contains(&key)).chain(own).collect();
+        let is_uploading = ledger.own.is_receiving(now, key)
+            || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
+        let state = if self.members().is_quorum(|name| holders.contains(name))
+            && self.broadcast.replicated_upto(event.log) >= event.seq
+        {
+            FileState::Replicated
+        } else if !holders.is_empty() {
+            FileState::Stored
+        } else if is_uploading {
+            FileState::Uploading
+        } else {
+            FileState::Incomplete
+        };
+        Some((state, holders.len()))
+    }
+}

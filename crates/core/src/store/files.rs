@@ -1,0 +1,52 @@
+//! What the store knows of files. Their bytes are outside the database.
+//!
+//! Every message in a timeline that has a file also has a row with its size, from which a server
+//! knows at startup which files it should hold and what each account uses.
+
+use super::annotations::AnnotationReader;
+use super::register::{Register, RegisterKey};
+use super::{View, is_before_cutoff};
+use crate::types::event::Identity;
+use crate::types::file::Attachment;
+use crate::types::id::EventId;
+use crate::wire::session::Line;
+
+/// The row of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct FileRow {
+    /// The bytes that count towards storage limits.
+    pub bytes: u64,
+    /// Its message's event.
+    pub event: EventId,
+}
+
+/// What a disk says about a message's file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FileLookup {
+    /// The message, as it was sent, and its file.
+    Live(Line, Box<Attachment>),
+    /// This event deleted the message or made it expire. The bytes must be kept until that event is
+    /// replicated, since the message returns if the event is lost.
+    Deleted(EventId),
+    /// The message has no file, or has not arrived. That is never a reason to delete bytes.
+    Unknown,
+}
+
+/// Looks up a message's file.
+///
+/// # Errors
+/// A read failed.
+pub fn look_up<V: View>(view: &V, message: &Identity) -> Result<FileLookup, V::Error> {
+    let mut annotations = AnnotationReader::new(view);
+    if let Some(key) = annotations.deletion(message)? {
+        return Ok(FileLookup::Deleted(key.event()));
+    }
+    if let Some(Register::Floor { ms, key }) = view.register(&RegisterKey::Floor(message.room))?
+        && is_before_cutoff(message.mid, ms)
+    {
+        return Ok(FileLookup::Deleted(key.event()));
+    }
+    let line = annotations.find(message)?;
+    let file = line.as_ref().and_then(|line| line.event.details().file);
+    Ok(line.zip(file).map_or(FileLookup::Unknown, |(line, file)| FileLookup::Live(line, file)))
+}

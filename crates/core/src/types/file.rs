@@ -1,0 +1,275 @@
+//! Attachments: what a message says about its file.
+//!
+//! A file belongs to exactly one message, which is written first. The bytes travel separately, in
+//! [`Part`]s that can each be verified against the message.
+//!
+//! - `file/hashes.rs`: hashing and verifying the parts
+//! - `file/name.rs`: making names harmless
+//! - `file/media.rs`: recognizing the types that browsers may show
+
+mod hashes;
+mod media;
+mod name;
+
+use serde::{Deserialize, Serialize};
+
+use crate::types::event::Identity;
+
+pub use hashes::{Hash, PieceHashes, piece_hash};
+pub use media::{BINARY_TYPE, SNIFF_BYTES, sniff};
+pub use name::safe_name;
+
+/// The size of every piece of a file except the last, and the maximum size of any [`Part`].
+pub const PIECE_BYTES: usize = 512 * 1024;
+/// The size of the largest possible file, 8 GiB. Its [`Part::Hashes`] is as long as a piece.
+pub const FILE_BYTES_MAX: u64 = (PIECE_BYTES / size_of::<Hash>() * PIECE_BYTES) as u64;
+/// The maximum length of a media type.
+const MEDIA_TYPE_BYTES_MAX: usize = 64;
+
+/// A part of an attachment, which is transferred and verified as a whole.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Part {
+    /// The hashes of all pieces. A server needs them before it accepts a piece.
+    Hashes,
+    /// The thumbnail.
+    Thumbnail,
+    /// The piece with this index.
+    Piece(u32),
+}
+
+/// The size of an image or a video in pixels, after any rotation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Dimensions {
+    /// The width.
+    pub width: u32,
+    /// The height.
+    pub height: u32,
+}
+
+/// A small image that the sender made of a photo or a video.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Thumbnail {
+    /// Its size in bytes, at most [`PIECE_BYTES`].
+    pub size: u32,
+    /// Its BLAKE3 hash.
+    pub hash: Hash,
+}
+
+impl Thumbnail {
+    /// Describes this image. Returns `None` if it is too large.
+    pub fn of(image: &[u8]) -> Option<Self> {
+        let size = u32::try_from(image.len()).ok().filter(|_| image.len() <= PIECE_BYTES)?;
+        Some(Self { size, hash: blake3::hash(image).into() })
+    }
+}
+
+/// The file of a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Attachment {
+    /// Its name, which is a [`safe_name`].
+    pub name: String,
+    /// Its size in bytes.
+    pub size: u64,
+    /// Its media type according to the sender. Servers [`sniff`] the bytes instead.
+    pub media_type: String,
+    /// Its BLAKE3 hash, as `b3sum` prints it.
+    pub hash: Hash,
+    /// Its dimensions, if it is an image or a video.
+    pub dimensions: Option<Dimensions>,
+    /// Its thumbnail.
+    pub thumbnail: Option<Thumbnail>,
+}
+
+impl Attachment {
+    /// Describes a file. `head` is its first [`SNIFF_BYTES`] or more.
+    pub fn new(name: &str, size: u64, head: &[u8], hashes: &PieceHashes) -> Self {
+        Self {
+            name: safe_name(name),
+            size,
+            media_type: sniff(head).unwrap_or(BINARY_TYPE).to_owned(),
+            hash: hashes.file_hash(),
+            dimensions: None,
+            thumbnail: None,
+        }
+    }
+
+    /// Checks what a sender claims.
+    ///
+    /// # Errors
+    /// What is wrong.
+    pub fn validate(&self) -> Result<(), &'static str> {
+        let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"/+-.".contains(&byte);
+        if self.name != safe_name(&self.name) {
+            Err("the file's name contains a path or unsafe characters, or is too long")
+        } else if self.size > FILE_BYTES_MAX {
+            Err("files can't be larger than 8 GiB")
+        } else if self.media_type.len() > MEDIA_TYPE_BYTES_MAX
+            || !self.media_type.bytes().all(is_token)
+        {
+            Err("the file's media type is malformed")
+        } else if self.dimensions.is_some_and(|it| it.width == 0 || it.height == 0) {
+            Err("the file's width and height must not be 0")
+        } else if self.thumbnail.is_some_and(|it| it.size as usize > PIECE_BYTES) {
+            Err("the thumbnail is larger than 512 KiB")
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The number of pieces. An empty file has one empty piece.
+    pub fn pieces(&self) -> u32 {
+        piece_count(self.size)
+    }
+
+    /// All parts, in the order in which they are best transferred.
+    pub fn parts(&self) -> impl Iterator<Item = Part> + use<> {
+        let pieces = (0..self.pieces()).map(Part::Piece);
+        [Part::Hashes].into_iter().chain(self.thumbnail.map(|_| Part::Thumbnail)).chain(pieces)
+    }
+
+    /// The length of a part, or `None` if the file has no such part.
+    pub fn part_len(&self, part: Part) -> Option<usize> {
+        match part {
+            Part::Hashes => Some(self.pieces() as usize * size_of::<Hash>()),
+            Part::Thumbnail => self.thumbnail.map(|thumbnail| thumbnail.size as usize),
+            Part::Piece(index) => (index < self.pieces()).then(|| {
+                let rest = self.size - piece_offset(index);
+                usize::try_from(rest).map_or(PIECE_BYTES, |rest| rest.min(PIECE_BYTES))
+            }),
+        }
+    }
+
+    /// The bytes that count towards storage limits.
+    pub fn stored_bytes(&self) -> u64 {
+        self.size.saturating_add(self.thumbnail.map_or(0, |thumbnail| thumbnail.size.into()))
+    }
+
+    /// The text of its message, which starts with a label for clients that don't know attachments.
+    /// Stored messages depend on the label's form, so it must never change.
+    pub fn text_with(&self, caption: &str) -> String {
+        let space = if caption.is_empty() { "" } else { " " };
+        format!("[file: {}, {}]{space}{caption}", self.name, format_size(self.size))
+    }
+
+    /// The text of its message without the label.
+    pub fn caption<'a>(&self, text: &'a str) -> &'a str {
+        let rest = text.strip_prefix(&self.text_with(""));
+        rest.map_or(text, |rest| rest.strip_prefix(' ').unwrap_or(rest))
+    }
+}
+
+/// The number of pieces of a file with this size.
+pub fn piece_count(size: u64) -> u32 {
+    u32::try_from(size.div_ceil(PIECE_BYTES as u64)).unwrap_or(u32::MAX).max(1)
+}
+
+/// Where a piece starts in its file.
+pub const fn piece_offset(index: u32) -> u64 {
+    index as u64 * PIECE_BYTES as u64
+}
+
+/// A size in decimal units, such as `1.2 MB`.
+pub fn format_size(bytes: u64) -> String {
+    let mut unit: u64 = 1;
+    for name in ["B", "kB", "MB", "GB", "TB"] {
+        let tenths = (bytes.saturating_mul(10).saturating_add(unit / 2)) / unit;
+        let whole = bytes.saturating_add(unit / 2) / unit;
+        if tenths < 100 && !tenths.is_multiple_of(10) {
+            return format!("{}.{} {name}", tenths / 10, tenths % 10);
+        }
+        if whole < 1000 || name == "TB" {
+            return format!("{whole} {name}");
+        }
+        unit *= 1000;
+    }
+    String::new()
+}
+
+/// A short name of a message's file, by which servers tell each other what they hold. Newer files
+/// have greater keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct FileKey([u8; 16]);
+
+impl FileKey {
+    /// The key of this message's file: the 48-bit time of its ID, and a hash of its identity.
+    pub fn of(message: &Identity) -> Self {
+        let hash = super::first_sixteen(&blake3::hash(&super::to_bytes(message)));
+        Self((u128::from(message.mid.unix_ms()) << 80 | hash >> 48).to_be_bytes())
+    }
+}
+
+/// How far a file has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum FileState {
+    /// No reachable server has all of it, and nobody is uploading it.
+    Incomplete,
+    /// It is being uploaded.
+    Uploading,
+    /// At least one reachable server has all of it on disk.
+    Stored,
+    /// Its message is replicated, and a quorum of servers has all of it on disk.
+    Replicated,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn attachment(name: &str, size: u64) -> Attachment {
+        Attachment::new(name, size, b"", &PieceHashes::of(b""))
+    }
+
+    #[test]
+    fn sizes_have_two_or_three_digits() {
+        let sizes = [0, 999, 1000, 1249, 9_949, 9_950, 999_499, 999_500, 100_000_000, 8 << 30];
+        let expected = [
+            "0 B", "999 B", "1 kB", "1.2 kB", "9.9 kB", "10 kB", "999 kB", "1 MB", "100 MB",
+            "8.6 GB",
+        ];
+        assert_eq!(sizes.map(format_size), expected);
+    }
+
+    #[test]
+    fn label_precedes_the_caption_and_can_be_removed() {
+        let file = attachment("deck.jpg", 1_200_000);
+        assert_eq!(file.text_with(""), "[file: deck.jpg, 1.2 MB]");
+        assert_eq!(file.text_with("at dawn"), "[file: deck.jpg, 1.2 MB] at dawn");
+        for caption in ["", " ", "at dawn", &file.text_with("twice")] {
+            assert_eq!(file.caption(&file.text_with(caption)), caption);
+        }
+    }
+
+    #[test]
+    fn parts_cover_the_file_exactly() {
+        let piece = PIECE_BYTES as u64;
+        for (size, pieces) in [(0, 1), (1, 1), (piece, 1), (piece + 1, 2), (FILE_BYTES_MAX, 16_384)]
+        {
+            let file = attachment("a", size);
+            let lengths = file.parts().skip(1).map(|part| file.part_len(part).unwrap() as u64);
+            assert_eq!((file.pieces(), lengths.sum::<u64>()), (pieces, size));
+            assert!(file.part_len(Part::Hashes).unwrap() <= PIECE_BYTES);
+            assert_eq!(
+                [Part::Piece(pieces), Part::Thumbnail].map(|it| file.part_len(it)),
+                [None; 2]
+            );
+        }
+    }
+
+    #[test]
+    fn false_claims_are_invalid() {
+        let file = || attachment("a.txt", 5);
+        assert_eq!(file().validate(), Ok(()));
+        for wrong in [
+            Attachment { name: "../a".into(), ..file() },
+            Attachment { size: FILE_BYTES_MAX + 1, ..file() },
+            Attachment { media_type: "text/html\r\nx: y".into(), ..file() },
+            Attachment { dimensions: Some(Dimensions { width: 1, height: 0 }), ..file() },
+            Attachment { thumbnail: Some(Thumbnail { size: u32::MAX, hash: [0; 32] }), ..file() },
+        ] {
+            assert!(wrong.validate().is_err(), "{wrong:?}");
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! File names that are harmless on screens, in HTTP headers and on any common file system.
+
+use crate::types::strings::invisible::{is_invisible, is_layout_control};
+
+/// The maximum length of a name. File systems allow 255 bytes, which leaves space for a suffix.
+const NAME_BYTES_MAX: usize = 200;
+/// A longer extension is not preserved when a name is shortened.
+const EXTENSION_BYTES_MAX: usize = 16;
+
+/// The last component of a path, without anything that could hide its extension, break a line, be
+/// taken for an option or a hidden file, or be refused by Windows. A safe name is returned unchanged.
+pub fn safe_name(path: &str) -> String {
+    let base = path.rsplit(['/', '\\']).find(|part| !part.is_empty()).unwrap_or_default();
+    let replace = |c: char| match c {
+        '<' | '>' | ':' | '"' | '|' | '?' | '*' => Some('_'),
+        c if c.is_whitespace() => Some(' '),
+        c if c.is_control() || is_layout_control(c) => None,
+        c => Some(c),
+    };
+    let name: String = base.chars().filter_map(replace).collect();
+    let name = shortened(trimmed(&name));
+    match trimmed(&name) {
+        "" => "file".to_owned(),
+        name if is_device(name) => trimmed(&shortened(&format!("_{name}"))).to_owned(),
+        name => name.to_owned(),
+    }
+}
+
+fn trimmed(name: &str) -> &str {
+    name.trim_start_matches(|c| matches!(c, '.' | '-') || is_invisible(c))
+        .trim_end_matches(['.', ' '])
+}
+
+fn shortened(name: &str) -> String {
+    if name.len() <= NAME_BYTES_MAX {
+        return name.to_owned();
+    }
+    let dot = name.rfind('.').filter(|dot| name.len() - dot <= EXTENSION_BYTES_MAX);
+    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
+    let end = stem.floor_char_boundary(NAME_BYTES_MAX - extension.len());
+    format!("{}{extension}", &stem[..end])
+}
+
+/// Whether Windows takes the name for a device, whatever its extension.
+fn is_device(name: &str) -> bool {
+    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
+    match stem.as_bytes() {
+        [port @ .., b'0'..=b'9'] => matches!(port, b"COM" | b"LPT"),
+        stem => matches!(stem, b"CON" | b"PRN" | b"AUX" | b"NUL"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn dangerous_names_become_harmless() {
+        for (given, safe) in [
+            ("../../x", "x"),
+            ("C:\\Users\\ann\\Café 東京.jpg", "Café 東京.jpg"),
+            ("..", "file"),
+            ("", "file"),
+            (".bashrc", "bashrc"),
+            ("-rf", "rf"),
+            ("a\"b\r\nSet-Cookie: c.txt", "a_b  Set-Cookie_ c.txt"),
+            ("photo\u{202e}gpj.exe", "photogpj.exe"),
+            ("\u{1b}[2J\0.txt", "[2J.txt"),
+            ("nul.txt", "_nul.txt"),
+            ("run.exe. . ", "run.exe"),
+        ] {
+            assert_eq!(safe_name(given), safe, "{given:?}");
+        }
+        assert_eq!(
+            safe_name(&format!("{}.pdf", "é".repeat(200))),
+            format!("{}.pdf", "é".repeat(98))
+        );
+    }
+
+    proptest! {
+        #[test]
+        fn safe_names_are_stable(path in "(con|nul|[ ./\\\\a-]|\u{202e}|\u{fe0f}|é{90}|.){0,8}") {
+            let name = safe_name(&path);
+            prop_assert!(!name.is_empty() && name.len() <= NAME_BYTES_MAX);
+            prop_assert_eq!(safe_name(&name), name);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The protocol that transfers one file's parts over one stream, for native clients and between
+//! servers. Browsers do the same over HTTP.
+//!
+//! The requester opens the stream with a ticket. The server handles requests in order, so they can be
+//! pipelined. After a refusal it closes the stream.
+
+use serde::{Deserialize, Serialize};
+
+use crate::types::file::{FileState, Part};
+use crate::wire::wire;
+
+wire! {
+    /// A frame from the requester.
+    pub enum TransferRequest {
+        /// The first frame, with a ticket. Answered by a status.
+        0 => Open(String),
+        /// Stores a part. Only a refusal is answered.
+        1 => Put(PartData),
+        /// Requests a part. The server waits briefly for one that it expects soon.
+        2 => Get(Part),
+        /// Answered by a status. If the server has every part, it first waits briefly for the file
+        /// to be replicated.
+        3 => Poll(()),
+    }
+}
+
+wire! {
+    /// A frame from the server.
+    pub enum TransferResponse {
+        /// What the server has.
+        0 => Status(TransferStatus),
+        /// A requested part.
+        1 => Data(PartData),
+        /// The transfer cannot continue on this stream.
+        2 => Refused(TransferRefusal),
+    }
+}
+
+/// A part and its contents.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PartData {
+    /// The part.
+    pub part: Part,
+    /// Its contents.
+    #[serde(with = "serde_bytes")]
+    pub bytes: Vec<u8>,
+}
+
+impl std::fmt::Debug for PartData {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:?}, {} bytes", self.part, self.bytes.len())
+    }
+}
+
+/// What a server has of a file.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct TransferStatus {
+    /// The parts that this server lacks, in the order in which to send them.
+    pub missing: Vec<Part>,
+    /// How far the file has got in the cluster.
+    pub state: FileState,
+    /// How many reachable servers hold it whole.
+    pub replicas: u16,
+}
+
+/// Why a server refused a transfer.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct TransferRefusal {
+    /// The kind of problem.
+    pub code: RefusalCode,
+    /// A description for the user.
+    pub reason: String,
+}
+
+impl TransferRefusal {
+    /// Creates a refusal.
+    pub fn new(code: RefusalCode, reason: impl Into<String>) -> Self {
+        Self { code, reason: reason.into() }
+    }
+}
+
+impl std::fmt::Display for TransferRefusal {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.reason)
+    }
+}
+
+/// The kind of a [`TransferRefusal`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RefusalCode {
+    /// The ticket is invalid, or its holder may no longer transfer the file.
+    Forbidden,
+    /// The ticket has expired. Request a new one.
+    Expired,
+    /// The message was deleted or has expired.
+    Deleted,
+    /// The request is malformed, or the bytes don't match the message's hash.
+    Invalid,
+    /// No server that this one reaches has the part, and nobody is uploading it.
+    Incomplete,
+    /// This server has no space for the file. Another may have.
+    NoSpace,
+    /// This server can't serve it now. Try another, or the same one later.
+    Unavailable,
+}
