@@ -10,20 +10,21 @@
 //! would succeed and the link would break a moment later, with no reason to show the operator.
 
 mod accept;
+mod background;
 mod config;
 mod error;
 mod handshake_limit;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex as StdMutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex as StdMutex, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, SystemTime};
 
-use quinn::crypto::rustls::QuicClientConfig;
-use quinn::{Connection, VarInt};
+use quinn::{ClientConfig, Connection, VarInt};
+use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::AbortHandle;
 
-pub use accept::{Accepted, is_enrolment};
+pub use accept::{Accepted, is_enrolment, is_transfer};
 pub use config::shrink_send_window;
 pub use error::{BindError, CloseCode, DialError, ReloadError, StillOpen};
 pub use handshake_limit::network;
@@ -83,6 +84,8 @@ struct Server {
     accepted: Mutex<mpsc::Receiver<Accepted>>,
     acceptor: AbortHandle,
     slots: HandshakeLimiter,
+    /// The runtime for incoming file transfers.
+    transfers: Arc<OnceLock<Handle>>,
 }
 
 impl Drop for Server {
@@ -109,9 +112,11 @@ impl Endpoint {
         .map_err(|source| BindError::Socket { address: listen, source })?;
         let tls = Arc::new(RwLock::new(Arc::new(tls)));
         let slots = HandshakeLimiter::default();
-        let (acceptor, accepted) = accept::spawn(quinn.clone(), tls.clone(), slots.clone());
+        let transfers = Arc::<OnceLock<Handle>>::default();
+        let (acceptor, accepted) =
+            accept::spawn(quinn.clone(), tls.clone(), slots.clone(), transfers.clone());
         let accepted = Mutex::new(accepted);
-        let server = Server { tls, accepted, acceptor, slots };
+        let server = Server { tls, accepted, acceptor, slots, transfers };
         let role = Role::Server(Box::new(server));
         Ok(Self(Arc::new(Inner { quinn, socket, other: StdMutex::default(), role })))
     }
@@ -160,7 +165,8 @@ impl Endpoint {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
         let tls = read(&server.tls);
         let admitted = async {
-            let connection = self.connect(address, tls.dial.clone(), &tls.name).await?;
+            let connection =
+                self.connect(address, config::dialling(tls.dial.clone()), &tls.name).await?;
             await_admission(address, &connection).await?;
             let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
                 connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
@@ -169,6 +175,30 @@ impl Endpoint {
             Ok((connection, identity))
         };
         with_timeout(address, limit, admitted).await
+    }
+
+    /// Dials another server of the cluster to fetch files. The connection runs on the caller's
+    /// runtime.
+    ///
+    /// # Errors
+    /// See [`DialError`]; nothing is left open.
+    pub async fn dial_peer_for_transfers(
+        &self,
+        address: SocketAddr,
+        limit: Duration,
+    ) -> Result<Connection, DialError> {
+        let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
+        let tls = read(&server.tls);
+        let config = config::dialling_transfer(tls.dial_transfer.clone());
+        with_timeout(address, limit, self.connect(address, config, &tls.name)).await
+    }
+
+    /// Runs incoming file transfers on this runtime, so that their encryption does not delay chat.
+    /// Only the first call has an effect.
+    pub fn run_transfers_on(&self, runtime: Handle) {
+        if let Role::Server(server) = &self.0.role {
+            server.transfers.get_or_init(|| runtime);
+        }
     }
 
     /// Reserves handshake capacity for a peer, which dials from the address it listens on. Call it
@@ -190,7 +220,10 @@ impl Endpoint {
         trust: &Trust,
         limit: Duration,
     ) -> Result<Connection, DialError> {
-        with_timeout(address, limit, self.connect(address, trust.dial.clone(), ANY_SERVER)).await
+        let configure =
+            if trust.is_for_transfers() { config::dialling_transfer } else { config::dialling };
+        let connect = self.connect(address, configure(trust.dial.clone()), ANY_SERVER);
+        with_timeout(address, limit, connect).await
     }
 
     /// Dials a server as a client, by host name and port. If the name has several addresses, the
@@ -254,7 +287,7 @@ impl Endpoint {
     async fn connect(
         &self,
         address: SocketAddr,
-        tls: Arc<QuicClientConfig>,
+        config: ClientConfig,
         name: &str,
     ) -> Result<Connection, DialError> {
         let mut hints = self.0.socket.hints();
@@ -263,7 +296,7 @@ impl Endpoint {
         let connecting = self
             .socket_for(to)?
             .quinn
-            .connect_with(config::dialling(tls), to, name)
+            .connect_with(config, to, name)
             .map_err(|error| DialError::from_connect(address, error))?;
         let refused = async {
             while let Some(hint) = hints.next().await {

@@ -8,8 +8,9 @@
 //! - [`sink`]: the trait for streams that frames are written to.
 //! - [`tcp`]: the client's fallback over TCP and TLS.
 //! - [`link`]: the streams between two servers, one for each class and direction.
+//! - [`transfer`]: the streams that carry files.
 //!
-//! This crate does not know the protocol. `chatty-core` and the caller interpret frame kinds and
+//! Apart from file transfers, this crate does not know the protocol. `chatty-core` and the caller interpret frame kinds and
 //! handle invalid bodies.
 
 pub mod pki;
@@ -28,6 +29,8 @@ pub mod frame;
 pub mod tcp;
 
 pub mod link;
+
+pub mod transfer;
 
 mod released;
 

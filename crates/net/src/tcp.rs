@@ -19,7 +19,8 @@ use tokio_rustls::client::TlsStream;
 use crate::endpoint::DialError;
 use crate::resolve;
 use crate::sink::FlushingSink;
-use crate::tls::{ALPN_CLIENT, ANY_SERVER, Trust};
+use crate::tls::{ANY_SERVER, Trust};
+use crate::transfer::Requester;
 
 /// The socket's send buffer. It is small, so that a long request shows progress (see
 /// [`FlushingSink::chunks_flushed`]): 1 Mbit/s at 100 ms.
@@ -67,6 +68,32 @@ pub async fn dial_name(
     trust: &Trust,
     limit: Duration,
 ) -> Result<(Incoming, Outgoing), DialError> {
+    let (from, to) = tokio::io::split(dial_stream(name, port, others, trust, limit).await?);
+    Ok((from, FlushingSink::new(to)))
+}
+
+/// Like [`dial_name`], for one file transfer. `trust` must be [`Trust::for_transfers`].
+///
+/// # Errors
+/// See [`DialError`]; nothing is left open.
+pub async fn dial_transfer(
+    name: &str,
+    port: Port,
+    others: &[String],
+    trust: &Trust,
+    limit: Duration,
+) -> Result<Requester, DialError> {
+    let (from, to) = tokio::io::split(dial_stream(name, port, others, trust, limit).await?);
+    Ok(Requester::new(from, to))
+}
+
+async fn dial_stream(
+    name: &str,
+    port: Port,
+    others: &[String],
+    trust: &Trust,
+    limit: Duration,
+) -> Result<TlsStream<TcpStream>, DialError> {
     let mut addresses = port.select(resolve::look_up(name).await?);
     for other in others {
         // Skip names that no longer resolve.
@@ -82,11 +109,11 @@ pub async fn dial_name(
             tokio::time::timeout(limit, connect(address, &trust)).await.unwrap_or_else(late)
         }
     };
-    let (_, halves) = resolve::dial_any(name, addresses, dial).await?;
-    Ok(halves)
+    let (_, stream) = resolve::dial_any(name, addresses, dial).await?;
+    Ok(stream)
 }
 
-async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoing), DialError> {
+async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStream>, DialError> {
     let no_way = |error: io::Error| match error.kind() {
         io::ErrorKind::ConnectionRefused => DialError::Unreachable { address },
         _ => DialError::Tcp { address, reason: error.to_string() },
@@ -94,16 +121,17 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoi
     let stream = TcpStream::connect(address).await.map_err(no_way)?;
     // Disable Nagle's algorithm, since frames are already batched.
     stream.set_nodelay(true).map_err(no_way)?;
-    SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
+    if !trust.is_for_transfers() {
+        SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
+    }
     let name = ServerName::try_from(ANY_SERVER)
         .map_err(|error| DialError::Tcp { address, reason: error.to_string() })?;
     let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);
     let stream = connecting.await.map_err(|error| from_tls(address, &error))?;
-    if stream.get_ref().1.alpn_protocol() != Some(ALPN_CLIENT) {
+    if stream.get_ref().1.alpn_protocol() != trust.tcp.alpn_protocols.first().map(Vec::as_slice) {
         return Err(DialError::Unintelligible { address });
     }
-    let (from, to) = tokio::io::split(stream);
-    Ok((from, FlushingSink::new(to)))
+    Ok(stream)
 }
 
 /// Maps a TLS error to the error that a QUIC handshake would report.

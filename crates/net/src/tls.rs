@@ -38,6 +38,8 @@ pub(crate) const ALPN_SERVER: &[u8] = b"chatty-s/1";
 pub(crate) const ALPN_CLIENT: &[u8] = b"chatty-c/1";
 /// The protocol from a machine that wants to become a server; only the server presents a certificate.
 pub(crate) const ALPN_ENROLMENT: &[u8] = b"chatty-j/1";
+/// The protocol that transfers files. The requester authenticates with a ticket.
+pub(crate) const ALPN_TRANSFER: &[u8] = b"chatty-f/1";
 
 /// The placeholder server name that a client sends, since it only knows a fingerprint. The
 /// certificate is verified against the name of the authority's own cluster.
@@ -90,6 +92,7 @@ pub(crate) struct ServerTls {
     pub(crate) validity: Validity,
     pub(crate) accept: Arc<QuicServerConfig>,
     pub(crate) dial: Arc<QuicClientConfig>,
+    pub(crate) dial_transfer: Arc<QuicClientConfig>,
     /// The DNS name of the cluster's servers.
     pub(crate) name: String,
 }
@@ -119,7 +122,8 @@ impl ServerTls {
             identity,
             validity,
             accept: accept_config(&certified, &roots)?,
-            dial: dial_config(&certified, &roots)?,
+            dial: dial_config(&certified, &roots, ALPN_SERVER)?,
+            dial_transfer: dial_config(&certified, &roots, ALPN_TRANSFER)?,
             name,
         })
     }
@@ -204,13 +208,15 @@ fn accept_config(
         .map_err(CredentialsError::Tls)?
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
-    tls.alpn_protocols = [ALPN_SERVER, ALPN_CLIENT, ALPN_ENROLMENT].map(<[u8]>::to_vec).into();
+    tls.alpn_protocols =
+        [ALPN_SERVER, ALPN_CLIENT, ALPN_ENROLMENT, ALPN_TRANSFER].map(<[u8]>::to_vec).into();
     QuicServerConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
 }
 
 fn dial_config(
     certified: &Arc<CertifiedKey>,
     roots: &Arc<RootCertStore>,
+    alpn: &[u8],
 ) -> Result<Arc<QuicClientConfig>, CredentialsError> {
     let inner = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider())
         .build()
@@ -221,7 +227,7 @@ fn dial_config(
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
-    tls.alpn_protocols = vec![ALPN_SERVER.to_vec()];
+    tls.alpn_protocols = vec![alpn.to_vec()];
     // A resumed handshake presents no certificate, and every link must authenticate afresh.
     tls.resumption = Resumption::disabled();
     QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
@@ -283,6 +289,18 @@ impl Trust {
         Self::for_protocol(PinnedVerifier { fingerprint, accepts_expired: true }, ALPN_ENROLMENT)
     }
 
+    /// Like [`Self::pinned`], for connections that transfer files.
+    ///
+    /// # Errors
+    /// As for [`Self::pinned`].
+    pub fn for_transfers(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
+        Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_TRANSFER)
+    }
+
+    pub(crate) fn is_for_transfers(&self) -> bool {
+        self.tcp.alpn_protocols == [ALPN_TRANSFER]
+    }
+
     fn for_protocol(verifier: PinnedVerifier, alpn: &[u8]) -> Result<Self, CredentialsError> {
         let fingerprint = verifier.fingerprint;
         let mut tls = client_builder()
@@ -337,7 +355,7 @@ pub(crate) mod tests {
 
     /// A server that presents a certificate from an authority other than the one it trusts.
     pub(crate) fn dial_as(credentials: &Credentials, trusted_pem: &str) -> Arc<QuicClientConfig> {
-        dial_config(&showing(credentials, trusted_pem), &roots(trusted_pem)).unwrap()
+        dial_config(&showing(credentials, trusted_pem), &roots(trusted_pem), ALPN_SERVER).unwrap()
     }
 
     /// A server's side over TCP that offers these protocols.

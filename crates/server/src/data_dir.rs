@@ -3,7 +3,8 @@
 //!
 //! `lock` is held while a server runs, `identity.toml` records the owner and the layout version,
 //! and `db` is the database. All are created at the first start. A server that has a roster also
-//! keeps it here ([`roster_file`]). `search` is the search index, which can be deleted.
+//! keeps it here ([`roster_file`]). `files` holds attachments. `search` is the search index, which can
+//! be deleted.
 
 use std::fs::{self, File, TryLockError};
 use std::io;

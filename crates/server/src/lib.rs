@@ -5,7 +5,7 @@
 //! replica (`driver`). The tasks in `links` and `gateway` handle the network and reach it through
 //! its inbox. [`store`] is its storage. The operator's commands arrive through [`control`] and are
 //! executed by `operator`. `up` runs a whole cluster on one machine. `search` indexes the events
-//! that a `follower` reads.
+//! that a `follower` reads. `files` stores attachments and copies them between servers.
 
 // Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
@@ -28,6 +28,7 @@ mod purge;
 pub mod identity;
 pub mod backup;
 mod search;
+mod files;
 mod follower;
 mod transport;
 pub mod store;

@@ -11,7 +11,7 @@ use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::store::{Store, StoreError};
-use chatty_net::endpoint::{BindError, is_enrolment};
+use chatty_net::endpoint::{BindError, is_enrolment, is_transfer};
 use chatty_net::{Accepted, Endpoint, Identity};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -23,7 +23,9 @@ use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
 use crate::driver::{Clock, Disk, Driver, DriverError};
 use crate::enrolment::Enrolments;
-use crate::gateway::{Sessions, quic, web};
+use crate::files::folder::FileFolder;
+use crate::files::{FileServices, FileThreads, Files};
+use crate::gateway::{Sessions, Transfers, quic, web};
 use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
@@ -70,6 +72,14 @@ pub enum RunError {
     /// The control socket could not be created.
     #[error("{}: cannot create the control socket: {source}", data.display())]
     Control {
+        /// The data folder.
+        data: std::path::PathBuf,
+        /// The system error.
+        source: io::Error,
+    },
+    /// The attachments could not be listed.
+    #[error("{}: cannot use the folder `files`: {source}", data.display())]
+    Files {
         /// The data folder.
         data: std::path::PathBuf,
         /// The system error.
@@ -181,6 +191,7 @@ struct RunningServer {
     reloader: CertificateReloader,
     cluster: ClusterWatch,
     _watchdog: Watchdog,
+    _file_threads: FileThreads,
     // Held until the database is closed.
     data: DataDir,
 }
@@ -223,7 +234,7 @@ impl RunningServer {
         let identity = Arc::new(proof.identity.clone());
         let core = core_config(&config, &proof, (origin, prev));
         let mut rng = Rng::new(seed);
-        let replica =
+        let mut replica =
             Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
         let state = watch::Sender::new(ClusterState::of(&replica));
         let cluster = state.subscribe();
@@ -231,6 +242,19 @@ impl RunningServer {
         let gates = Gates::default();
         let links = Links::new(identity.server, gates.clone());
         let bells = replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
+        let (file_ledger, ledger) = watch::channel(0);
+        let services = FileServices {
+            folder: FileFolder::in_data_folder(&config.data),
+            disk_reserve: config.disk_reserve,
+            token_key: proof.token_key.clone(),
+            store: store.reader(),
+            inbox: doors.clone(),
+            ledger,
+        };
+        let (files, file_threads) =
+            Files::start(services, &mut replica, (endpoint.clone(), gates.clone()))
+                .map_err(|source| RunError::Files { data: config.data.clone(), source })?;
+        let transfers = Transfers::new(files.clone());
         let greeter = Greeter {
             me: identity,
             origin,
@@ -250,7 +274,7 @@ impl RunningServer {
         let page = web::WebGateway::new(
             &config,
             &proof,
-            sessions.clone(),
+            (sessions.clone(), transfers.clone()),
             doors.clone(),
             monitor.clone(),
             (cluster.clone(), links.announcements()),
@@ -269,7 +293,7 @@ impl RunningServer {
         let local =
             LocalPurge { inbox: doors.clone(), store: store.purger(), search: search.clone() };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
-        let links = (links, state);
+        let links = (links, state, file_ledger);
         let store = data.with_rosters(disk(store));
         let driver = Driver::start(
             replica,
@@ -303,7 +327,7 @@ impl RunningServer {
         let enrolments = Enrolments::new(renewer.clone(), doors.clone());
         sources.spawn(renewer.clone().run());
         sources.spawn(operator::serve(socket, door));
-        sources.spawn(accept(endpoint.clone(), greeter, sessions, enrolments));
+        sources.spawn(accept(endpoint.clone(), greeter, sessions, transfers, enrolments));
         sources.spawn(hints(endpoint.clone(), doors.clone()));
 
         logging::announce(format!("{name} listens on {listen}"));
@@ -316,6 +340,7 @@ impl RunningServer {
             reloader: renewer,
             cluster,
             _watchdog: watchdog,
+            _file_threads: file_threads,
             data,
         })
     }
@@ -392,11 +417,20 @@ fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
 }
 
 /// Takes connections until the endpoint is closed.
-async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions, enrolments: Enrolments) {
+async fn accept(
+    endpoint: Endpoint,
+    greeter: Greeter,
+    sessions: Sessions,
+    transfers: Transfers,
+    enrolments: Enrolments,
+) {
     while let Some(accepted) = endpoint.accept().await {
         match accepted {
             Accepted::Client { connection } if is_enrolment(&connection) => {
                 drop(tokio::spawn(enrolments.clone().serve(connection)))
+            }
+            Accepted::Client { connection } if is_transfer(&connection) => {
+                transfers.spawn_quic(connection)
             }
             Accepted::Client { connection } => {
                 drop(tokio::spawn(quic::serve(sessions.clone(), connection)))

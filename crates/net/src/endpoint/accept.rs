@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::ClusterId;
 use quinn::crypto::rustls::HandshakeData;
-use quinn::{Connection, ConnectionError, Incoming, TransportErrorCode};
+use quinn::{Connecting, Connection, ConnectionError, Incoming, TransportErrorCode};
 use rustls::pki_types::CertificateDer;
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
 
@@ -16,7 +17,7 @@ use super::error::{CloseCode, EXPIRED_ALERT, is_certificate};
 use super::handshake_limit::{HandshakeLimiter, HandshakePermit, Verdict};
 use super::{NotAMember, config, read};
 use crate::pki::Identity;
-use crate::tls::{ALPN_ENROLMENT, ALPN_SERVER, ServerTls};
+use crate::tls::{ALPN_ENROLMENT, ALPN_SERVER, ALPN_TRANSFER, ServerTls};
 
 /// The handshake timeout: several round trips around the world, allowing for packet loss.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(5);
@@ -49,6 +50,7 @@ pub(super) fn spawn(
     endpoint: quinn::Endpoint,
     tls: Arc<RwLock<Arc<ServerTls>>>,
     slots: HandshakeLimiter,
+    transfers: Arc<OnceLock<Handle>>,
 ) -> (AbortHandle, mpsc::Receiver<Accepted>) {
     let (done, accepted) = mpsc::channel(1);
     let task = tokio::spawn(async move {
@@ -58,7 +60,13 @@ pub(super) fn spawn(
         while let Some(incoming) = endpoint.accept().await {
             while handshakes.try_join_next().is_some() {}
             if let Some((incoming, place)) = admit(incoming, &slots) {
-                let handshake = handshake(incoming, read(&tls).cluster, done.clone(), told.clone());
+                let handshake = handshake(
+                    incoming,
+                    read(&tls),
+                    transfers.get().cloned(),
+                    done.clone(),
+                    told.clone(),
+                );
                 handshakes.spawn(async move {
                     // The permit is also held while the connection waits for
                     // [`super::Endpoint::accept`].
@@ -89,12 +97,14 @@ fn admit(incoming: Incoming, slots: &HandshakeLimiter) -> Option<(Incoming, Hand
 
 async fn handshake(
     incoming: Incoming,
-    cluster: ClusterId,
+    tls: Arc<ServerTls>,
+    transfers: Option<Handle>,
     done: mpsc::Sender<Accepted>,
     told: Arc<Mutex<RefusalLog>>,
 ) {
     let from = incoming.remote_address();
-    let result = tokio::time::timeout(HANDSHAKE_LIMIT, complete(incoming, cluster)).await;
+    let handshake = async { complete(begin(incoming, &tls, transfers)?, tls.cluster).await };
+    let result = tokio::time::timeout(HANDSHAKE_LIMIT, handshake).await;
     let refused = match result {
         // This fails only while the endpoint is being closed, and the connection with it.
         Ok(Ok(accepted)) => return drop(done.send(accepted).await),
@@ -180,8 +190,21 @@ impl Refused {
     }
 }
 
-async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Refused> {
-    let connection = incoming.accept()?.await?;
+/// Starts a handshake. quinn runs a connection on the runtime that is current at this point.
+fn begin(
+    incoming: Incoming,
+    tls: &ServerTls,
+    transfers: Option<Handle>,
+) -> Result<Connecting, ConnectionError> {
+    let Some(config) = config::accepting_transfer(tls, &incoming.orig_dst_cid()) else {
+        return incoming.accept();
+    };
+    let _entered = transfers.as_ref().map(Handle::enter);
+    incoming.accept_with(Arc::new(config))
+}
+
+async fn complete(connecting: Connecting, cluster: ClusterId) -> Result<Accepted, Refused> {
+    let connection = connecting.await?;
     if !speaks(&connection, ALPN_SERVER) {
         return Ok(Accepted::Client { connection });
     }
@@ -199,6 +222,11 @@ async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Re
 /// Whether an [`Accepted::Client`] speaks the enrolment protocol instead of the client protocol.
 pub fn is_enrolment(connection: &Connection) -> bool {
     speaks(connection, ALPN_ENROLMENT)
+}
+
+/// Whether an [`Accepted::Client`] transfers files instead of speaking the client protocol.
+pub fn is_transfer(connection: &Connection) -> bool {
+    speaks(connection, ALPN_TRANSFER)
 }
 
 fn speaks(connection: &Connection, alpn: &[u8]) -> bool {

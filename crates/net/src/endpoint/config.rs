@@ -10,10 +10,14 @@ use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{
     AckFrequencyConfig, ClientConfig, Connection, EndpointConfig, ServerConfig, TransportConfig,
 };
-use quinn_proto::HashedConnectionIdGenerator;
+use quinn_proto::{
+    ConnectionId, ConnectionIdGenerator as _, HashedConnectionIdGenerator,
+    RandomConnectionIdGenerator,
+};
 use ring::hmac;
 use socket2::{Domain, Protocol, Socket, Type};
 
+use super::background::{BackgroundFactory, WINDOW_MAX};
 use super::error::BindError;
 use crate::tls::ServerTls;
 use crate::unreachable::HintSocket;
@@ -59,6 +63,14 @@ const SERVER_STREAMS: u32 = 5;
 const SERVER_RECEIVE_BYTES: u32 = SERVER_STREAMS * STREAM_BYTES;
 /// quinn's default, because links use four streams and may have long round trips.
 const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
+/// The first connection ID of a file transfer starts with these bytes. A server must choose the
+/// congestion controller and the thread before the handshake reveals the protocol.
+const TRANSFER_PREFIX: &[u8; 6] = b"chatty";
+/// How many files one connection transfers at once.
+const TRANSFER_STREAMS: u32 = 16;
+/// A transfer moves to another server after this long without a packet.
+const TRANSFER_IDLE_MAX: Duration = Duration::from_secs(6);
+const TRANSFER_KEEP_ALIVE: Duration = Duration::from_secs(1);
 
 pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
     bind_socket(address).map_err(|source| match source.kind() {
@@ -194,6 +206,41 @@ pub(super) fn dialling(tls: Arc<QuicClientConfig>) -> ClientConfig {
     config
 }
 
+/// The configuration for an incoming connection with this first ID, if it is a file transfer.
+pub(super) fn accepting_transfer(tls: &ServerTls, id: &ConnectionId) -> Option<ServerConfig> {
+    id.starts_with(TRANSFER_PREFIX).then(|| {
+        let mut config = ServerConfig::with_crypto(tls.accept.clone());
+        config.transport_config(transfer_transport(TRANSFER_STREAMS));
+        config
+    })
+}
+
+/// The configuration for outgoing file transfers.
+pub(super) fn dialling_transfer(tls: Arc<QuicClientConfig>) -> ClientConfig {
+    let first_id = || {
+        let random = RandomConnectionIdGenerator::new(14).generate_cid();
+        ConnectionId::new(&[TRANSFER_PREFIX, &random[..]].concat())
+    };
+    let mut config = ClientConfig::new(tls);
+    config.transport_config(transfer_transport(0)).initial_dst_cid_provider(Arc::new(first_id));
+    config
+}
+
+fn transfer_transport(streams: u32) -> Arc<TransportConfig> {
+    let mut transport = transport();
+    transport.max_idle_timeout(TRANSFER_IDLE_MAX.try_into().ok());
+    transport.keep_alive_interval(Some(TRANSFER_KEEP_ALIVE));
+    transport.max_concurrent_bidi_streams(streams.into());
+    transport.max_concurrent_uni_streams(0_u32.into());
+    transport.stream_receive_window(WINDOW_MAX.into());
+    transport.receive_window(WINDOW_MAX.into());
+    transport.send_window(WINDOW_MAX.into());
+    transport.congestion_controller_factory(Arc::new(BackgroundFactory));
+    // The controller needs prompt acknowledgements, also when its window is a few packets.
+    transport.ack_frequency_config(None);
+    Arc::new(transport)
+}
+
 fn transport() -> TransportConfig {
     let mut transport = TransportConfig::default();
     transport.max_idle_timeout(IDLE_MAX.try_into().ok());
@@ -215,7 +262,7 @@ mod tests {
     use std::time::Instant;
 
     use bytes::BytesMut;
-    use quinn_proto::{ConnectionIdGenerator, DatagramEvent};
+    use quinn_proto::DatagramEvent;
 
     use super::*;
 

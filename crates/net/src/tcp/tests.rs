@@ -11,6 +11,7 @@ use tokio_rustls::TlsAcceptor;
 use super::*;
 use crate::frame::{FrameReader, FrameWriter, RawFrame};
 use crate::pki::{Authority, Fingerprint, Identity, SERVER_VALIDITY};
+use crate::tls::ALPN_CLIENT;
 use crate::tls::tests::over_tcp;
 
 /// Time limit for what should happen at once: only a failing test waits this long.

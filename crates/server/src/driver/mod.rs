@@ -86,6 +86,8 @@ pub(crate) struct Driver {
     links: Links,
     /// What the other tasks know of the cluster, and what hellos announce.
     cluster: watch::Sender<ClusterState>,
+    /// The version of the file ledger.
+    files: watch::Sender<u64>,
     contests: DuplicateChecks,
     sessions: BTreeMap<SessionId, Arc<SendQueue>>,
     pace: Pacer,
@@ -148,7 +150,7 @@ impl Driver {
         replica: Replica,
         clock: Clock,
         disk: Disk,
-        (links, cluster): (Links, watch::Sender<ClusterState>),
+        (links, cluster, files): (Links, watch::Sender<ClusterState>, watch::Sender<u64>),
         (doors, inbox): (InboxSender, Inbox),
         pulse: Heartbeat,
         probe: Probe,
@@ -161,6 +163,7 @@ impl Driver {
             passwords,
             links,
             cluster,
+            files,
             contests: DuplicateChecks::default(),
             sessions: BTreeMap::new(),
             pace: Pacer::start(Instant::now()),
@@ -280,6 +283,8 @@ impl Driver {
             self.sessions.values().for_each(|queue| queue.finish());
         }
         self.publish_state();
+        let files = self.replica.files().version();
+        self.files.send_if_modified(|known| std::mem::replace(known, files) != files);
         if let Stage::Stopping(since) = self.stage
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {

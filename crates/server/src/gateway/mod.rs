@@ -6,6 +6,8 @@ mod address_limit;
 mod chunks;
 pub(crate) mod quic;
 mod sessions;
+mod transfers;
 pub(crate) mod web;
 
 pub(crate) use sessions::Sessions;
+pub(crate) use transfers::Transfers;

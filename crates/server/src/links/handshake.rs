@@ -57,6 +57,15 @@ impl Gates {
         gates.entry(name.clone()).or_insert_with(new).clone()
     }
 
+    /// The linked servers and their addresses.
+    pub(crate) fn linked(&self) -> BTreeMap<Slot, std::net::SocketAddr> {
+        let address = |(name, gate): (&Slot, &Gate)| match *gate.linked.borrow() {
+            Linked::Yes(link) => Some((name.clone(), link.address)),
+            Linked::No => None,
+        };
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().filter_map(address).collect()
+    }
+
     /// The signal that makes a server's dialler reconnect although it is linked.
     pub(crate) fn redial_signal(&self, name: &Slot) -> (Slot, Arc<Notify>) {
         (name.clone(), self.of(name).redial)

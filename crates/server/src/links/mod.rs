@@ -56,6 +56,8 @@ pub(crate) struct LinkInfo {
     run: Origin,
     dialled_by: ServerId,
     since: Instant,
+    /// The other end's address, which is known to work from here.
+    address: SocketAddr,
 }
 
 impl LinkInfo {
@@ -147,7 +149,8 @@ impl Links {
         let queues: [Arc<SendQueue>; 4] = Default::default();
         self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
         streams::start(id, &connection, (ours, &queues), theirs, doors, &self.announcements);
-        let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now() };
+        let address = connection.remote_address();
+        let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now(), address };
         self.publish(&peer.slot, Linked::Yes(made));
         self.live.insert(id, Link { peer: peer.clone(), info: made, connection, queues });
         Admission::Link(id, peer, old)
@@ -221,7 +224,13 @@ mod tests {
     #[test]
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
         let (small, large, run) = (ServerId::new(1), ServerId::new(2), Origin::new(7));
-        let link = |dialled_by| LinkInfo { id: LinkId(1), run, dialled_by, since: Instant::now() };
+        let link = |dialled_by| LinkInfo {
+            id: LinkId(1),
+            run,
+            dialled_by,
+            since: Instant::now(),
+            address: ([127, 0, 0, 1], 1).into(),
+        };
         assert!(link(small).stays(run, large, small));
         assert!(!link(large).stays(run, small, small));
         assert!(!link(small).stays(run, small, small), "it dials again: it has no link");

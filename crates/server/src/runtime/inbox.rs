@@ -135,9 +135,13 @@ impl InboxSender {
     ) -> Option<T> {
         let (answer, answered) = oneshot::channel();
         // The requester may be gone.
-        let call = move |replica: &mut Replica, now| drop(answer.send(call(replica, now)));
-        self.send(InboxEvent::Request(ReplicaRequest::Call(Box::new(call))));
+        self.submit(move |replica, now| drop(answer.send(call(replica, now))));
         answered.await.ok()
+    }
+
+    /// Like [`Self::ask`], without waiting. Calls run in the order in which they were made.
+    pub(crate) fn submit(&self, call: impl FnOnce(&mut Replica, Now) + Send + 'static) {
+        self.send(InboxEvent::Request(ReplicaRequest::Call(Box::new(call))));
     }
 
     /// Sends network input, waiting while the inbox is full. Preserves each sender's order.

@@ -35,6 +35,7 @@ use std::time::{Duration, SystemTime};
 use chatty_core::id::Slot;
 use chatty_core::io::ClientSource;
 use chatty_net::Fingerprint;
+use chatty_net::transfer::Responder;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -46,6 +47,7 @@ use tokio::time::{Instant, timeout_at};
 use super::address_limit::AddressLimiter;
 use super::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
 use crate::config::{Config, Web};
+use crate::gateway::Transfers;
 use crate::identity::credentials::ServerCredentials;
 use crate::links::Announcements;
 use crate::monitoring::Monitor;
@@ -83,6 +85,7 @@ struct Inner {
     name: Slot,
     web: Web,
     sessions: Sessions,
+    transfers: Transfers,
     inbox: InboxSender,
     site: SiteWatch,
     assets: Assets,
@@ -122,7 +125,7 @@ impl WebGateway {
     pub(crate) fn new(
         config: &Config,
         proof: &ServerCredentials,
-        sessions: Sessions,
+        (sessions, transfers): (Sessions, Transfers),
         doors: InboxSender,
         monitor: Monitor,
         (cluster, announcements): (ClusterWatch, Announcements),
@@ -148,6 +151,7 @@ impl WebGateway {
             name: config.name.clone(),
             web: config.web.clone(),
             sessions,
+            transfers,
             inbox: doors,
             site,
             assets: Assets::new(),
@@ -225,6 +229,10 @@ impl WebGateway {
             Ok(Ok(TlsClient::Native(stream))) => {
                 drop((visit, here));
                 self.serve_native(stream, from).await;
+            }
+            Ok(Ok(TlsClient::Transfer(stream))) => {
+                let (reader, writer) = tokio::io::split(stream);
+                self.0.transfers.spawn_tcp(Responder::new(reader, writer), from);
             }
             Ok(Ok(TlsClient::Validator(mut stream))) => {
                 tracing::info!(%from, "answered an ACME challenge");

@@ -23,6 +23,8 @@ use crate::system::files;
 
 /// The ALPN protocol of native clients, the same as over QUIC.
 const ALPN_NATIVE: &[u8] = b"chatty-c/1";
+/// The ALPN protocol of their file transfers.
+const ALPN_TRANSFER: &[u8] = b"chatty-f/1";
 /// The ALPN protocol of browsers.
 const ALPN_HTTP: &[u8] = b"http/1.1";
 /// The ALPN protocol of an ACME authority that validates a challenge (RFC 8737).
@@ -58,6 +60,8 @@ pub(super) enum TlsClient {
     Browser(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
     Native(Box<TlsStream<TcpStream>>),
+    /// A native client that transfers a file.
+    Transfer(Box<TlsStream<TcpStream>>),
     /// An ACME authority, which needs nothing but the handshake.
     Validator(Box<TlsStream<TcpStream>>),
 }
@@ -80,7 +84,8 @@ impl Certificates {
         let chain = CertificateDer::pem_slice_iter(proof.credentials.cert_pem.as_bytes()).take(1);
         let chain = chain.chain(authorities).collect::<Result<Vec<_>, _>>();
         let shown = chain.map_err(|_| "no certificate".to_owned()).and_then(|chain| {
-            certified(chain, &proof.credentials.key_pem).and_then(|key| config(key, ALPN_NATIVE))
+            certified(chain, &proof.credentials.key_pem)
+                .and_then(|key| config(key, &[ALPN_NATIVE, ALPN_TRANSFER]))
         });
         match shown {
             Ok(config) => self.change(|shown| shown.native = Some(config)),
@@ -160,7 +165,7 @@ impl Certificates {
             let key = provider().key_provider.load_private_key(private_key(&key)?);
             // `certified` would reject the challenge's critical extension.
             let key = CertifiedKey::new(chain(&certificate)?, key.map_err(|it| it.to_string())?);
-            config(key, ALPN_ACME)
+            config(key, &[ALPN_ACME])
         });
         let answer = answer.transpose()?;
         self.change(|shown| shown.challenge = answer);
@@ -188,6 +193,8 @@ impl Certificates {
         let shown = self.configs();
         let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
             (shown.native, TlsClient::Native)
+        } else if offers(ALPN_TRANSFER) {
+            (shown.native, TlsClient::Transfer)
         } else if offers(ALPN_ACME) {
             (shown.challenge, TlsClient::Validator)
         } else {
@@ -237,15 +244,15 @@ fn private_key(pem: &str) -> Result<PrivateKeyDer<'static>, String> {
 fn for_browsers(pem: &str, key: &str) -> Result<(Arc<ServerConfig>, Option<Validity>), String> {
     let chain = chain(pem)?;
     let validity = chain.first().and_then(|leaf| Validity::of(leaf).ok());
-    Ok((config(certified(chain, key)?, ALPN_HTTP)?, validity))
+    Ok((config(certified(chain, key)?, &[ALPN_HTTP])?, validity))
 }
 
-fn config(key: CertifiedKey, protocol: &[u8]) -> Result<Arc<ServerConfig>, String> {
+fn config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, String> {
     let builder = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])
         .map_err(|error| format!("TLS: {error}"))?;
     let resolver = Arc::new(SingleCertAndKey::from(key));
     let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
-    config.alpn_protocols = vec![protocol.to_vec()];
+    config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
     Ok(Arc::new(config))
 }
