@@ -84,6 +84,9 @@ const REQUESTS: Numbers = &[
     ("timeline::typing::StartTyping", 50),
     ("timeline::search::Search", 51),
     ("account::delete::DeleteAccount", 52),
+    ("timeline::files::SendFile", 53),
+    ("timeline::files::CheckUpload", 54),
+    ("timeline::files::GetFileTickets", 55),
 ];
 
 /// The updates.
@@ -111,6 +114,7 @@ const UPDATES: Numbers = &[
     ("timeline::annotations::MessagesStale", 31),
     ("timeline::typing::Typing", 32),
     ("timeline::search::SearchResults", 33),
+    ("timeline::files::FileTickets", 34),
 ];
 
 /// The values stored on disk.

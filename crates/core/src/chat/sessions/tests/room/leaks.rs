@@ -29,6 +29,7 @@ use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, Rename
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
@@ -43,6 +44,7 @@ use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::types::event::{Rank, Retention};
+use crate::types::file::{Attachment, PieceHashes};
 use crate::types::id::{AccountId, DeviceId, Mid, RequestId, RoomId, SessionId};
 use crate::types::message::{MessageRef, MessageUpdate, Reply};
 use crate::types::secret::Secret;
@@ -81,6 +83,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         let (to, text) = (Target::Room(to.into()), "what?".into());
         asked(n, &SendReply { to, text, level, reply: Reply::to(secret, None) })
     };
+    let file = Attachment::new("a.txt", 0, b"", &PieceHashes::of(b""));
+    let upload = SendFile { to: to.clone(), text: file.text_with(""), level, reply: None, file };
     let selections = [
         Selection::These(vec![secret]),
         Selection::WithId(secret.mid),
@@ -151,6 +155,9 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) }),
         asked(n, &DeleteAccount::new(eve.account, true)),
         asked(n, &DeleteAccount::new(secret.author, true)),
+        asked(n, &upload),
+        asked(n, &CheckUpload::new(1)),
+        asked(n, &GetFileTickets::new(room, vec![secret])),
         reply(&name()),
         reply("lobby"),
     ];
@@ -244,10 +251,14 @@ fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
 fn makes_room(ask: &Request) -> bool {
     match ask {
         Request::Open(_) | Request::Send(_) => true,
-        Request::Feature(asked) => {
-            [CreateGroup::NUMBER, MakeRoom::NUMBER, Open::NUMBER, SendReply::NUMBER]
-                .contains(&asked.number)
-        }
+        Request::Feature(asked) => [
+            CreateGroup::NUMBER,
+            MakeRoom::NUMBER,
+            Open::NUMBER,
+            SendReply::NUMBER,
+            SendFile::NUMBER,
+        ]
+        .contains(&asked.number),
         _ => false,
     }
 }
