@@ -87,6 +87,10 @@ const REQUESTS: Numbers = &[
     ("timeline::files::SendFile", 53),
     ("timeline::files::CheckUpload", 54),
     ("timeline::files::GetFileTickets", 55),
+    ("account::push::GetPushKey", 56),
+    ("account::push::SubscribePush", 57),
+    ("account::push::UnsubscribePush", 58),
+    ("account::push::SetNotifyAll", 59),
 ];
 
 /// The updates.
@@ -115,6 +119,8 @@ const UPDATES: Numbers = &[
     ("timeline::typing::Typing", 32),
     ("timeline::search::SearchResults", 33),
     ("timeline::files::FileTickets", 34),
+    ("account::push::PushKey", 35),
+    ("account::push::NotifyAllRooms", 36),
 ];
 
 /// The values stored on disk.
@@ -142,6 +148,8 @@ const STORED: Numbers = &[
     ("ANNOTATIONS_USED", 24),
     ("ERASED_ACCOUNT", 25),
     ("DELETED_ACCOUNT", 26),
+    ("PUSH_SUBSCRIPTION", 27),
+    ("NOTIFY_ALL", 28),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

@@ -73,6 +73,8 @@ pub(crate) struct Chat {
     pub(crate) salts: Salts,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
+    /// `None` if push notifications are turned off.
+    pub(crate) push_settings: Option<crate::types::push::PushSettings>,
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
@@ -100,6 +102,7 @@ impl Chat {
             problems: Problems::default(),
             salts: Salts::default(),
             public_urls: Vec::new(),
+            push_settings: None,
             ephemeral_outbox: Vec::new(),
         }
     }

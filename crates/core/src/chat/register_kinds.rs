@@ -43,6 +43,8 @@ kept! {
     ANNOTATIONS_USED = 24 since 4,
     ERASED_ACCOUNT = 25 since 4,
     DELETED_ACCOUNT = 26 since 4,
+    PUSH_SUBSCRIPTION = 27 since 4,
+    NOTIFY_ALL = 28 since 4,
 }
 
 // The store interprets these.
@@ -51,7 +53,7 @@ const _: () = {
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,
-        [SETTINGS, ACCOUNT, DEVICE, RESET_CLAIM, RESET_RECORD]
+        [SETTINGS, ACCOUNT, DEVICE, RESET_CLAIM, RESET_RECORD, PUSH_SUBSCRIPTION, NOTIFY_ALL]
     ));
 };
 

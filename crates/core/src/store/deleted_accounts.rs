@@ -18,8 +18,8 @@ use crate::types::time::Key;
 pub const DELETED_ACCOUNT: u16 = 26;
 
 /// The features that store personal data in an account's own room: settings, the account, devices,
-/// and the claims and records of password resets.
-pub(crate) const PERSONAL_FEATURES: [u16; 5] = [2, 8, 9, 21, 22];
+/// the claims and records of password resets, push subscriptions and the rooms that always notify.
+pub(crate) const PERSONAL_FEATURES: [u16; 7] = [2, 8, 9, 21, 22, 27, 28];
 
 /// The registers of which either one deletes an account.
 pub(crate) fn deletion_registers(account: AccountId) -> [RegisterKey; 2] {

@@ -12,6 +12,7 @@ pub mod message_style;
 pub mod password;
 pub mod pattern;
 pub mod problem;
+pub mod push;
 pub mod rng;
 pub mod roster;
 pub mod secret;

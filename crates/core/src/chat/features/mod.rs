@@ -198,6 +198,10 @@ features! {
     53 => timeline::files::SendFile,
     54 => timeline::files::CheckUpload,
     55 => timeline::files::GetFileTickets,
+    56 => account::push::GetPushKey,
+    57 => account::push::SubscribePush,
+    58 => account::push::UnsubscribePush,
+    59 => account::push::SetNotifyAll,
 }
 
 macro_rules! told {
@@ -235,6 +239,8 @@ told! {
     32 => timeline::typing::Typing,
     33 => timeline::search::SearchResults,
     34 => timeline::files::FileTickets,
+    35 => account::push::PushKey,
+    36 => account::push::NotifyAllRooms,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -253,6 +259,7 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::SUSPENDED => admin::suspend::changed(after),
         kept::CHAT_NAME => admin::chat_name::changed(after),
         kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
+        kept::NOTIFY_ALL => account::push::notify_all_changed(after),
         _ => {}
     }
 }
@@ -303,6 +310,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
 /// needs an entry here, and its `changed` calls [`CommitContext::changed_for_own_devices`].
 pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     let mut sight = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
+    sight.extend(account::push::NotifyAllRooms::of(&chat.rooms, account).map(|it| it.to_fact()));
     if admin::owner::owner(&chat.rooms).is_some() {
         sight.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
     }

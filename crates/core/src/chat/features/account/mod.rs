@@ -6,6 +6,7 @@ pub mod devices;
 pub mod login;
 pub(crate) mod nick;
 pub mod password;
+pub mod push;
 pub mod register;
 pub mod reset;
 pub mod settings;

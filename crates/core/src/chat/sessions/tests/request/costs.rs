@@ -31,11 +31,11 @@ fn by<T: Ord>(
 fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |ask| ask.cost());
     let changes = [
-        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 101, 102, 103,
-        104, 107,
+        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 101,
+        102, 103, 104, 107,
     ];
     let expected = [
-        (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 102])),
+        (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 102])),
         (5, BTreeSet::from([109])),
         (
             10,
@@ -84,6 +84,7 @@ fn every_text_field_has_a_length_limit() {
         ("emoji", BTreeSet::from([47])),
         ("name, text", BTreeSet::from([48])),
         ("name, text, name, name", BTreeSet::from([53])),
+        ("push endpoint", BTreeSet::from([57, 58])),
         ("query", BTreeSet::from([51])),
         ("query, name", BTreeSet::from([51])),
         ("text", BTreeSet::from([45])),

@@ -7,6 +7,9 @@ use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::password::ChangePassword;
+use crate::chat::features::account::push::{
+    GetPushKey, SetNotifyAll, SubscribePush, UnsubscribePush,
+};
 use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::account::reset::{MakeResetLink, ResetPassword};
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
@@ -47,6 +50,7 @@ use crate::types::event::{Rank, Retention};
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::id::{AccountId, DeviceId, Mid, RequestId, RoomId, SessionId};
 use crate::types::message::{MessageRef, MessageUpdate, Reply};
+use crate::types::push::Subscription;
 use crate::types::secret::Secret;
 use crate::types::time::{Hlc, Key};
 use crate::wire::Wire as _;
@@ -158,6 +162,10 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &upload),
         asked(n, &CheckUpload::new(1)),
         asked(n, &GetFileTickets::new(room, vec![secret])),
+        asked(n, &GetPushKey {}),
+        asked(n, &SubscribePush::new(Subscription::new(name(), Vec::new(), Vec::new()))),
+        asked(n, &UnsubscribePush::new(name())),
+        asked(n, &SetNotifyAll::new(room, Switch::On)),
         reply(&name()),
         reply("lobby"),
     ];

@@ -1,0 +1,297 @@
+//! Push notifications: an account's subscriptions, and the rooms in which every message notifies it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::access::Permission;
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::kept::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::store::register::RegisterKey;
+use crate::types::event::Merge;
+use crate::types::first_sixteen;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription};
+use crate::types::token::LoginClaims;
+use crate::wire::session::{Item, Why};
+
+/// The maximum number of subscriptions per account. One more replaces the oldest.
+pub const SUBSCRIPTIONS_MAX: usize = 16;
+/// The maximum number of rooms for which an account has ever changed [`SetNotifyAll`].
+const NOTIFY_ALL_MAX: usize = 10_000;
+
+/// The value of a subscription's register, which holds `None` once the subscription has ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Stored {
+    subscription: Subscription,
+    /// The login of the session that subscribed, or `None` for a guest.
+    login: Option<LoginClaims>,
+}
+
+impl Stored {
+    /// A subscription lasts as long as the token of the device that made it.
+    fn is_active(&self, rooms: &Rooms, account: AccountId) -> bool {
+        rooms.accepts_token(account, self.login.as_ref()).is_ok()
+    }
+}
+
+/// An account's subscription registers, with their subkeys.
+fn registers(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = (u128, Option<Stored>)> {
+    let all = rooms.features(PUSH_SUBSCRIPTION, RoomId::own(account));
+    all.map(|(subkey, value, _)| (subkey, postcard::from_bytes(value).ok().flatten()))
+}
+
+/// The subkeys of the registers that hold an endpoint. Concurrent writes can leave more than one.
+pub(crate) fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
+    let holds = |stored: Stored| stored.subscription.endpoint == endpoint;
+    let all = registers(rooms, account);
+    all.filter_map(|(subkey, stored)| stored.is_some_and(holds).then_some(subkey)).collect()
+}
+
+/// The subkey for a new endpoint. Registers are never removed, so at the limit it reuses one that
+/// has ended, or else the oldest.
+fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
+    let fresh = first_sixteen(&blake3::hash(endpoint.as_bytes()));
+    if registers(rooms, account).count() < SUBSCRIPTIONS_MAX {
+        return fresh;
+    }
+    let reused = registers(rooms, account).min_by_key(|(subkey, stored)| {
+        let register = RegisterKey::Feature(PUSH_SUBSCRIPTION, RoomId::own(account), *subkey);
+        (stored.as_ref().is_some_and(|it| it.is_active(rooms, account)), rooms.winner(&register))
+    });
+    reused.map_or(fresh, |(subkey, _)| subkey)
+}
+
+/// Requests the key that a browser needs to subscribe. Answered by [`PushKey`], or refused with
+/// `Forbidden` if the operator has turned push off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GetPushKey {}
+
+/// The response to [`GetPushKey`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PushKey {
+    /// The cluster's VAPID public key, for `applicationServerKey`. All servers have the same one.
+    #[serde(with = "serde_bytes")]
+    pub key: Vec<u8>,
+}
+
+impl PushKey {
+    /// Creates the response.
+    pub const fn new(key: Vec<u8>) -> Self {
+        Self { key }
+    }
+}
+
+impl Tell for PushKey {}
+
+impl Feature for GetPushKey {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+fn turned_off() -> Refusal {
+    (Why::Forbidden, "the server operator has turned off push notifications".into())
+}
+
+impl FeatureHandler for GetPushKey {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let key = context.chat.push_settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
+        context.answer(Item::Fact(PushKey::new(key).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+/// Subscribes the requesting device to pushes. Repeating it writes nothing.
+///
+/// The subscription ends with the device's login, so a client sends it again after it registers or
+/// changes the password. The endpoint must be an `https://` URL of a browser's push service, or of a
+/// host in `extra_hosts` in the `[push]` section of `server.toml`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SubscribePush {
+    /// The browser's subscription.
+    pub subscription: Subscription,
+}
+
+impl SubscribePush {
+    /// Creates the request.
+    pub const fn new(subscription: Subscription) -> Self {
+        Self { subscription }
+    }
+}
+
+impl Feature for SubscribePush {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+const fn endpoint_text(text: &str) -> TextField<'_> {
+    TextField { what: "push endpoint", text, max: ENDPOINT_BYTES_MAX }
+}
+
+impl FeatureHandler for SubscribePush {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![endpoint_text(&self.subscription.endpoint)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let settings = context.chat.push_settings.as_ref().ok_or_else(turned_off)?;
+        let endpoint = &self.subscription.endpoint;
+        Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|why| (Why::Invalid, why))?;
+        if !self.subscription.has_valid_keys() {
+            let why = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
+            return Err((Why::Invalid, why.into()));
+        }
+        let (rooms, account) = (context.rooms(), context.account());
+        let new = Some(Stored { subscription: self.subscription.clone(), login: context.login() });
+        if registers(rooms, account).all(|(_, stored)| stored != new) || !context.is_caught_up() {
+            let held = subkeys_of(rooms, account, endpoint).pop();
+            let subkey = held.unwrap_or_else(|| free_subkey(rooms, account, endpoint));
+            context.change(PUSH_SUBSCRIPTION, RoomId::own(account), subkey, Merge::Last, &new)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// Ends one of the account's subscriptions. It succeeds if there is none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UnsubscribePush {
+    /// The subscription's endpoint.
+    pub endpoint: String,
+}
+
+impl UnsubscribePush {
+    /// Creates the request.
+    pub const fn new(endpoint: String) -> Self {
+        Self { endpoint }
+    }
+}
+
+impl Feature for UnsubscribePush {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for UnsubscribePush {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![endpoint_text(&self.endpoint)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (account, room) = (context.account(), RoomId::own(context.account()));
+        let mut subkeys = subkeys_of(context.rooms(), account, &self.endpoint);
+        // The subscription may still be on its way to this server.
+        let is_below_limit = registers(context.rooms(), account).count() < SUBSCRIPTIONS_MAX;
+        if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
+            subkeys.push(free_subkey(context.rooms(), account, &self.endpoint));
+        }
+        for subkey in subkeys {
+            context.change(PUSH_SUBSCRIPTION, room, subkey, Merge::Last, &None::<Stored>)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// Sets whether every message in a room notifies the account, unless the room is muted. Otherwise
+/// only mentions and highlight words do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SetNotifyAll {
+    /// The room.
+    pub room: RoomId,
+    /// Its new state.
+    pub to: Switch,
+}
+
+impl SetNotifyAll {
+    /// Creates the request.
+    pub const fn new(room: RoomId, to: Switch) -> Self {
+        Self { room, to }
+    }
+}
+
+impl Feature for SetNotifyAll {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetNotifyAll {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let is_on = self.to == Switch::On;
+        if is_on {
+            context.authorize_conversation(self.room, Permission::Read)?;
+        }
+        let (own, subkey) = (RoomId::own(context.account()), self.room.bits());
+        let was_on = notifies_all(context.rooms(), context.account(), self.room);
+        if was_on != is_on || !context.is_caught_up() {
+            let full = format!(
+                "you have changed notifications for {NOTIFY_ALL_MAX} rooms, which is the limit; you \
+                 can still change those"
+            );
+            context.require_capacity(NOTIFY_ALL, own, subkey, NOTIFY_ALL_MAX, full)?;
+            context.change(NOTIFY_ALL, own, subkey, Merge::Last, &self.to)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+fn is_on(value: &[u8]) -> bool {
+    postcard::from_bytes(value) == Ok(Switch::On)
+}
+
+/// Whether an account asked to be notified of every message in a room.
+pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
+    let register = rooms.feature(NOTIFY_ALL, RoomId::own(account), room.bits());
+    register.is_some_and(|(value, _)| is_on(value))
+}
+
+/// The rooms in which every message notifies an account. Sent to its followers initially and on
+/// each change, but not before the account has first used [`SetNotifyAll`].
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NotifyAllRooms {
+    /// The rooms.
+    pub rooms: Vec<RoomId>,
+}
+
+impl NotifyAllRooms {
+    /// Creates the update.
+    pub const fn new(rooms: Vec<RoomId>) -> Self {
+        Self { rooms }
+    }
+
+    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let mut all = rooms.features(NOTIFY_ALL, RoomId::own(account)).peekable();
+        all.peek()?;
+        let enabled = all.filter(|(_, value, _)| is_on(value));
+        Some(Self::new(enabled.map(|(room, ..)| RoomId::new(room)).collect()))
+    }
+}
+
+impl Tell for NotifyAllRooms {}
+
+/// Sends the new list of rooms to the user's devices.
+pub(crate) fn notify_all_changed(after: &mut CommitContext<'_>) {
+    after.changed_for_own_devices();
+}
