@@ -102,7 +102,6 @@ impl Files {
 
 impl Transfer {
     /// What the message says about the file.
-    #[allow(dead_code)]
     pub(crate) fn attachment(&self) -> &Attachment {
         &self.attachment
     }

@@ -40,7 +40,6 @@ impl Transfers {
     }
 
     /// The files that it serves.
-    #[allow(dead_code)]
     pub(crate) const fn files(&self) -> &Files {
         &self.files
     }

@@ -8,12 +8,13 @@ const PAGE = "/index.html";
 /** Matches an origin that is safe to put in a policy. */
 const ORIGIN = /^https?:\/\/[\w.:[\]-]+$/;
 
-/** Returns the policy with these origins added to `connect-src`. */
+/** Returns the policy with these origins allowed for connections, images and media. */
 export function with_origins(policy: string, origins: string[]): string {
-  const sources = origins
-    .filter((origin) => ORIGIN.test(origin))
-    .flatMap((origin) => [origin, origin.replace("http", "ws")]);
-  return policy.replace(/connect-src[^;]*/, (old) => [...new Set([...old.split(" "), ...sources])].join(" "));
+  const http = origins.filter((origin) => ORIGIN.test(origin));
+  const all = http.flatMap((origin) => [origin, origin.replace("http", "ws")]);
+  return policy.replace(/(connect|img|media)-src[^;]*/g, (old, kind) =>
+    [...new Set([...old.split(" "), ...(kind === "connect" ? all : http)])].join(" "),
+  );
 }
 
 /** Adds the origins to the policy of every cached build. Returns whether there is one. */

@@ -106,7 +106,7 @@ impl Assets {
 }
 
 /// Adds the headers that every response carries.
-pub(super) fn add_security_headers(answer: &mut HttpResponse, policy: HeaderValue) {
+pub(super) fn add_security_headers<B>(answer: &mut Response<B>, policy: HeaderValue) {
     answer.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
     set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
     set_header(answer, REFERRER_POLICY, "no-referrer");
@@ -157,20 +157,22 @@ pub(super) fn empty(status: StatusCode) -> HttpResponse {
 }
 
 /// Sets a header of an answer.
-pub(super) fn set_header(answer: &mut HttpResponse, name: HeaderName, value: &'static str) {
+pub(super) fn set_header<B>(answer: &mut Response<B>, name: HeaderName, value: &'static str) {
     answer.headers_mut().insert(name, HeaderValue::from_static(value));
 }
 
-/// The Content Security Policy: load code only from this server, and connect only to the cluster's
-/// servers.
+/// The Content Security Policy: load code only from this server, and connect to and show files from
+/// only the cluster's servers. Previews of files that are being uploaded are `blob:` URLs.
 pub(super) fn policy(pages: &[String]) -> HeaderValue {
     let mut connect = String::from("'self'");
     for page in pages {
         // `http` and `ws`, `https` and `wss`.
         connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
     }
+    let servers: String = pages.iter().flat_map(|page| [" ", page.as_str()]).collect();
     let policy = format!(
-        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data:; \
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
+         img-src 'self' data: blob:{servers}; media-src 'self' blob:{servers}; \
          manifest-src 'self'; worker-src 'self'; connect-src {connect}; base-uri 'none'; \
          form-action 'none'; frame-ancestors 'none'"
     );
@@ -266,6 +268,10 @@ mod tests {
         let connect = "connect-src 'self' https://one.example wss://one.example \
                        http://127.0.0.1:7401 ws://127.0.0.1:7401;";
         assert!(policy.contains(connect), "{policy}");
+        for files in ["img-src 'self' data: blob:", "media-src 'self' blob:"] {
+            let files = format!("{files} https://one.example http://127.0.0.1:7401;");
+            assert!(policy.contains(&files), "{policy}");
+        }
         assert!(policy.starts_with("default-src 'none';") && !policy.contains("unsafe-inline"));
     }
 }

@@ -13,9 +13,9 @@ use super::WebGateway;
 const BACKLOG: i32 = 1024;
 /// The delay before retrying a listener that failed to bind or is suspended.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// The send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
+/// A session's send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 64 << 10;
-/// The part of it that may be unsent.
+/// The part of any connection's send buffer that may be unsent.
 const UNSENT_BYTES: u32 = 16 << 10;
 /// The TCP keepalive interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
@@ -120,7 +120,6 @@ async fn listen(
 fn tune(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
-    socket.set_send_buffer_size(SEND_BYTES)?;
     socket.set_tcp_keepalive(
         &TcpKeepalive::new().with_time(KEEPALIVE_INTERVAL).with_interval(KEEPALIVE_INTERVAL),
     )?;
@@ -130,6 +129,13 @@ fn tune(stream: &TcpStream) -> io::Result<()> {
         socket.set_tcp_user_timeout(Some(USER_TIMEOUT))?;
     }
     Ok(())
+}
+
+/// Limits the send buffer of a connection that has become a session. This can't be undone, and file
+/// transfers need the buffer to grow with their link's speed.
+pub(super) fn limit_send_buffer(socket: &Socket) {
+    // The connection may be closed.
+    let _ = socket.set_send_buffer_size(SEND_BYTES);
 }
 
 #[cfg(test)]
@@ -159,6 +165,7 @@ mod tests {
         let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (stream, _) = listener.accept().await.unwrap();
         tune(&stream).unwrap();
+        limit_send_buffer(&SockRef::from(&stream));
         let mut taken = 0;
         // By default it would buffer 4 MB.
         while timeout(Duration::from_millis(200), stream.writable()).await.is_ok() {

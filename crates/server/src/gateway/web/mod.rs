@@ -1,8 +1,10 @@
-//! The TCP gateway. It serves the web app, browser sessions over WebSocket, and native clients over
-//! TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
+//! The TCP gateway. It serves the web app, browser sessions over WebSocket, files, and native clients
+//! over TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
 //! unencrypted connections from this machine.
 
 mod routes;
+mod deadline;
+mod files;
 mod file_limit;
 mod invitation;
 mod listen;
@@ -38,8 +40,10 @@ use chatty_net::Fingerprint;
 use chatty_net::transfer::Responder;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
+use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
+use tokio::runtime::Handle;
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -57,6 +61,7 @@ use assets::Assets;
 use automatic_https::AutomaticHttps;
 use dashboard::Dashboard;
 use dashboard_token::DashboardTokens;
+use files::RequestLimiter;
 use site::{Site, SiteUpdater, SiteWatch};
 use tls::TlsClient;
 
@@ -70,7 +75,7 @@ pub(crate) use trust::trust_problem;
 const HELLO_LIMIT: Duration = Duration::from_secs(5);
 /// The timeout for a session's first request, which makes 10 s in total.
 const ATTACH_LIMIT: Duration = Duration::from_secs(5);
-/// The maximum number of connections that are not sessions yet, or only load the web app.
+/// The maximum number of connections that are not sessions yet, or only load the web app or files.
 const HTTP_CONNECTIONS_MAX: usize = 4096;
 /// The maximum number of those from one address. A browser opens up to six.
 const ADDRESS_CONNECTIONS_MAX: usize = 512;
@@ -97,6 +102,9 @@ struct Inner {
     suspend: Notify,
     http_connections: Arc<Semaphore>,
     http_addresses: AddressLimiter,
+    file_requests: RequestLimiter,
+    /// Where sessions run, even if their connection has transferred a file before.
+    runtime: Handle,
 }
 
 /// Who is at the other end of a connection.
@@ -162,6 +170,8 @@ impl WebGateway {
             suspend: Notify::new(),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
             http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
+            file_requests: RequestLimiter::new(),
+            runtime: Handle::current(),
         }))
     }
 
@@ -182,7 +192,8 @@ impl WebGateway {
     /// Starts listening, for up to this many sessions.
     pub(crate) fn start_listening(&self, sessions: usize, tasks: &mut JoinSet<()>) {
         if !self.0.web.listen.is_empty() {
-            file_limit::raise(sessions.saturating_add(HTTP_CONNECTIONS_MAX));
+            // An HTTP connection has two descriptors.
+            file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
         }
         let all = &self.0.web.listen;
         for address in all {
@@ -216,18 +227,22 @@ impl WebGateway {
         let mut first = [0];
         // Silently drop a connection that closes or sends nothing in time.
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
+        let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
         if first != [TLS_HANDSHAKE] {
             let way =
                 if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
-            return self.serve_http(stream, Caller { from, local, exposure: way }, by).await;
+            return self
+                .serve_http(stream, socket, Caller { from, local, exposure: way }, by)
+                .await;
         }
         match timeout_at(by, self.0.certificates.accept(stream)).await {
             Ok(Ok(TlsClient::Browser(stream))) => {
-                self.serve_http(stream, Caller { from, local, exposure: Exposure::Encrypted }, by)
-                    .await;
+                let caller = Caller { from, local, exposure: Exposure::Encrypted };
+                self.serve_http(stream, socket, caller, by).await;
             }
             Ok(Ok(TlsClient::Native(stream))) => {
-                drop((visit, here));
+                listen::limit_send_buffer(&socket);
+                drop((visit, here, socket));
                 self.serve_native(stream, from).await;
             }
             Ok(Ok(TlsClient::Transfer(stream))) => {

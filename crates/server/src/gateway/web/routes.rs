@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::net::IpAddr;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use bytes::Bytes;
 use chatty_core::session::ServerState;
@@ -13,18 +13,19 @@ use hyper::service::service_fn;
 use hyper::{HeaderMap, Method, Request, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde::Serialize;
+use socket2::Socket;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::Instant;
 
 use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text, set_header};
+use super::deadline::{CONNECTION_LIMIT, Deadline};
+use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
-use super::{Caller, Exposure, WebGateway, invitation, origin, root_page, upgrade};
+use super::{Caller, Exposure, WebGateway, invitation, listen, origin, root_page, upgrade};
 use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// The maximum lifetime of a plain HTTP connection: enough to load the whole web app at 1 KB/s.
-const HTTP_CONNECTION_LIMIT: Duration = Duration::from_mins(5);
 
 /// The contents of `/cluster.json`.
 #[derive(Serialize)]
@@ -87,13 +88,16 @@ fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
 
 impl WebGateway {
     /// Serves the HTTP requests of a connection. The first request's head must arrive before `by`.
-    pub(super) async fn serve_http<S>(&self, stream: S, caller: Caller, by: Instant)
+    /// `socket` is a second handle to the stream's socket.
+    pub(super) async fn serve_http<S>(&self, stream: S, socket: Socket, caller: Caller, by: Instant)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
+        let deadline = Deadline::after(CONNECTION_LIMIT);
+        let shared = (self.clone(), deadline.clone());
         let answer = service_fn(move |request| {
-            let door = self.clone();
-            async move { Ok::<_, Infallible>(door.respond(request, caller).await) }
+            let (gateway, deadline) = shared.clone();
+            async move { Ok::<_, Infallible>(gateway.respond(request, caller, deadline).await) }
         });
         let answered = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -102,14 +106,25 @@ impl WebGateway {
             .serve_connection(TokioIo::new(stream), answer)
             .with_upgrades();
         // A client that has left is not told why.
-        let _ = tokio::time::timeout(HTTP_CONNECTION_LIMIT, answered).await;
+        deadline.run(answered, self.0.transfers.files().runtime()).await;
+        // If the connection is still open, it has been upgraded to a WebSocket.
+        listen::limit_send_buffer(&socket);
     }
 
-    async fn respond(&self, mut request: Request<Incoming>, caller: Caller) -> HttpResponse {
+    async fn respond(
+        &self,
+        mut request: Request<Incoming>,
+        caller: Caller,
+        deadline: Deadline,
+    ) -> StreamedResponse {
+        if request.uri().path().starts_with(files::PREFIX) && caller.exposure != Exposure::Plaintext
+        {
+            return self.respond_with_file(request, caller, deadline).await;
+        }
         let answer = self.route(&mut request, caller).await;
         let mut answer = answer.unwrap_or_else(|refused| refused);
         add_security_headers(&mut answer, self.site().policy.clone());
-        answer
+        files::streamed(answer)
     }
 
     /// Returns the response, or an error response.

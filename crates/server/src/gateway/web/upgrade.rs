@@ -31,8 +31,9 @@ pub(super) fn upgrade(
     let accepted =
         accept(request.headers()).map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
     let from = origin::client_address(caller.from, request.headers(), &door.0.web.trusted_proxies);
+    let runtime = &door.0.runtime;
     let (door, upgraded) = (door.clone(), hyper::upgrade::on(request));
-    tokio::spawn(async move {
+    runtime.spawn(async move {
         // The client may have disconnected meanwhile.
         let Ok(upgraded) = upgraded.await else { return };
         let (stream, sessions) = (TokioIo::new(upgraded), &door.0.sessions);

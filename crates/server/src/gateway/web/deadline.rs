@@ -1,0 +1,84 @@
+//! The lifetime of an HTTP connection, which only a file transfer can extend.
+
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
+
+/// The maximum lifetime of other connections: enough to load the whole web app at 1 KB/s.
+pub(super) const CONNECTION_LIMIT: Duration = Duration::from_mins(5);
+/// The time for each piece of a file, at the same speed.
+const PIECE_LIMIT: Duration = Duration::from_mins(10);
+
+/// When a connection is closed. Clones share it.
+#[derive(Clone)]
+pub(super) struct Deadline(watch::Sender<Instant>);
+
+impl Deadline {
+    pub(super) fn after(limit: Duration) -> Self {
+        Self(watch::Sender::new(Instant::now() + limit))
+    }
+
+    /// Allows time for one more piece of a file.
+    pub(super) fn extend(&self) {
+        self.0.send_replace(Instant::now() + PIECE_LIMIT);
+    }
+
+    /// Runs a connection until it ends or the deadline passes. Once it transfers a file, it moves to
+    /// the threads of `transfers`, so that its encryption doesn't delay messages.
+    pub(super) async fn run(self, connection: impl Future + Send + 'static, transfers: &Handle) {
+        let (mut connection, mut extended) = (Box::pin(connection), self.0.subscribe());
+        tokio::select! {
+            _ = &mut connection => return,
+            () = self.passed() => return,
+            _ = extended.changed() => {}
+        }
+        let moved = transfers.spawn(async move {
+            tokio::select! {
+                _ = connection => {}
+                () = self.passed() => {}
+            }
+        });
+        // This fails only when the server stops.
+        let _ = moved.await;
+    }
+
+    async fn passed(&self) {
+        loop {
+            let deadline = *self.0.borrow();
+            if deadline <= Instant::now() {
+                return;
+            }
+            sleep_until(deadline).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{future, thread};
+
+    use tokio::sync::oneshot;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_a_transfer_outlives_the_limit_and_it_changes_threads() {
+        let limit = Duration::from_millis(200);
+        Deadline::after(limit).run(future::pending::<()>(), &Handle::current()).await;
+
+        let mut transfers = tokio::runtime::Builder::new_multi_thread();
+        let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
+        let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+        let progress = deadline.clone();
+        let transfer = async move {
+            progress.extend();
+            tokio::time::sleep(2 * limit).await;
+            finish.send(thread::current().id())
+        };
+        deadline.run(transfer, transfers.handle()).await;
+        transfers.shutdown_background();
+        assert_ne!(finished.await.unwrap(), thread::current().id());
+    }
+}

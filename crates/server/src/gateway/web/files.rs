@@ -1,0 +1,271 @@
+//! The routes under `/files/`, by which browsers upload and download attachments.
+//!
+//! The web app keeps the user's token in the same origin, so nothing served here may run as a page.
+//!
+//! - `download`: streaming a file or its thumbnail
+//! - `headers`: ranges, validators and file names
+//! - `limit`: how many requests hold parts in memory
+
+mod download;
+mod headers;
+mod limit;
+
+use std::io;
+use std::time::Duration;
+
+use bytes::Bytes;
+use chatty_core::types::file::{FileState, PIECE_BYTES, Part};
+use chatty_core::wire::transfer::{RefusalCode, TransferRefusal, TransferStatus};
+use http_body_util::BodyExt as _;
+use http_body_util::combinators::UnsyncBoxBody;
+use hyper::body::{Body as _, Incoming};
+use hyper::header::{
+    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
+    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ALLOW, HeaderValue, VARY,
+};
+use hyper::http::request::Parts;
+use hyper::{Method, Request, Response, StatusCode};
+use serde::Serialize;
+use tokio::time::timeout;
+
+use super::assets::{HttpResponse, add_security_headers, empty, json, set_header};
+use super::deadline::Deadline;
+use super::{Caller, WebGateway, origin};
+use download::{Content, Download};
+
+pub(super) use limit::RequestLimiter;
+
+/// What the paths of these routes start with.
+pub(super) const PREFIX: &str = "/files/";
+/// A file that is opened as a document gets an origin of its own, and can't run or load anything.
+const POLICY: &str = "sandbox; default-src 'none'";
+/// How long an upload may send nothing.
+const STALL_LIMIT: Duration = Duration::from_secs(30);
+/// How long the body of a refused upload is read.
+const DISCARD_LIMIT: Duration = Duration::from_secs(5);
+
+/// A response whose body may be streamed.
+pub(super) type StreamedResponse = Response<UnsyncBoxBody<Bytes, io::Error>>;
+
+/// Converts a response that is in memory.
+pub(super) fn streamed(response: HttpResponse) -> StreamedResponse {
+    response.map(|body| body.map_err(|never| match never {}).boxed_unsync())
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Route {
+    Download(Content),
+    Status,
+    Upload(Part),
+}
+
+impl Route {
+    /// Returns the ticket and the route.
+    fn parse<'a>(method: &Method, path: &'a str) -> Option<(&'a str, Self)> {
+        let path = path.strip_prefix(PREFIX)?;
+        let (ticket, rest) = path.split_once('/').map_or((path, None), |(a, b)| (a, Some(b)));
+        let route = match rest {
+            _ if method == Method::PUT => Self::Upload(parse_part(rest?)?),
+            None => Self::Download(Content::File),
+            Some("thumbnail") => Self::Download(Content::Thumbnail),
+            Some("status") => Self::Status,
+            Some(_) => return None,
+        };
+        Some((ticket, route))
+    }
+}
+
+fn part_name(part: Part) -> String {
+    match part {
+        Part::Hashes => "hashes".to_owned(),
+        Part::Thumbnail => "thumbnail".to_owned(),
+        Part::Piece(index) => index.to_string(),
+    }
+}
+
+fn parse_part(name: &str) -> Option<Part> {
+    let parts = [Part::Hashes, Part::Thumbnail].into_iter().chain(name.parse().map(Part::Piece));
+    parts.into_iter().find(|part| part_name(*part) == name)
+}
+
+fn has_flag(request: &Parts, flag: &str) -> bool {
+    let query = request.uri.query().unwrap_or_default();
+    query.split('&').any(|pair| pair.split('=').next() == Some(flag))
+}
+
+fn invalid(reason: impl Into<String>) -> TransferRefusal {
+    TransferRefusal::new(RefusalCode::Invalid, reason)
+}
+
+impl WebGateway {
+    /// Responds to a request for a path under [`PREFIX`].
+    pub(super) async fn respond_with_file(
+        &self,
+        request: Request<Incoming>,
+        caller: Caller,
+        deadline: Deadline,
+    ) -> StreamedResponse {
+        let (request, mut body) = request.into_parts();
+        let allowed = &self.site().allowed;
+        let host = allowed.host(&request.headers, caller.local);
+        let origin = host.and_then(|host| allowed.origin(&request.headers, host));
+        let routed = match &origin {
+            Ok(_) => self.route_file(&request, &mut body, caller, deadline).await,
+            Err(why) => Err(TransferRefusal::new(RefusalCode::Forbidden, why)),
+        };
+        let mut response = match routed {
+            Ok(response) => response,
+            Err(refusal) => {
+                // Unread data would reset the connection, and the browser would not see the reason.
+                let _ = timeout(DISCARD_LIMIT, read_body(&mut body, PIECE_BYTES, |_| {})).await;
+                streamed(refusal_response(&refusal))
+            }
+        };
+        if let Some(origin) = origin.ok().flatten().and_then(|it| HeaderValue::from_str(it).ok()) {
+            response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            let exposed = "accept-ranges, content-disposition, content-range, etag";
+            set_header(&mut response, ACCESS_CONTROL_EXPOSE_HEADERS, exposed);
+        }
+        // Also without an origin, or a script would get the response that was cached for an image.
+        set_header(&mut response, VARY, "origin");
+        add_security_headers(&mut response, HeaderValue::from_static(POLICY));
+        response
+    }
+
+    async fn route_file(
+        &self,
+        request: &Parts,
+        body: &mut Incoming,
+        caller: Caller,
+        deadline: Deadline,
+    ) -> Result<StreamedResponse, TransferRefusal> {
+        if !matches!(request.method, Method::GET | Method::HEAD | Method::PUT) {
+            return Ok(streamed(methods_response(&request.method)));
+        }
+        let (ticket, route) = Route::parse(&request.method, request.uri.path())
+            .ok_or_else(|| invalid("a file has no such path; check that the link is complete"))?;
+        let transfer = self.0.transfers.files().transfer(ticket).await?;
+        deadline.extend();
+        let from =
+            origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
+        let admit = || self.0.file_requests.admit(self.client_address(from));
+        match route {
+            Route::Download(content) => {
+                Download { transfer, content, permit: admit().await?, deadline }
+                    .respond(request)
+                    .await
+            }
+            Route::Status if has_flag(request, "wait") => {
+                Ok(status_response(transfer.poll().await?))
+            }
+            Route::Status => Ok(status_response(transfer.status().await?)),
+            Route::Upload(part) => {
+                let len = transfer.attachment().part_len(part);
+                let len = len.ok_or_else(|| invalid("the file has no such part"))?;
+                let _permit = admit().await?;
+                let mut bytes = Vec::with_capacity(len);
+                read_body(body, len, |data| bytes.extend_from_slice(data)).await?;
+                if bytes.len() < len {
+                    return Err(wrong_length(len));
+                }
+                transfer.write(part, bytes).await?;
+                Ok(streamed(empty(StatusCode::NO_CONTENT)))
+            }
+        }
+    }
+}
+
+fn wrong_length(len: usize) -> TransferRefusal {
+    invalid(format!("this part of the file must have exactly {len} bytes"))
+}
+
+/// Passes a body of at most `max` bytes to `sink`.
+async fn read_body(
+    body: &mut Incoming,
+    max: usize,
+    mut sink: impl FnMut(&[u8]),
+) -> Result<(), TransferRefusal> {
+    let interrupted =
+        || TransferRefusal::new(RefusalCode::Unavailable, "the upload was interrupted");
+    if body.size_hint().lower() > max as u64 {
+        return Err(wrong_length(max));
+    }
+    let mut left = max;
+    while let Some(frame) = timeout(STALL_LIMIT, body.frame()).await.map_err(|_| interrupted())? {
+        let data = frame.map_err(|_| interrupted())?.into_data().unwrap_or_default();
+        left = left.checked_sub(data.len()).ok_or_else(|| wrong_length(max))?;
+        sink(&data);
+    }
+    Ok(())
+}
+
+/// Answers a CORS preflight, or a method that no route has. A preflight does not depend on the
+/// ticket, so that the browser gets to see why the request itself is refused.
+fn methods_response(method: &Method) -> HttpResponse {
+    const METHODS: &str = "GET, HEAD, PUT, OPTIONS";
+    let mut response = empty(StatusCode::METHOD_NOT_ALLOWED);
+    set_header(&mut response, ALLOW, METHODS);
+    if method == Method::OPTIONS {
+        *response.status_mut() = StatusCode::NO_CONTENT;
+        set_header(&mut response, ACCESS_CONTROL_ALLOW_METHODS, METHODS);
+        let headers = "content-type, if-none-match, if-range, range";
+        set_header(&mut response, ACCESS_CONTROL_ALLOW_HEADERS, headers);
+        set_header(&mut response, ACCESS_CONTROL_MAX_AGE, "7200");
+    }
+    response
+}
+
+fn status_response(status: TransferStatus) -> StreamedResponse {
+    #[derive(Serialize)]
+    struct Body {
+        missing: Vec<String>,
+        state: &'static str,
+        replicas: u16,
+    }
+    let state = match status.state {
+        FileState::Replicated => "replicated",
+        FileState::Stored => "stored",
+        FileState::Uploading => "uploading",
+        _ => "incomplete",
+    };
+    let missing = status.missing.into_iter().map(part_name).collect();
+    let body = Body { missing, state, replicas: status.replicas };
+    streamed(json(serde_json::to_vec(&body).unwrap_or_default()))
+}
+
+fn refusal_response(refusal: &TransferRefusal) -> HttpResponse {
+    let (code, status) = match refusal.code {
+        RefusalCode::Forbidden => ("forbidden", StatusCode::FORBIDDEN),
+        RefusalCode::Expired => ("expired", StatusCode::FORBIDDEN),
+        RefusalCode::Deleted => ("deleted", StatusCode::GONE),
+        RefusalCode::Invalid => ("invalid", StatusCode::BAD_REQUEST),
+        RefusalCode::Incomplete => ("incomplete", StatusCode::NOT_FOUND),
+        RefusalCode::NoSpace => ("no_space", StatusCode::INSUFFICIENT_STORAGE),
+        _ => ("unavailable", StatusCode::SERVICE_UNAVAILABLE),
+    };
+    let mut response =
+        json(serde_json::json!({"code": code, "reason": refusal.reason}).to_string());
+    *response.status_mut() = status;
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_route_has_one_path() {
+        let get = |path| Route::parse(&Method::GET, path);
+        assert_eq!(get("/files/ab"), Some(("ab", Route::Download(Content::File))));
+        assert_eq!(get("/files/ab/thumbnail"), Some(("ab", Route::Download(Content::Thumbnail))));
+        assert_eq!(get("/files/ab/status"), Some(("ab", Route::Status)));
+        assert_eq!(["/files/ab/", "/files/ab/0", "/files/ab/page.html"].map(get), [None; 3]);
+
+        let put =
+            |rest: &str| Route::parse(&Method::PUT, &format!("/files/ab{rest}")).map(|it| it.1);
+        for part in [Part::Hashes, Part::Thumbnail, Part::Piece(0), Part::Piece(u32::MAX)] {
+            assert_eq!(put(&format!("/{}", part_name(part))), Some(Route::Upload(part)));
+        }
+        assert_eq!(["", "/", "/status", "/+1", "/01", "/1/", "/4294967296"].map(put), [None; 7]);
+    }
+}

@@ -1,0 +1,127 @@
+//! Conditional and range requests (RFC 9110, sections 13 and 14), and file names (RFC 6266).
+
+use std::ops::Range;
+
+use hyper::HeaderMap;
+use hyper::header::{IF_NONE_MATCH, IF_RANGE, RANGE};
+
+/// What a request gets of a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Selection {
+    /// Nothing, because the browser has a current copy.
+    NotModified,
+    Whole,
+    /// These bytes, of which there is at least one.
+    Range(Range<u64>),
+    /// Nothing, because the range is outside the file.
+    Unsatisfiable,
+}
+
+/// Evaluates a request's headers for a file with this entity tag and size.
+pub(super) fn select(headers: &HeaderMap, tag: &str, size: u64) -> Selection {
+    let cached = headers.get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
+    let mut cached = cached.flat_map(|value| value.split(',')).map(str::trim);
+    // Proxies that compress a response make its tag weak.
+    if cached.any(|cached| cached == "*" || cached.trim_start_matches("W/") == tag) {
+        return Selection::NotModified;
+    }
+    let is_same_file = headers.get(IF_RANGE).is_none_or(|expected| expected == tag);
+    let range = headers.get(RANGE).filter(|_| is_same_file).and_then(|value| value.to_str().ok());
+    match range.and_then(|range| parse_range(range, size)) {
+        None => Selection::Whole,
+        Some(range) if range.is_empty() => Selection::Unsatisfiable,
+        Some(range) => Selection::Range(range),
+    }
+}
+
+/// Returns `None` for a header that is ignored: a malformed one, or one with several ranges.
+fn parse_range(header: &str, size: u64) -> Option<Range<u64>> {
+    let number = |digits: &str| {
+        let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+        is_number.then(|| digits.parse().unwrap_or(u64::MAX))
+    };
+    let (_, range) =
+        header.split_once('=').filter(|(unit, _)| unit.eq_ignore_ascii_case("bytes"))?;
+    match range.trim().split_once('-')? {
+        ("", suffix) => Some(size.saturating_sub(number(suffix)?)..size),
+        (first, "") => Some(number(first)?..size),
+        (first, last) => {
+            let (first, last) = (number(first)?, number(last)?);
+            (first <= last).then(|| first..last.saturating_add(1).min(size))
+        }
+    }
+}
+
+/// The `Content-Disposition` of a file with this name. It is printable ASCII whatever the name is.
+pub(super) fn content_disposition(is_inline: bool, name: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    let fallback: String =
+        name.chars().map(|c| if is_plain(c) || c == ' ' { c } else { '_' }).collect();
+    let encode = |byte: u8| match char::from(byte) {
+        c if is_plain(c) => c.to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let encoded: String = name.bytes().map(encode).collect();
+    let kind = if is_inline { "inline" } else { "attachment" };
+    format!("{kind}; filename=\"{fallback}\"; filename*=UTF-8''{encoded}")
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::header::{HeaderName, HeaderValue};
+
+    use super::*;
+
+    fn selected(size: u64, headers: &[(HeaderName, &'static str)]) -> Selection {
+        let headers = headers.iter().map(|(name, it)| (name.clone(), HeaderValue::from_static(it)));
+        select(&headers.collect(), "\"a\"", size)
+    }
+
+    #[test]
+    fn one_range_is_clamped_to_the_file_and_others_are_ignored() {
+        let of_ten = |range| selected(10, &[(RANGE, range)]);
+        for (range, bytes) in [
+            ("bytes=0-0", 0..1),
+            ("bytes=3-", 3..10),
+            ("Bytes=3-99999999999999999999999", 3..10),
+            ("bytes=-4", 6..10),
+            ("bytes=-40", 0..10),
+        ] {
+            assert_eq!(of_ten(range), Selection::Range(bytes), "{range}");
+        }
+        for range in ["bytes=10-", "bytes=11-12", "bytes=-0", "bytes=99999999999999999999999-"] {
+            assert_eq!(of_ten(range), Selection::Unsatisfiable, "{range}");
+        }
+        for range in
+            ["", "bytes=", "bytes=-", "bytes=5-4", "bytes=+1-2", "bytes=0-1,3-4", "rows=0-1"]
+        {
+            assert_eq!(of_ten(range), Selection::Whole, "{range}");
+        }
+        assert_eq!(selected(0, &[(RANGE, "bytes=0-")]), Selection::Unsatisfiable);
+    }
+
+    #[test]
+    fn cached_copies_match_weakly_and_ranges_strongly() {
+        let with = |name, tag| selected(10, &[(RANGE, "bytes=1-2"), (name, tag)]);
+        for tags in ["\"a\"", "\"b\", W/\"a\"", "*"] {
+            assert_eq!(with(IF_NONE_MATCH, tags), Selection::NotModified, "{tags}");
+        }
+        assert_eq!(with(IF_NONE_MATCH, "\"b\""), Selection::Range(1..3));
+        assert_eq!(with(IF_RANGE, "\"a\""), Selection::Range(1..3));
+        for tag in ["\"b\"", "W/\"a\"", "Sun, 06 Nov 1994 08:49:37 GMT"] {
+            assert_eq!(with(IF_RANGE, tag), Selection::Whole, "{tag}");
+        }
+    }
+
+    #[test]
+    fn names_cannot_leave_their_parameter() {
+        assert_eq!(
+            content_disposition(true, "Café 1.jpg"),
+            "inline; filename=\"Caf_ 1.jpg\"; filename*=UTF-8''Caf%C3%A9%201.jpg"
+        );
+        assert_eq!(
+            content_disposition(false, "/\"\\;%'\r\n"),
+            "attachment; filename=\"________\"; filename*=UTF-8''%2F%22%5C%3B%25%27%0D%0A"
+        );
+    }
+}
