@@ -22,7 +22,7 @@ pub use name::safe_name;
 /// The size of every piece of a file except the last, and the maximum size of any [`Part`].
 pub const PIECE_BYTES: usize = 512 * 1024;
 /// The size of the largest possible file, 8 GiB. Its [`Part::Hashes`] is as long as a piece.
-pub const FILE_BYTES_MAX: u64 = (PIECE_BYTES / size_of::<Hash>() * PIECE_BYTES) as u64;
+pub const FILE_BYTES_MAX: u64 = (PIECE_BYTES / size_of::<Hash>()) as u64 * PIECE_BYTES as u64;
 /// The maximum length of a media type.
 const MEDIA_TYPE_BYTES_MAX: usize = 64;
 
