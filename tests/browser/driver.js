@@ -10,6 +10,7 @@
 import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { statSync } from "node:fs";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
@@ -66,6 +67,17 @@ const deeds = {
     const tab = await (await profile_of(who)).newPage();
     await tab.goto(address);
     return tabs.push(tab) - 1;
+  },
+  /** Goes to an address. If the browser saves a file instead of showing it, returns the file's name and size. */
+  async follow_link(tab, address) {
+    const download = tabs[tab].waitForEvent("download");
+    // A navigation that becomes a download fails.
+    const shown = tabs[tab].goto(address).then(
+      () => null,
+      () => download,
+    );
+    const saved = await Promise.race([shown, download]);
+    return saved && [saved.suggestedFilename(), statSync(await saved.path()).size];
   },
   reloads: (tab) => tabs[tab].reload().then(() => null),
   closes: (tab) => tabs[tab].close().then(() => null),

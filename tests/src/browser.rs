@@ -214,6 +214,13 @@ impl Page<'_> {
         self.command("fills", &[field, text]);
     }
 
+    /// Goes to an address. If the browser saves a file instead of showing it, returns the file's
+    /// name and size.
+    #[track_caller]
+    pub fn follow_link(&self, address: &str) -> Option<(String, u64)> {
+        serde_json::from_value(self.command("follow_link", &[address])).expect("a name and a size")
+    }
+
     /// Loads the page again.
     #[track_caller]
     pub fn reload(&self) {

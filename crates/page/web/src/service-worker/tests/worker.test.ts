@@ -118,6 +118,12 @@ test("a tab on the previous build still gets its files", async () => {
   expect(await (await ask("/index-00000000.js", "cors"))?.text()).toBe("before");
 });
 
+test("attachments bypass the worker", async () => {
+  for (const path of ["/files/0123abcd", "/files/0123abcd/thumbnail", "/files/0123abcd?download"]) {
+    for (const mode of ["navigate", "cors", "no-cors"]) expect(await ask(path, mode)).toBeUndefined();
+  }
+});
+
 test("/live is cached only after it has been opened", async () => {
   const kept = () => [...(builds.get("page 1")?.keys() ?? [])].filter((file) => file.startsWith("/live"));
   await install("page");
