@@ -10,6 +10,7 @@ mod lookalikes;
 mod monitoring;
 mod proxies;
 mod search;
+mod sizes;
 mod template;
 mod web;
 
@@ -22,6 +23,7 @@ use chatty_core::config::{Feeds, Limits, Timing};
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
+use chatty_core::types::file::FILE_BYTES_MAX;
 use chatty_core::types::roster::MEMBERS_MAX;
 use chatty_net::is_address;
 use serde::{Deserialize, Serialize};
@@ -33,6 +35,7 @@ use crate::system::files::{self, FileError};
 pub use monitoring::Monitoring;
 pub use proxies::Proxies;
 use reader::{Section, Source, describe_value};
+use sizes::size;
 pub(crate) use template::{Sections, member_template, template};
 use web::ListedServer;
 pub use web::{Acme, Certificate, GuestPolicy, Https, Web};
@@ -78,7 +81,7 @@ const KEYS: [&str; 16] = [
     "monitoring",
     "servers",
 ];
-const LIMITS: [&str; 19] = [
+const LIMITS: [&str; 22] = [
     "sessions",
     "address_sessions",
     "attach_lag",
@@ -92,6 +95,9 @@ const LIMITS: [&str; 19] = [
     "conversations",
     "conversations_each",
     "list_rate",
+    "file_size",
+    "account_files_size",
+    "cluster_files_size",
     "session_queue_kib",
     "live_queue_kib",
     "unsaved_kib",
@@ -335,6 +341,19 @@ fn parse_with(
         conversations: given.number("conversations", 1, usual.conversations)?,
         conversations_each: given.number("conversations_each", 1, usual.conversations_each)?,
         list_rate: given.number("list_rate", 1, usual.list_rate)?,
+        file_bytes: size(&mut given, "file_size", FILE_BYTES_MAX, usual.file_bytes)?,
+        account_file_bytes: size(
+            &mut given,
+            "account_files_size",
+            u64::MAX,
+            usual.account_file_bytes,
+        )?,
+        cluster_file_bytes: size(
+            &mut given,
+            "cluster_files_size",
+            u64::MAX,
+            usual.cluster_file_bytes,
+        )?,
         session_queue_bytes: queue(&mut given, "session_queue_kib", usual.session_queue_bytes)?,
         live_queue_bytes: queue(&mut given, "live_queue_kib", usual.live_queue_bytes)?,
         unsaved_bytes: queue(&mut given, "unsaved_kib", usual.unsaved_bytes)?,

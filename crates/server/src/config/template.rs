@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use chatty_core::config::{Limits, Timing};
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
+use chatty_core::types::file::format_size;
 use toml::Table;
 
 use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, PURGE_SECONDS, WATCHDOG};
@@ -56,6 +57,9 @@ fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> S
         conversations,
         conversations_each,
         list_rate,
+        file_bytes,
+        account_file_bytes,
+        cluster_file_bytes,
         session_queue_bytes,
         live_queue_bytes,
         unsaved_bytes,
@@ -64,6 +68,8 @@ fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> S
     } = Limits::default();
     let [session_queue, live_queue, unsaved] =
         [session_queue_bytes, live_queue_bytes, unsaved_bytes].map(|bytes| bytes / 1024);
+    let [file_size, account_files_size, cluster_files_size] =
+        [file_bytes, account_file_bytes, cluster_file_bytes].map(format_size);
     let watchdog = WATCHDOG.as_secs();
     let settled = Timing::default().settled.as_secs();
     // The defaults of the `[web]` section for this address.
@@ -151,6 +157,11 @@ token_key = "{keys}token.key"
 # conversations_each = {conversations_each}
 # List entries (rooms, who, status) scanned per second, for all clients together.
 # list_rate = {list_rate}
+# Maximum size of one attachment (at most "8 GiB"; 0 turns attachments off), of all attachments of one
+# account, and of all attachments. Every server stores all of them. Use the same values on all servers.
+# file_size = "{file_size}"
+# account_files_size = "{account_files_size}"
+# cluster_files_size = "{cluster_files_size}"
 # Queue sizes in KiB: for a slow client (when full, it refetches the missed messages), for a slow
 # server (when full, it requests what it missed), and for the disk (when full, writes are refused as
 # busy, with a retry delay).

@@ -44,6 +44,9 @@ fn every_commented_key_of_the_template_is_its_default() {
         "conversations = ",
         "conversations_each = ",
         "list_rate = ",
+        "file_size = ",
+        "account_files_size = ",
+        "cluster_files_size = ",
         "session_queue_kib = ",
         "live_queue_kib = ",
         "unsaved_kib = ",
@@ -121,6 +124,12 @@ fn each_error_is_one_line_with_file_line_key_and_fix() {
         ("# accounts = 1000000", "accounts = -1", "limits.accounts: -1 is not valid"),
         ("# attach_lag = 10000", "attach_lag = 1.5", "limits.attach_lag: 1.5 is not valid"),
         ("# unsaved_kib = 65536", "unsaved_kib = 63", "a whole number of at least 64"),
+        (
+            "# file_size = \"100 MB\"",
+            "file_size = \"big\"",
+            "limits.file_size: \"big\" is not a size",
+        ),
+        ("# file_size = \"100 MB\"", "file_size = \"9 GB\"", "too large; use at most \"8 GiB\""),
         ("# days = 0", "days = true", "retention.days: true is not valid"),
         (
             "# format = \"human\"",
@@ -228,4 +237,13 @@ fn https_keys_are_read_and_checked() {
 fn crlf_line_endings_are_accepted() {
     let parse = |text: &str| parse(Path::new("f"), text).unwrap();
     assert_eq!(parse(&text().replace('\n', "\r\n")), parse(&text()));
+}
+
+#[test]
+fn file_limits_are_sizes_or_numbers_of_bytes() {
+    let keys = "file_size = 0\naccount_files_size = '1.5 GB'\ncluster_files_size = '2 TiB'";
+    let text = text().replace("# sessions = 20000", keys);
+    let Limits { file_bytes, account_file_bytes, cluster_file_bytes, .. } =
+        parse(Path::new("f"), &text).unwrap().limits;
+    assert_eq!([file_bytes, account_file_bytes, cluster_file_bytes], [0, 1_500_000_000, 2 << 40]);
 }
