@@ -46,17 +46,22 @@ fn assert_all_there(cluster: &TestCluster, said: &BTreeSet<String>) {
 fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
     let cluster = TestCluster::up(3);
     let said = fill(&cluster, 1200);
+    let large_tables = || -> Vec<PathBuf> {
+        files_below(&cluster.server("s2").data().join("db"))
+            .into_iter()
+            .filter(|file| file.to_string_lossy().contains("/tables/"))
+            .filter(|file| fs::metadata(file).is_ok_and(|meta| meta.len() > 1_000_000))
+            .collect()
+    };
+    eventually("s2 writes a table", LONG, || large_tables().pop().ok_or("there is none".into()));
+    // A table that is still being written is not part of the database yet. A stop completes it.
     cluster.ok(&["stop", "s2"]);
-    cluster.ok(&["start", "s2"]);
+    let tables = large_tables();
+    cluster.start_all();
     cluster.wait_converged();
     cluster.person("ann").ok(&["verify"]);
 
     // Corrupt the first half of every log table, which holds data. The index is at the end.
-    let tables: Vec<PathBuf> = files_below(&cluster.server("s2").data().join("db"))
-        .into_iter()
-        .filter(|file| file.to_string_lossy().contains("/tables/"))
-        .filter(|file| fs::metadata(file).is_ok_and(|meta| meta.len() > 1_000_000))
-        .collect();
     assert!(!tables.is_empty(), "what was said fills no table");
     for table in &tables {
         flip(table, fs::metadata(table).expect("it is there").len() / 3);

@@ -29,6 +29,9 @@ pub enum ScrubPosition {
     Log(Log, u64, u64),
     /// In a timeline.
     Room(RoomPosition),
+    /// Before this keyspace and table of the database engine. A store that has such files continues
+    /// with them after the last timeline.
+    Table(u64, u64),
 }
 
 /// The position of a scrub within a timeline.
@@ -107,6 +110,7 @@ pub fn step<V: View>(
             log_step(view, (*log, *from, *chain), within, rooms)
         }
         ScrubPosition::Room(at) => room_step(view, *at, rooms),
+        ScrubPosition::Table(..) => Ok(ScrubStep::default()),
     }
 }
 

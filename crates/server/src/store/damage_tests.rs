@@ -530,3 +530,29 @@ mod long {
         });
     }
 }
+
+#[test]
+fn scrub_finds_damage_in_blocks_that_are_cached() {
+    let folder = TempDir::new().unwrap();
+    let written = filled(folder.path(), BATCH);
+    let OpenedStore { store, loaded, .. } = started(folder.path());
+    with_tables(&store.shared, |tables| Ok(tables.log.rotate_memtable_and_wait()))
+        .unwrap()
+        .unwrap();
+    let within = Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
+    assert_eq!(scrubbed(&store, &within), None);
+
+    let is_table = |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with("tables"));
+    let tables = files(folder.path()).into_iter().filter(is_table);
+    let table = tables.max_by_key(|file| written_bytes(file)).unwrap();
+    let mut bytes = fs::read(&table).unwrap();
+    let at = bytes.len() / 3;
+    bytes[at] ^= 1;
+    fs::write(&table, bytes).unwrap();
+
+    for Entry { log, event, .. } in written {
+        let query = Query::Events { log, from: event.seq, to: event.seq, bytes_max: 1 };
+        assert!(store.reader().read(&query).is_ok(), "the cache hides the damage");
+    }
+    assert!(scrubbed(&store, &within).unwrap().ends_with("does not match its checksum"));
+}

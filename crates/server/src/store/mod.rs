@@ -34,6 +34,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::SystemTime;
 
 use chatty_core::id::{Log, Origin};
+use chatty_core::store::scrub::ScrubPosition;
 use chatty_core::store::{
     Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, Reader, Row, Rows, Store,
     StoreError, answer, plan,
@@ -491,7 +492,15 @@ impl FjallReader {
 
 impl Reader for FjallReader {
     fn read(&self, query: &Query) -> Result<Rows, StoreError> {
-        self.with_view(|view| answer(view, query))
+        if let Query::Scrub { at: ScrubPosition::Table(keyspace, table), .. } = query {
+            let step = |tables: &Tables| integrity::table_files::step(tables, (*keyspace, *table));
+            return with_tables(&self.shared, step).map(Rows::Scrubbed);
+        }
+        let mut rows = self.with_view(|view| answer(view, query))?;
+        if let Rows::Scrubbed(step) = &mut rows {
+            step.next.get_or_insert(ScrubPosition::Table(0, 0));
+        }
+        Ok(rows)
     }
 }
 

@@ -90,6 +90,10 @@ impl Tables {
         Ok(tables)
     }
 
+    pub(super) const fn keyspaces(&self) -> [&Keyspace; 7] {
+        [&self.log, &self.tl, &self.mid, &self.reg, &self.lost, &self.meta, &self.annotations]
+    }
+
     pub(super) const fn keyspace(&self, table: Table) -> &Keyspace {
         match table {
             Table::Log => &self.log,

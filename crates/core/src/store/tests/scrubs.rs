@@ -37,6 +37,7 @@ fn a_scrub_reads_every_log_and_then_every_room() {
         way.push(match next {
             ScrubPosition::Log(log, from, _) => format!("{} of {}", from, log.origin.bits()),
             ScrubPosition::Room(at) => format!("room {} after {}", at.room, at.found.messages),
+            other => panic!("{other:?}"),
         });
         at = piece.next;
     }
