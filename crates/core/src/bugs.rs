@@ -218,6 +218,48 @@ mod chosen {
         SurvivorsStayUnhealthy = "survivors-stay-unhealthy",
         /// Attached clients never learn of new servers.
         ListsStayOld = "lists-stay-old",
+        /// A file is called replicated as soon as one server has it.
+        FileOnMinority = "file-on-minority",
+        /// A file is called replicated before its message is.
+        FileBeforeMessage = "file-before-message",
+        /// What a server claimed to hold of files still counts after its link is lost.
+        ClaimsOutliveLinks = "claims-outlive-links",
+        /// The files of a rolled-back disk count towards a quorum.
+        RolledBackHoldsFiles = "rolled-back-holds-files",
+        /// A file is accepted whatever its size.
+        FileLimitsIgnored = "file-limits-ignored",
+        /// A file counts towards the limits only once its message is on disk.
+        UnsavedFilesFree = "unsaved-files-free",
+        /// A file ticket works after its expiry.
+        TicketNeverExpires = "ticket-never-expires",
+        /// A user's access is not checked again when they use a file ticket.
+        TicketKeepsAccess = "ticket-keeps-access",
+        /// A file ticket outlives the login of the device that asked for it.
+        TicketKeepsLogin = "ticket-keeps-login",
+        /// A server that is catching up serves files.
+        StaleServerServesFiles = "stale-server-serves-files",
+        /// The file of a withheld message is served.
+        WithheldFileServed = "withheld-file-served",
+        /// A file's bytes are deleted before its deletion is replicated.
+        FileDeletedEarly = "file-deleted-early",
+        /// A drain does not wait for linked servers to have the files.
+        DrainIgnoresFiles = "drain-ignores-files",
+        /// A change is closed before the marked files are on the next voters.
+        ClosedBeforeFiles = "closed-before-files",
+        /// Closing does not wait for a file whose message has not reached the closing server.
+        UnknownFilesSkipped = "unknown-files-skipped",
+        /// A server marks before a new link has its whole list of files.
+        MarkBeforeFileList = "mark-before-file-list",
+        /// Closing waits for a file that has no live message.
+        OrphansAwaited = "orphans-awaited",
+        /// Closing waits for a file that no linked server has any more.
+        LostFilesAwaited = "lost-files-awaited",
+        /// Closing waits for a file whose message is in a forked log.
+        ForkedFilesAwaited = "forked-files-awaited",
+        /// A change is reverted while a large file is being copied.
+        FetchingIsNoProgress = "fetching-is-no-progress",
+        /// A newcomer promotes itself before it has the files.
+        PromotedWithoutFiles = "promoted-without-files",
         /// Of two edits or reactions, the one accepted last wins instead of the one made last.
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.

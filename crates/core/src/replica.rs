@@ -54,6 +54,10 @@ pub struct DrainStatus {
     pub missing: Vec<(Slot, u64)>,
     /// How many required events are not on a majority of the voters' disks.
     pub not_replicated: u64,
+    /// Linked servers that still lack required files, and how many.
+    pub missing_files: Vec<(Slot, u64)>,
+    /// How many files that were uploaded to this run are not on a majority of the voters' disks.
+    pub files_not_replicated: u64,
     /// Configured servers that are not linked. They are waited for only as part of a majority.
     pub unreachable: Vec<Slot>,
 }
@@ -61,7 +65,8 @@ pub struct DrainStatus {
 impl DrainStatus {
     /// Whether the server can stop without affecting clients or durability.
     pub fn is_done(&self) -> bool {
-        self.sessions == 0 && self.missing.is_empty() && self.not_replicated == 0
+        let has_files_left = !self.missing_files.is_empty() || self.files_not_replicated > 0;
+        self.sessions == 0 && self.missing.is_empty() && self.not_replicated == 0 && !has_files_left
     }
 }
 
@@ -335,6 +340,8 @@ impl Replica {
             sessions: self.chat.sessions.attached(),
             missing: node.links.values().filter_map(missing).collect(),
             not_replicated: node.broadcast.not_replicated(&all),
+            missing_files: node.undrained_files(),
+            files_not_replicated: node.unreplicated_uploads().count() as u64,
             unreachable: node.unreachable(),
         }
     }

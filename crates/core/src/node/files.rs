@@ -3,19 +3,28 @@
 //! The bytes are the driver's business. It reports what is on this disk, and asks what to fetch.
 //! Each server tells its peers the same on the control stream: everything on a new link, and then
 //! the changes. What a peer has claimed is forgotten with its link.
+//!
+//! - `files/claims.rs`: telling the peers
+//! - `files/replication.rs`: counting copies
+
+mod claims;
+mod replication;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::time::Duration;
 
-use super::Node;
+use crate::bugs::bug;
+use crate::io::Peer;
 use crate::store::files::FileRow;
 use crate::types::event::Identity;
-use crate::types::file::{FileKey, FileState};
-use crate::types::id::{AccountId, LinkId, Slot};
+use crate::types::file::FileKey;
+use crate::types::id::{AccountId, EventId, LinkId, Slot};
 use crate::types::time::Time;
-use crate::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, Frame};
+use crate::wire::frame::FileClaims;
 
-/// The maximum number of files in a cluster. Each takes about 300 bytes of memory on every server.
+/// The maximum number of files in a cluster. On every server, each takes about 300 bytes of memory
+/// and 30 more for each peer.
 pub(crate) const FILES_MAX: usize = 250_000;
 /// How often an upload in progress is announced.
 const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
@@ -84,10 +93,17 @@ pub struct FileLedger {
     /// The bytes that still fit on this disk, once the driver has reported them.
     pub(crate) free_bytes: Option<u64>,
     own: Holdings,
-    peers: BTreeMap<LinkId, (Slot, Holdings)>,
+    peers: BTreeMap<LinkId, (Peer, Holdings)>,
+    /// The links that lack a part of the list of whole files, and the keys that are left.
+    listings: BTreeMap<LinkId, Bound<FileKey>>,
+    /// The live files that clients have completed here in this run. Replicated ones may be dropped.
+    uploaded: BTreeSet<FileKey>,
     /// The files whose holding changed since it was last announced.
     unannounced: BTreeSet<FileKey>,
     unannounced_uploads: Vec<FileKey>,
+    /// The bytes fetched of each file since the last report, and when the next may be sent.
+    unannounced_fetches: BTreeMap<FileKey, u64>,
+    fetch_report_at: Time,
     /// Files that are no longer live, until the driver takes them.
     removed: Vec<Identity>,
     version: u64,
@@ -119,21 +135,30 @@ impl FileLedger {
         for sum in [self.usage.entry(message.account).or_default(), &mut self.total_bytes] {
             *sum = sum.saturating_add(new).saturating_sub(old);
         }
+        if self.usage.get(&message.account) == Some(&0) {
+            self.usage.remove(&message.account);
+        }
         self.changed(key);
     }
 
     fn changed(&mut self, key: FileKey) {
-        if self.live.contains_key(&key) && !self.own.whole.contains(&key) {
+        let (is_live, is_whole) = (self.live.contains_key(&key), self.is_whole(key));
+        if is_live && !is_whole {
             self.missing.insert(key);
         } else {
             self.missing.remove(&key);
+        }
+        if !is_live || !is_whole {
+            self.uploaded.remove(&key);
         }
         self.version += 1;
     }
 
     /// Counts a file whose message is not on disk yet.
     pub(crate) fn reserve(&mut self, seq: u64, account: AccountId, bytes: u64) {
-        self.reserved.insert(seq, (account, bytes));
+        if !bug!(UnsavedFilesFree) {
+            self.reserved.insert(seq, (account, bytes));
+        }
     }
 
     /// The declared bytes of an account's files, or of all files.
@@ -166,45 +191,55 @@ impl FileLedger {
         if is_due && self.missing.contains(&key) {
             self.own.apply(now, &FileClaims { receiving: vec![key], ..FileClaims::default() });
             self.unannounced_uploads.push(key);
+        } else if self.is_whole(key) && self.live.contains_key(&key) {
+            self.uploaded.insert(key);
         }
     }
 
-    pub(super) fn receive(&mut self, now: Time, link: LinkId, peer: &Slot, claims: &FileClaims) {
+    /// Records that this server has fetched this many more bytes of a file.
+    pub(crate) fn on_fetch(&mut self, message: &Identity, bytes: u64) {
+        let fetched = self.unannounced_fetches.entry(FileKey::of(message)).or_default();
+        *fetched = fetched.saturating_add(bytes);
+    }
+
+    fn receive(&mut self, now: Time, link: LinkId, peer: &Peer, claims: &FileClaims) {
         let (_, held) =
             self.peers.entry(link).or_insert_with(|| (peer.clone(), Holdings::default()));
         held.apply(now, claims);
         self.version += 1;
     }
 
-    pub(super) fn link_down(&mut self, link: LinkId) {
-        self.version += u64::from(self.peers.remove(&link).is_some());
-    }
-
-    /// The claims that a new link starts with.
-    fn all_claims(&self) -> Vec<FileClaims> {
-        self.claims(self.own.whole.iter().copied().collect(), Vec::new())
-    }
-
-    /// The claims that have changed since the last call.
-    fn take_new_claims(&mut self) -> Vec<FileClaims> {
-        let changed = std::mem::take(&mut self.unannounced).into_iter().collect();
-        let uploads = std::mem::take(&mut self.unannounced_uploads);
-        self.claims(changed, uploads)
-    }
-
-    fn claims(&self, changed: Vec<FileKey>, uploads: Vec<FileKey>) -> Vec<FileClaims> {
-        let changed = changed.chunks(FILE_KEYS_MAX).map(|keys| {
-            let (whole, gone) = keys.iter().partition(|key| self.own.whole.contains(key));
-            FileClaims { whole, gone, receiving: Vec::new() }
-        });
-        let uploads = uploads.chunks(FILE_KEYS_MAX);
-        let uploads = uploads.map(|it| FileClaims { receiving: it.to_vec(), ..Default::default() });
-        changed.chain(uploads).collect()
+    fn link_down(&mut self, link: LinkId) {
+        self.listings.remove(&link);
+        if !bug!(ClaimsOutliveLinks) {
+            self.version += u64::from(self.peers.remove(&link).is_some());
+        }
     }
 
     /// The linked servers of which something is true.
     fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &Slot> {
-        self.peers.values().filter(move |(_, held)| test(held)).map(|(name, _)| name)
+        self.peers.values().filter(move |(_, held)| test(held)).map(|(peer, _)| &peer.slot)
+    }
+
+    /// The files that a peer has claimed to hold whole, or with `None` those on this disk.
+    pub(crate) fn whole_on(&self, link: Option<LinkId>) -> impl Iterator<Item = FileKey> {
+        let held = link.map_or(Some(&self.own), |link| self.peers.get(&link).map(|(_, held)| held));
+        held.into_iter().flat_map(|held| &held.whole).copied()
+    }
+
+    /// Whether a file is whole on this disk.
+    pub(crate) fn is_whole(&self, key: FileKey) -> bool {
+        self.own.whole.contains(&key)
+    }
+
+    /// Whether this server or a linked one holds a file whole.
+    pub(crate) fn is_held(&self, key: FileKey) -> bool {
+        self.is_whole(key) || self.peers.values().any(|(_, held)| held.whole.contains(&key))
+    }
+
+    /// The event of a live file's message.
+    pub(crate) fn event_of(&self, key: FileKey) -> Option<EventId> {
+        self.live.get(&key).map(|(_, row)| row.event)
     }
 
     /// A number that changes whenever the result of another method may have.
@@ -245,61 +280,8 @@ impl FileLedger {
 
     /// Counts the files.
     pub fn totals(&self) -> FileTotals {
-        let is_held =
-            |key: &&FileKey| self.peers.values().any(|(_, held)| held.whole.contains(key));
-        let to_fetch = self.missing.iter().filter(is_held).count();
+        let to_fetch = self.missing.iter().filter(|key| self.is_held(**key)).count();
         let (files, bytes) = (self.live.len(), self.total_bytes);
         FileTotals { files, bytes, to_fetch, incomplete: self.missing.len() - to_fetch }
-    }
-}
-
-impl Node {
-    /// Tells a new link which files this server holds.
-    pub(super) fn send_all_file_claims(&mut self, link: LinkId) {
-        let claims = self.broadcast.files.all_claims();
-        self.send_file_claims(link, &claims);
-    }
-
-    /// Tells all links what has changed.
-    pub(super) fn send_new_file_claims(&mut self) {
-        let claims = self.broadcast.files.take_new_claims();
-        if !claims.is_empty() {
-            for link in Vec::from_iter(self.links.keys().copied()) {
-                self.send_file_claims(link, &claims);
-            }
-        }
-    }
-
-    /// They go through the broadcast layer's queue, which orders them with rosters and marks.
-    fn send_file_claims(&mut self, link: LinkId, claims: &[FileClaims]) {
-        if self.links.get(&link).is_some_and(|peer| peer.minor >= FILES_FROM) {
-            claims
-                .iter()
-                .for_each(|it| self.broadcast.send_control(link, Frame::Files(it.clone())));
-        }
-    }
-
-    /// How far a message's file has got, and how many reachable servers hold it whole. Returns `None`
-    /// if this server has no such file.
-    pub(crate) fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
-        let (ledger, key) = (&self.broadcast.files, FileKey::of(message));
-        let (_, FileRow { event, .. }) = ledger.live.get(&key)?;
-        let own = ledger.own.whole.contains(&key).then_some(&self.members().me);
-        let holders: BTreeSet<&Slot> =
-            ledger.peers_where(|held| held.whole.contains(&key)).chain(own).collect();
-        let is_uploading = ledger.own.is_receiving(now, key)
-            || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
-        let state = if self.members().is_quorum(|name| holders.contains(name))
-            && self.broadcast.replicated_upto(event.log) >= event.seq
-        {
-            FileState::Replicated
-        } else if !holders.is_empty() {
-            FileState::Stored
-        } else if is_uploading {
-            FileState::Uploading
-        } else {
-            FileState::Incomplete
-        };
-        Some((state, holders.len()))
     }
 }

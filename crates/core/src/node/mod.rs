@@ -20,12 +20,13 @@ mod startup;
 mod version;
 mod write;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use crate::config::{Config, Members};
 use crate::io::{Output, Peer, Severity};
 use crate::store::{Batch, FeatureVersions, LoadedState};
+use crate::types::file::FileKey;
 use crate::types::id::{LinkId, Log, PersistToken, Slot};
 use crate::types::rng::Rng;
 use crate::types::roster::Stage;
@@ -78,6 +79,7 @@ pub(crate) struct Node {
     lifecycle: Lifecycle,
     /// What this server held when a drain started.
     drained: Vector,
+    drained_files: BTreeSet<FileKey>,
     pub(crate) certificate_ends_ms: Option<u64>,
     out: VecDeque<Output>,
 }
@@ -130,6 +132,7 @@ impl Node {
             has_disk_space: true,
             lifecycle: Lifecycle::Serving,
             drained: Vector::new(),
+            drained_files: BTreeSet::new(),
             certificate_ends_ms: None,
             config: Arc::new(config),
             rng,
@@ -151,7 +154,7 @@ impl Node {
         if self.date.needs_write(time) {
             self.broadcast.write_time();
         }
-        self.send_new_file_claims();
+        self.send_new_file_claims(now.time);
         self.membership.flush(&mut self.broadcast, now.time);
         self.broadcast.flush(now);
     }
@@ -192,7 +195,7 @@ impl Node {
         self.links.insert(link, peer.clone());
         self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
-        self.send_all_file_claims(link);
+        self.list_files(link);
         true
     }
 
@@ -201,7 +204,7 @@ impl Node {
         let peer = self.links.remove(&link)?;
         self.health.link_down(link);
         self.broadcast.link_down(now, link);
-        self.broadcast.files.link_down(link);
+        self.forget_file_claims(link);
         self.membership.link_down(link);
         self.settling.link_down(link);
         self.time.link_down(link);
@@ -253,11 +256,7 @@ impl Node {
             Frame::Roster(_) | Frame::Mark(_) | Frame::Vote(_) => {
                 return self.membership.frame(&mut self.broadcast, now.time, link, frame);
             }
-            Frame::Files(claims) => {
-                if let Some(peer) = self.links.get(&link) {
-                    self.broadcast.files.receive(now.time, link, &peer.slot, &claims);
-                }
-            }
+            Frame::Files(claims) => self.on_file_claims(now.time, link, &claims),
             Frame::Hello(_) => return Err("a second Hello".into()),
             frame => {
                 for change in version::changes(&frame) {
@@ -346,6 +345,7 @@ impl Node {
         if is_news {
             self.lifecycle = Lifecycle::Draining;
             self.drained = self.broadcast.held();
+            self.start_draining_files();
         }
         is_news
     }
@@ -355,6 +355,7 @@ impl Node {
         let is_news = self.lifecycle == Lifecycle::Draining;
         if is_news {
             self.lifecycle = Lifecycle::Serving;
+            self.drained_files.clear();
         }
         is_news
     }

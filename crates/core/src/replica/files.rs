@@ -1,6 +1,7 @@
 //! Connects the driver's file storage to the [`FileLedger`] and to access control.
 
 use super::Replica;
+use crate::bugs::bug;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;
@@ -23,9 +24,16 @@ impl Replica {
         self.node.broadcast.files.set_whole(message, is_whole);
     }
 
-    /// Records that a client has uploaded a part to this server, so that the others fetch it.
+    /// Records that a client has uploaded a part to this server, so that the others fetch it. If
+    /// that completed the file, call [`Self::set_file_whole`] first.
     pub fn on_file_upload(&mut self, now: Now, message: &Identity) {
         self.node.broadcast.files.on_upload(now.time, message);
+    }
+
+    /// Records that this many bytes of a file were fetched from another server. That keeps a change
+    /// of voters open while it waits for the file.
+    pub fn on_file_fetch(&mut self, message: &Identity, bytes: u64) {
+        self.node.broadcast.files.on_fetch(message, bytes);
     }
 
     /// Records how many more bytes of files fit on this disk. Larger files are refused.
@@ -42,7 +50,7 @@ impl Replica {
 
     /// Whether an event is on a quorum's disks.
     pub fn is_replicated(&self, event: EventId) -> bool {
-        self.node.broadcast.replicated_upto(event.log) >= event.seq
+        self.node.broadcast.replicated_upto(event.log) >= event.seq || bug!(FileDeletedEarly)
     }
 
     /// How far a message's file has got, and how many reachable servers hold it whole. Returns `None`

@@ -142,6 +142,12 @@ pub struct FileClaims {
     pub gone: Vec<FileKey>,
     /// A client is uploading these to the sender.
     pub receiving: Vec<FileKey>,
+    /// The sender has fetched this many more bytes of each of these.
+    pub fetched: Vec<(FileKey, u64)>,
+    /// The sender's list of whole files continues when the receiver asks for more.
+    pub has_more: bool,
+    /// Asks for the next part of the receiver's list.
+    pub wants_more: bool,
 }
 
 /// The maximum number of keys in one [`FileClaims`]. Longer lists use several frames.

@@ -259,6 +259,8 @@ async fn fetch(
         }
         let Some(part) = requested.pop_front() else { return Ok(()) };
         let data = stream.next_part().await?;
+        let bytes = data.bytes.len() as u64;
         files.store((file.clone(), attachment.clone()), part, data.bytes).await?;
+        files.0.services.inbox.submit(move |replica, _| replica.on_file_fetch(&message, bytes));
     }
 }

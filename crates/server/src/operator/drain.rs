@@ -80,15 +80,25 @@ fn describe_pending(state: &DrainStatus) -> String {
         1 => parts.push("1 client is still connected".to_owned()),
         sessions => parts.push(format!("{sessions} clients are still connected")),
     }
-    let are = |events: u64| if events == 1 { "event is" } else { "events are" };
-    for (slot, events) in &state.missing {
-        parts.push(format!("{events} {} not on the disk of {slot} yet", are(*events)));
-    }
-    if state.not_replicated > 0 {
-        let events = state.not_replicated;
-        let away = describe_unreachable(state);
-        parts
-            .push(format!("{events} {} not stored by a majority of voters yet{away}", are(events)));
+    let kinds = [
+        ("event", &state.missing, state.not_replicated),
+        ("file", &state.missing_files, state.files_not_replicated),
+    ];
+    for (kind, missing, not_replicated) in kinds {
+        let are = |count: u64| match count {
+            1 => format!("1 {kind} is"),
+            _ => format!("{count} {kind}s are"),
+        };
+        for (slot, count) in missing {
+            parts.push(format!("{} not on the disk of {slot} yet", are(*count)));
+        }
+        if not_replicated > 0 {
+            let away = describe_unreachable(state);
+            parts.push(format!(
+                "{} not stored by a majority of voters yet{away}",
+                are(not_replicated)
+            ));
+        }
     }
     parts.join(", ")
 }
@@ -118,13 +128,16 @@ mod tests {
             sessions: 2,
             missing: vec![(slot("s2"), 7)],
             not_replicated: 1,
+            missing_files: vec![(slot("s2"), 1)],
+            files_not_replicated: 2,
             unreachable: vec![slot("s3")],
         };
         assert!(!state.is_done());
         assert_eq!(
             describe_pending(&state),
             "2 clients are still connected, 7 events are not on the disk of s2 yet, 1 event is not stored by \
-             a majority of voters yet (not linked: s3)"
+             a majority of voters yet (not linked: s3), 1 file is not on the disk of s2 yet, 2 files are not \
+             stored by a majority of voters yet (not linked: s3)"
         );
         assert!(describe_done(&state).ends_with("every linked server (not linked: s3)"));
     }

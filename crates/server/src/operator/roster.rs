@@ -142,9 +142,16 @@ fn readiness(replica: &Replica) -> Progress {
     let (lag, has_links) = (replica.broadcast().lag(), replica.broadcast().links_announced() > 0);
     let is_changing =
         replica.membership().saved().is_some_and(|it| it.view.roster.next_voters.is_some());
+    let files = replica.membership().marked_files();
     match (replica.membership().status(), replica.state()) {
         (MemberStatus::Member(Stage::Joining), _) if !has_links => {
             Progress::Working("connecting to the other servers".into())
+        }
+        (MemberStatus::Member(Stage::Joining), _) if files.count() > 0 => {
+            Progress::Working(match lag {
+                0 => files.to_string(),
+                _ => format!("{files}; {lag} events left"),
+            })
         }
         (MemberStatus::Member(_), ServerState::CatchingUp) => Progress::Working(match lag {
             0 => "waiting for the other servers".into(),

@@ -38,7 +38,7 @@ pub(super) struct Changing {
     leads: bool,
     /// When this server last voted.
     voted_at: Time,
-    /// The fewest events that were still to be copied, and when that was reached.
+    /// The fewest events and files that were still to be copied, and when there last was progress.
     progress: (u64, Time),
     /// Whether this server, if it is leaving, has stopped accepting writes.
     pub(super) has_handed_over: bool,
@@ -87,6 +87,10 @@ impl Changing {
         self.leads = true;
     }
 
+    pub(super) const fn postpone_revert(&mut self, now: Time) {
+        self.progress.1 = now;
+    }
+
     pub(super) const fn voted(&mut self, now: Time) {
         self.voted_at = now;
     }
@@ -131,6 +135,7 @@ impl Membership {
         let next = if let Some(next_voters) = &roster.next_voters {
             self.close_or_revert(broadcast, now, roster, next_voters)
         } else if me.stage == Stage::Joining {
+            self.check_marked_files(broadcast, |key| broadcast.files.is_whole(key));
             self.promotion(broadcast, now, roster)
         } else {
             silent_joiner.map(|disk| without(roster, disk))
@@ -157,8 +162,9 @@ impl Membership {
         joiners.find(|(_, at)| now.since(**at) >= JOINER_SILENCE_LIMIT).map(|(disk, _)| *disk)
     }
 
-    /// The roster that promotes this newcomer, once it has everything in a voter's mark. That
-    /// includes every ban that was assumed to be on all servers before this one was among them.
+    /// The roster that promotes this newcomer, once it has the events in a voter's mark, and all
+    /// marked files. That includes every ban that was assumed to be on all servers before this one
+    /// was among them.
     fn promotion(&self, broadcast: &Broadcast, now: Time, roster: &Roster) -> Option<Roster> {
         let has_mark_of = |voter: ServerId| {
             roster.is_voter(voter)
@@ -166,7 +172,8 @@ impl Membership {
                 && broadcast.durable().covers_all(&self.marks.events(broadcast, |it| it == voter))
         };
         let has_caught_up = roster.members.iter().any(|member| has_mark_of(member.disk))
-            && broadcast.lag() <= PROMOTION_LAG_MAX;
+            && broadcast.lag() <= PROMOTION_LAG_MAX
+            && (self.marks.files.count() == 0 || bug!(PromotedWithoutFiles));
         if !has_caught_up && !bug!(PromotedAtOnce)
             || self.changing.was_reverted(now, self.me.server)
         {
@@ -182,8 +189,8 @@ impl Membership {
         self.check_quorum(broadcast, &next).is_ok().then_some(next)
     }
 
-    /// What must happen before the voters can be replaced by `next_voters`. Nothing is awaited at
-    /// `Events(0)`.
+    /// What must happen before the voters can be replaced by `next_voters`. At `Events(0)`,
+    /// only [`Self::marked_files`] are left.
     pub(super) fn awaited(
         &self,
         broadcast: &Broadcast,
@@ -223,7 +230,13 @@ impl Membership {
     ) -> Option<Roster> {
         let missing = match self.awaited(broadcast, now, roster, next_voters) {
             Awaited::Marks(_) => u64::MAX,
-            Awaited::Events(missing) => missing,
+            Awaited::Events(events) => {
+                self.check_marked_files(broadcast, |key| {
+                    let copies = next_voters.iter().filter(|name| broadcast.has_file(name, key));
+                    copies.count() * 2 > next_voters.len() || bug!(ClosedBeforeFiles)
+                });
+                events.saturating_add(self.marks.files.count())
+            }
         };
         let Changing { since, leads, progress, .. } = &mut self.changing;
         if missing < progress.0 {

@@ -2,11 +2,12 @@
 //!
 //! Every acknowledgement that a server sends after that follows the roster on the same stream, so
 //! its receiver counts by that roster. Whatever was counted by an older roster is therefore in the
-//! mark of at least one server in any majority of the old voters.
+//! mark of at least one server in any majority of the old voters. The same holds for claims to
+//! files, which are in `marked_files.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{MemberStatus, Membership};
+use super::{MarkedFiles, MemberStatus, Membership};
 use crate::bugs::bug;
 use crate::node::broadcast::Broadcast;
 use crate::types::id::{LinkId, Log, ServerId};
@@ -32,6 +33,7 @@ pub(super) struct Marks {
     received: BTreeMap<Option<LinkId>, ServerMark>,
     /// The links that have this server's current mark.
     sent: BTreeSet<LinkId>,
+    pub(super) files: MarkedFiles,
 }
 
 impl Marks {
@@ -44,6 +46,7 @@ impl Marks {
         Mark { is_healthy, forked, .. }: Mark,
     ) {
         let vector = broadcast.claimed_by(link);
+        self.files.add(broadcast.files.whole_on(Some(link)));
         self.received.insert(Some(link), ServerMark { disk, is_healthy, vector, forked });
     }
 
@@ -70,10 +73,14 @@ impl Marks {
     pub(super) fn events(&self, broadcast: &Broadcast, of: impl Fn(ServerId) -> bool) -> Vector {
         let mut all = Vector::new();
         self.received.values().filter(|mark| of(mark.disk)).for_each(|mark| all.join(&mark.vector));
-        let is_forked = |log: Log| {
-            broadcast.is_forked(log) || self.received.values().any(|it| it.forked.contains(&log))
-        };
-        all.iter().filter(|(log, _)| !is_forked(*log) || bug!(ForksAwaited)).collect()
+        all.iter()
+            .filter(|(log, _)| !self.is_forked(broadcast, *log) || bug!(ForksAwaited))
+            .collect()
+    }
+
+    /// Whether this server or one that has marked knows a log to be forked.
+    pub(super) fn is_forked(&self, broadcast: &Broadcast, log: Log) -> bool {
+        broadcast.is_forked(log) || self.received.values().any(|it| it.forked.contains(&log))
     }
 }
 
@@ -94,9 +101,14 @@ impl Membership {
             let (disk, vector) = (self.me.server, Vector::clone(broadcast.durable()));
             let own = ServerMark { disk, is_healthy, vector, forked: forked.clone() };
             self.marks.received.insert(None, own);
+            self.marks.files.add(broadcast.files.whole_on(None));
             self.marks.sent.clear();
         }
-        for link in self.peers.keys().filter(|link| self.marks.sent.insert(**link)) {
+        for link in self.peers.keys() {
+            let lacks_claims = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
+            if lacks_claims || !self.marks.sent.insert(*link) {
+                continue;
+            }
             broadcast.send_vector(*link);
             let mark = Mark { roster: roster.id, is_healthy, forked: forked.clone() };
             broadcast.send_control(*link, Frame::Mark(mark));

@@ -4,7 +4,7 @@
 //! - `admission.rs`: which servers may link, and whose rosters are believed
 //! - `requests.rs`: the operator's changes, and when they are refused
 //! - `paxos.rs`, `voting.rs`: deciding the next roster
-//! - `marks.rs`: what must be copied before the voters change
+//! - `marks.rs`, `marked_files.rs`: what must be copied before the voters change
 //! - `changing.rs`: promoting newcomers, and closing or reverting an open change
 //! - `model_checking.rs`: the protocol without a clock (needs the `models` feature)
 //!
@@ -13,6 +13,7 @@
 
 mod admission;
 mod changing;
+mod marked_files;
 mod marks;
 #[cfg(feature = "models")]
 mod model_checking;
@@ -36,6 +37,7 @@ use crate::wire::frame::Frame;
 
 pub use admission::Greeting;
 use changing::Changing;
+pub use marked_files::MarkedFiles;
 use marks::Marks;
 pub use requests::{Candidate, Progress, RosterChange};
 use voting::Voting;

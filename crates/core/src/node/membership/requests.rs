@@ -149,6 +149,9 @@ impl Membership {
                 }
                 return Ok(match self.awaited(broadcast, now.time, roster, next_voters) {
                     Awaited::Marks(names) => format!("waiting for {}", list(&names)),
+                    Awaited::Events(0) if self.marks.files.count() > 0 => {
+                        self.marks.files.to_string()
+                    }
                     Awaited::Events(0) => "finishing the change of voters".into(),
                     Awaited::Events(missing) => format!("copying data: {missing} events left"),
                 });

@@ -122,7 +122,6 @@ impl FeatureHandler for EditMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_text(&self.text).map_err(|why| (Why::Invalid, why))?;
         context.authorize_conversation(self.message.room, Permission::Say).map_err(
             // `CannotWrite` tells a client to give up on a message, which this is not.
             |(why, reason)| (if why == Why::CannotWrite { Why::Forbidden } else { why }, reason),
@@ -131,9 +130,9 @@ impl FeatureHandler for EditMessage {
             return Err((Why::Forbidden, "you can only edit your own messages".into()));
         }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
-        if let Some(file) = details.file {
-            check_text(&file.text_with(&self.text)).map_err(|why| (Why::Invalid, why))?;
-        }
+        // A file's caption may be empty.
+        let labelled = details.file.map(|file| file.text_with(&self.text));
+        check_text(labelled.as_ref().unwrap_or(&self.text)).map_err(|why| (Why::Invalid, why))?;
         let salt = context.chat.salts.next();
         context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })
     }

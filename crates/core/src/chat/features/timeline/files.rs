@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::suspend::suspension;
@@ -119,7 +120,9 @@ pub(crate) fn check_limits(
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
     let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
     let (own_left, all_left) = (left(own, Some(account)), left(all, None));
-    let problem = if limits.file_bytes == 0 {
+    let problem = if bug!(FileLimitsIgnored) {
+        return Ok(());
+    } else if limits.file_bytes == 0 {
         return Err((Why::Forbidden, "the server operator has turned off attachments".into()));
     } else if size > limits.file_bytes {
         format!("the limit is {}; {RAISE_LIMIT_HINT}", format_size(limits.file_bytes))
@@ -240,17 +243,22 @@ pub(crate) fn authorize_transfer(
     let Bearer::User(account, login) = ticket.bearer else { return Ok(()) };
     let forbidden = |why: &str| TransferRefusal::new(RefusalCode::Forbidden, why);
     let behind = || TransferRefusal::new(RefusalCode::Unavailable, "this server is catching up");
-    if ticket.expires_ms <= now_ms {
+    if ticket.expires_ms <= now_ms && !bug!(TicketNeverExpires) {
         return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
     }
     // A server that is behind may not know yet that the user was removed.
-    if node.state() == ServerState::CatchingUp {
+    if node.state() == ServerState::CatchingUp && !bug!(StaleServerServesFiles) {
         return Err(behind());
+    }
+    if bug!(TicketKeepsAccess) {
+        return Ok(());
     }
     if chat.rooms.is_account_deleted(account) {
         return Err(forbidden("this account was deleted"));
     }
-    chat.rooms.accepts_token(account, login.as_ref()).map_err(forbidden)?;
+    if !bug!(TicketKeepsLogin) {
+        chat.rooms.accepts_token(account, login.as_ref()).map_err(forbidden)?;
+    }
     if let Some(why) = suspension(&chat.rooms, now_ms, account) {
         return Err(forbidden(&why));
     }
@@ -262,7 +270,9 @@ pub(crate) fn authorize_transfer(
         return Err(forbidden("you no longer have access to this room's files"));
     }
     match line {
-        Some(line) if chat.withheld.has(node, line) => Err(behind()),
+        // The disk shows a message before this server has decided whether to withhold it.
+        Some(line) if !node.broadcast.durable().covers(line.key().event()) => Err(behind()),
+        Some(line) if chat.withheld.has(node, line) && !bug!(WithheldFileServed) => Err(behind()),
         Some(line) if line.event.kind == Msg::KIND => {
             chat.rooms.name(room).map(drop).ok_or_else(behind)
         }

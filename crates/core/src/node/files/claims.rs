@@ -1,0 +1,106 @@
+//! Tells peers which files this server holds.
+//!
+//! Claims go through the broadcast layer's control queue, which orders them with rosters and marks.
+//! A new link gets the list of all whole files one frame at a time, each when the peer asks for it.
+//! The list can have megabytes, and would otherwise delay acknowledgements and pings.
+
+use std::ops::Bound;
+use std::time::Duration;
+
+use super::FileLedger;
+use crate::node::Node;
+use crate::types::file::FileKey;
+use crate::types::id::LinkId;
+use crate::types::time::Time;
+use crate::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, Frame};
+
+/// The shortest interval between reports of what the fetcher has received.
+const FETCH_REPORT_GAP: Duration = Duration::from_secs(1);
+
+impl FileLedger {
+    /// Whether a link still lacks a part of the list of whole files.
+    pub(crate) fn is_listing(&self, link: LinkId) -> bool {
+        self.listings.contains_key(&link)
+    }
+
+    /// The next part of a link's list. The newest files are first, since users wait for those.
+    fn next_listed(&mut self, link: LinkId) -> Option<FileClaims> {
+        let below = self.listings.remove(&link)?;
+        let mut keys = self.own.whole.range((Bound::Unbounded, below)).rev().copied();
+        let whole: Vec<FileKey> = keys.by_ref().take(FILE_KEYS_MAX).collect();
+        let has_more = keys.next().is_some();
+        if let Some(last) = whole.last().filter(|_| has_more) {
+            self.listings.insert(link, Bound::Excluded(*last));
+        }
+        Some(FileClaims { whole, has_more, ..FileClaims::default() })
+    }
+
+    /// What has changed since the last call.
+    fn take_new_claims(&mut self, now: Time) -> Vec<FileClaims> {
+        let changed = Vec::from_iter(std::mem::take(&mut self.unannounced));
+        let mut claims = in_frames(&changed, |keys| {
+            let (whole, gone) = keys.into_iter().partition(|key| self.own.whole.contains(key));
+            FileClaims { whole, gone, ..FileClaims::default() }
+        });
+        let uploads = std::mem::take(&mut self.unannounced_uploads);
+        claims.extend(in_frames(&uploads, |receiving| FileClaims {
+            receiving,
+            ..Default::default()
+        }));
+        if !self.unannounced_fetches.is_empty() && now >= self.fetch_report_at {
+            self.fetch_report_at = now + FETCH_REPORT_GAP;
+            let fetches = Vec::from_iter(std::mem::take(&mut self.unannounced_fetches));
+            claims.extend(in_frames(&fetches, |fetched| FileClaims {
+                fetched,
+                ..Default::default()
+            }));
+        }
+        claims
+    }
+}
+
+fn in_frames<T: Clone>(items: &[T], frame: impl Fn(Vec<T>) -> FileClaims) -> Vec<FileClaims> {
+    items.chunks(FILE_KEYS_MAX).map(|chunk| frame(chunk.to_vec())).collect()
+}
+
+impl Node {
+    /// Starts telling a new link which files this server holds.
+    pub(in crate::node) fn list_files(&mut self, link: LinkId) {
+        let ledger = &mut self.broadcast.files;
+        if !ledger.own.whole.is_empty()
+            && self.links.get(&link).is_some_and(|it| it.minor >= FILES_FROM)
+        {
+            ledger.listings.insert(link, Bound::Unbounded);
+            self.continue_listing(link);
+        }
+    }
+
+    fn continue_listing(&mut self, link: LinkId) {
+        if let Some(claims) = self.broadcast.files.next_listed(link) {
+            self.broadcast.send_control(link, Frame::Files(claims));
+        }
+    }
+
+    /// Tells all links what has changed.
+    pub(in crate::node) fn send_new_file_claims(&mut self, now: Time) {
+        for claims in self.broadcast.files.take_new_claims(now) {
+            self.membership.on_files_fetched(now, &claims.fetched);
+            for (link, _) in self.links.iter().filter(|(_, peer)| peer.minor >= FILES_FROM) {
+                self.broadcast.send_control(*link, Frame::Files(claims.clone()));
+            }
+        }
+    }
+
+    pub(in crate::node) fn on_file_claims(&mut self, now: Time, link: LinkId, claims: &FileClaims) {
+        let Some(peer) = self.links.get(&link) else { return };
+        self.broadcast.files.receive(now, link, peer, claims);
+        self.membership.on_files_fetched(now, &claims.fetched);
+        if claims.has_more {
+            let request = FileClaims { wants_more: true, ..FileClaims::default() };
+            self.broadcast.send_control(link, Frame::Files(request));
+        }
+        if claims.wants_more {
+            self.continue_listing(link);
+        }
+    }
+}
