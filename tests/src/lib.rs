@@ -7,6 +7,7 @@
 //! in a [`Browser`]. Nothing here sleeps for a fixed time: [`eventually`] waits for a condition,
 //! with a timeout that only a failure reaches.
 
+mod attachments;
 mod browser;
 mod client;
 mod cluster;
@@ -25,6 +26,7 @@ mod system;
 mod terminal;
 mod wait;
 
+pub use attachments::{random_file, same_bytes};
 pub use browser::{Browser, Page};
 pub use client::{CommandResult, StreamSender, Tail, TestUser, key, text, texts};
 pub use cluster::{TestCluster, processes_of, programs, repository, run_script};

@@ -10,6 +10,7 @@ use chatty_core::chat::features::timeline::typing::Typing;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
 use chatty_core::session::{Line, Target, by_id};
+use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
 
 use crate::events::{Event, Message};
@@ -60,6 +61,8 @@ pub struct DetailedMessage {
     pub reactions: Vec<Reaction>,
     /// The number of replies in the thread that it starts.
     pub replies: u32,
+    /// Its file. The text then starts with a label: see [`Self::caption`].
+    pub file: Option<Box<Attachment>>,
 }
 
 impl DetailedMessage {
@@ -82,7 +85,13 @@ impl DetailedMessage {
             reply: details.reply,
             reactions: annotations.reactions,
             replies: annotations.replies,
+            file: details.file,
         })
+    }
+
+    /// Its text without the label of its file, such as `[file: deck.jpg, 1.2 MB]`.
+    pub fn caption(&self) -> &str {
+        self.file.as_ref().map_or(&self.text, |file| file.caption(&self.text))
     }
 
     /// What a reply to this message refers to.

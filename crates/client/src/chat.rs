@@ -13,6 +13,7 @@ mod pins;
 mod removals;
 mod messages;
 mod annotations;
+mod files;
 mod lookup;
 mod search;
 mod activities;

@@ -7,7 +7,7 @@
 //! immediately.
 
 mod quic_upgrade;
-mod dial;
+pub(crate) mod dial;
 mod custom_transport;
 mod outbox_writer;
 mod connection;
@@ -38,6 +38,7 @@ use chatty_net::{Endpoint, RawFrame, Trust};
 use crate::cluster::LearnedServers;
 use crate::identity::IdentityFile;
 use crate::outbox::OutboxFile;
+use crate::transfer::FileServers;
 use connection::{LinkTransport, ServerConnection, Tcp};
 pub use custom_transport::{Door, Opening, Streams};
 use dial::{DialFailure, DialTarget, HEAD_START, HEAD_START_OVER_TCP};
@@ -133,8 +134,13 @@ impl Driver {
 
     /// Removes and returns the queued updates of one kind.
     pub fn take_told<T: Tell>(&mut self) -> Vec<T> {
+        self.take_matching(|_| true)
+    }
+
+    /// Like [`Self::take_told`], but leaves the updates that don't match.
+    pub(crate) fn take_matching<T: Tell>(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
         let mut taken = Vec::new();
-        self.updates.retain(|fact| match T::read(fact) {
+        self.updates.retain(|fact| match T::read(fact).filter(&matches) {
             Some(told) => {
                 taken.push(told);
                 false
@@ -353,6 +359,15 @@ impl<M: Machine> Driver<M> {
                 }
             }
         }
+    }
+
+    /// The servers that `client` knows, for transferring files.
+    pub(crate) fn file_servers(&self, client: &Client) -> FileServers {
+        let mut servers = client.servers();
+        let current = servers.iter().position(|server| Some(&server.name) == client.server());
+        servers.rotate_left(current.unwrap_or_default());
+        let targets = servers.into_iter().map(|it| (it.name, self.dial_target(it.addr)));
+        FileServers::new(targets.collect(), self.head_start)
     }
 
     fn dial_target(&self, addr: String) -> DialTarget {

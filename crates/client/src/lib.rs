@@ -30,7 +30,7 @@
 //! ```
 //!
 //! [`Events::next_activity`] also reports edits, deletions, reactions and typing. Answer with
-//! [`Chat::reply`] or [`Chat::react`].
+//! [`Chat::reply`] or [`Chat::react`]. [`Chat::upload`] and [`Chat::download`] transfer files.
 //!
 //! With [`Options::outbox`], messages that are not yet replicated survive the process. The next
 //! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists them.
@@ -44,6 +44,7 @@ pub mod outbox;
 pub mod events;
 pub mod activity;
 pub mod driver;
+pub mod transfer;
 pub mod chat;
 pub mod session;
 pub mod front_end;
@@ -71,6 +72,7 @@ pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
 pub use chatty_core::event::Identity as MessageId;
 pub use chatty_core::id::{AccountId, Mid, RoomId};
 pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
+pub use chatty_core::types::file::{Attachment, Dimensions};
 pub use chatty_core::types::message::{
     Annotations, Edit, MessageAction, MessageRef, MessageUpdate, Reaction, Reply, UpdateCause,
 };

@@ -19,6 +19,7 @@ use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Machine, Sockets, Step};
 use crate::private_files;
+use crate::transfer::FileServers;
 use tokio::task::JoinHandle;
 
 /// The room for a user who is in none.
@@ -187,6 +188,11 @@ impl ViewSession {
     /// The results of [`Action::Account`] requests.
     pub fn account(&self) -> &AccountState {
         self.driver.machine().account()
+    }
+
+    /// The servers for uploading and downloading files, with the tickets that the view provides.
+    pub fn file_servers(&self) -> FileServers {
+        self.driver.file_servers(self.driver.machine().client())
     }
 
     /// The composer's text.

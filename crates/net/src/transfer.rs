@@ -112,7 +112,7 @@ impl Requester {
     /// See [`TransferError`].
     pub async fn open(&mut self, ticket: &str) -> Result<TransferStatus, TransferError> {
         self.request(&TransferRequest::Open(ticket.to_owned())).await?;
-        self.status().await
+        self.next_status().await
     }
 
     /// Sends a part, without waiting for the server. A later call reports a refusal.
@@ -128,8 +128,16 @@ impl Requester {
     /// # Errors
     /// See [`TransferError`].
     pub async fn poll(&mut self) -> Result<TransferStatus, TransferError> {
-        self.request(&TransferRequest::Poll(())).await?;
-        self.status().await
+        self.request_status().await?;
+        self.next_status().await
+    }
+
+    /// Like [`Self::poll`], without waiting for the status, which [`Self::next_status`] returns.
+    ///
+    /// # Errors
+    /// See [`TransferError`].
+    pub async fn request_status(&mut self) -> Result<(), TransferError> {
+        self.request(&TransferRequest::Poll(())).await
     }
 
     /// Requests a part, which [`Self::next_part`] returns. Request a few ahead to fill the path.
@@ -151,7 +159,11 @@ impl Requester {
         }
     }
 
-    async fn status(&mut self) -> Result<TransferStatus, TransferError> {
+    /// Receives the oldest requested status.
+    ///
+    /// # Errors
+    /// See [`TransferError`].
+    pub async fn next_status(&mut self) -> Result<TransferStatus, TransferError> {
         match self.receive().await? {
             TransferResponse::Status(status) => Ok(status),
             other => Err(unexpected(other)),

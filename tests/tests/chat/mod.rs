@@ -3,6 +3,7 @@
 mod account_deletion;
 mod accounts;
 mod conversations;
+mod files;
 mod invitations;
 mod messages;
 mod ownership;

@@ -8,7 +8,7 @@ use chatty_core::session::{
     CloseMode, Level, Line, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
 };
 use chatty_core::time::Key;
-use chatty_core::types::message::Reply;
+use chatty_core::types::message::{Extras, Reply};
 use tokio::sync::oneshot;
 
 use super::rooms_and_nicks::check_room_ref;
@@ -98,7 +98,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn say(&self, to: Target, text: &str, level: Level) -> Result<MessageState, Failure> {
-        self.enqueue_and_wait(to, text, level, None).await
+        self.enqueue_and_wait(to, text, level, Extras::default()).await
     }
 
     /// Replies to a message in its room or direct conversation. Returns like [`Self::send`].
@@ -125,7 +125,7 @@ impl Chat {
         level: Level,
         reply: Reply,
     ) -> Result<MessageState, Failure> {
-        self.enqueue_and_wait(to, text, level, Some(reply)).await
+        self.enqueue_and_wait(to, text, level, Extras::new(Some(reply), None)).await
     }
 
     /// Sends a message without waiting for the response, which arrives as [`Event::State`] or
@@ -138,7 +138,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn submit(&self, to: Target, text: &str, level: Level) -> Result<Ticket, Failure> {
-        self.enqueue(to, text, level, None, None).await
+        self.enqueue(to, text, level, Extras::default(), None).await
     }
 
     /// Like [`Self::submit`], as a reply: see [`DetailedMessage::as_parent`].
@@ -152,18 +152,18 @@ impl Chat {
         level: Level,
         reply: Reply,
     ) -> Result<Ticket, Failure> {
-        self.enqueue(to, text, level, Some(reply), None).await
+        self.enqueue(to, text, level, Extras::new(Some(reply), None), None).await
     }
 
-    async fn enqueue_and_wait(
+    pub(super) async fn enqueue_and_wait(
         &self,
         to: Target,
         text: &str,
         level: Level,
-        reply_to: Option<Reply>,
+        extras: Extras,
     ) -> Result<MessageState, Failure> {
         let (reply, answer) = oneshot::channel();
-        self.enqueue(to, text, level, reply_to, Some(reply)).await?;
+        self.enqueue(to, text, level, extras, Some(reply)).await?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
@@ -172,14 +172,14 @@ impl Chat {
         to: Target,
         text: &str,
         level: Level,
-        reply_to: Option<Reply>,
+        extras: Extras,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     ) -> Result<Ticket, Failure> {
         check_text(text).map_err(invalid)?;
         // The permit is returned when the message is answered.
         self.window.acquire().await.map_err(|_| Failure::Ended)?.forget();
         let (ticket, text) = (self.ticket(), text.to_owned());
-        let call = Call::Send { ticket, to, text, level, reply_to, reply };
+        let call = Call::Send { ticket, to, text, level, extras, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         Ok(ticket)
     }

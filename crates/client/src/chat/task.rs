@@ -8,7 +8,7 @@ use chatty_core::client::{
     Answer, Ask, Attached, ClientEvent, Command, Failure, LostWhy, MessageState, Refusals, Ticket,
 };
 use chatty_core::session::{Level, Target};
-use chatty_core::types::message::Reply;
+use chatty_core::types::message::Extras;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::State;
@@ -18,6 +18,7 @@ use super::stored_account::Account;
 use crate::activity::Activity;
 use crate::driver::{Driver, Received};
 use crate::events::Event;
+use crate::transfer::FileServers;
 
 /// The maximum number of events queued for the program. At this limit the client stops reading,
 /// unless a call awaits its answer, and the server later reports the gap.
@@ -35,7 +36,7 @@ pub(super) enum Call {
         to: Target,
         text: String,
         level: Level,
-        reply_to: Option<Reply>,
+        extras: Extras,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     },
     Ask {
@@ -59,6 +60,7 @@ pub(super) enum Call {
     Renewed,
     /// Asks for the servers' current time.
     Clock(oneshot::Sender<u64>),
+    FileServers(oneshot::Sender<FileServers>),
     Detach(oneshot::Sender<()>),
 }
 
@@ -190,17 +192,14 @@ impl Task {
 
     fn on_call(&mut self, call: Call) {
         match call {
-            Call::Send { ticket, to, text, level, reply_to, reply } => {
+            Call::Send { ticket, to, text, level, extras, reply } => {
                 self.unanswered.insert(ticket);
                 if let Some(reply) = reply {
                     self.sends.insert(ticket, reply);
                 }
-                match reply_to {
-                    None => self.driver.command(Command::Send { ticket, to, text, level }),
-                    Some(reply_to) => self.driver.with(|client, now| {
-                        client.send_reply(now, ticket, to, text, level, reply_to);
-                    }),
-                }
+                self.driver.with(|client, now| {
+                    client.send_with(now, ticket, (to, text, level), extras);
+                });
             }
             Call::Ask { ticket, ask, reply } => {
                 self.asks.insert(ticket, reply);
@@ -222,6 +221,10 @@ impl Task {
                 // The caller may have given up.
                 let _ = reply.send(client.clock_ms(now));
             }),
+            Call::FileServers(reply) => {
+                // The caller may have given up.
+                let _ = reply.send(self.driver.file_servers(self.driver.client()));
+            }
             Call::Detach(done) => {
                 self.detach_waiters.push(done);
                 self.driver.command(Command::Detach);

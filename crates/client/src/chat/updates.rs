@@ -15,11 +15,24 @@ impl Chat {
         F: Feature + Send + 'static,
         T: Tell + Send + 'static,
     {
+        self.query_matching(feature, |_| true).await
+    }
+
+    /// Like [`Self::query_updates`], but leaves the updates that don't match to concurrent requests.
+    pub(super) async fn query_matching<F, T>(
+        &self,
+        feature: F,
+        matches: impl Fn(&T) -> bool + Send + 'static,
+    ) -> Result<Vec<T>, Failure>
+    where
+        F: Feature + Send + 'static,
+        T: Tell + Send + 'static,
+    {
         let (reply, answer) = oneshot::channel();
         let ticket = self.ticket();
         let ask = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
         let done = Box::new(move |driver: &mut Driver, failure: Option<Failure>| {
-            let told = driver.take_told::<T>();
+            let told = driver.take_matching(matches);
             // The caller may have given up.
             let _ = reply.send(failure.map_or(Ok(told), Err));
         });

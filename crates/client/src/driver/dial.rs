@@ -17,7 +17,7 @@ use super::connection::{Quic, ServerConnection};
 use super::custom_transport::Opening;
 
 /// The state machine times out dials itself. This only cleans up forgotten ones.
-const DIAL_TIMEOUT: Duration = Duration::from_secs(15);
+pub(crate) const DIAL_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for QUIC before also trying TCP.
 pub(super) const HEAD_START: Duration = Duration::from_secs(1);
 /// The head start if the last server was reached over TCP, which suggests that UDP is blocked.
@@ -27,18 +27,28 @@ const HTTPS_AFTER: Duration = Duration::from_secs(2);
 
 /// A server, and everything needed to dial it.
 #[derive(Clone)]
-pub(super) struct DialTarget {
-    pub(super) sockets: Sockets,
-    pub(super) trust: Trust,
+pub(crate) struct DialTarget {
+    pub(crate) sockets: Sockets,
+    pub(crate) trust: Trust,
     /// host:port.
-    pub(super) addr: String,
+    pub(crate) addr: String,
     /// The other TCP listeners that it has announced, as host:port.
-    pub(super) listeners: Vec<String>,
+    pub(crate) listeners: Vec<String>,
+}
+
+impl DialTarget {
+    /// The other addresses that are tried together with this port.
+    pub(crate) fn listeners_on(&self, port: Port) -> &[String] {
+        match port {
+            Port::Named => &self.listeners,
+            Port::Https => &[],
+        }
+    }
 }
 
 /// Why a dial failed.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum DialFailure {
+pub(crate) enum DialFailure {
     /// The peer does not belong to this cluster.
     WrongCluster(String),
     /// The server answered but is currently unavailable.
@@ -79,8 +89,16 @@ pub(super) async fn dial(
     if matches!(whom.sockets, Sockets::Shared(_)) {
         return quic.await;
     }
-    let (named, https) = (over_tcp(&whom, conn, Port::Named), over_tcp(&whom, conn, Port::Https));
-    race(quic, race(named, https, HTTPS_AFTER), head_start).await
+    race_transports(quic, |port| over_tcp(&whom, conn, port), head_start).await
+}
+
+/// Tries QUIC, and after its head start the TCP ports.
+pub(crate) async fn race_transports<T, F: Future<Output = Result<T, DialFailure>>>(
+    quic: impl Future<Output = Result<T, DialFailure>>,
+    tcp: impl Fn(Port) -> F,
+    head_start: Duration,
+) -> Result<T, DialFailure> {
+    race(quic, race(tcp(Port::Named), tcp(Port::Https), HTTPS_AFTER), head_start).await
 }
 
 /// Waits for a custom transport to connect.
@@ -118,10 +136,7 @@ async fn over_tcp(
     conn: Conn,
     port: Port,
 ) -> Result<Box<ServerConnection>, DialFailure> {
-    let others: &[String] = match port {
-        Port::Named => &whom.listeners,
-        Port::Https => &[],
-    };
+    let others = whom.listeners_on(port);
     let dialled = tcp::dial_name(&whom.addr, port, others, &whom.trust, DIAL_TIMEOUT).await;
     let halves = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
     Ok(Box::new(ServerConnection::over_tcp(conn, whom.addr.clone(), halves)))

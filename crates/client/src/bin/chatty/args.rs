@@ -161,6 +161,13 @@ pub enum Command {
     },
     #[command(flatten)]
     Message(crate::commands::messages::MessageCommand),
+    /// Send a photo or another file.
+    ///
+    /// Waits until the file is replicated. Ctrl-C cancels the upload and deletes its message. The location and other
+    /// metadata are removed from JPEG, PNG and WebP images, but not from videos or documents.
+    Upload(crate::commands::upload::Arguments),
+    /// Save a message's file.
+    Download(crate::commands::download::Arguments),
     /// Find messages in your rooms and direct conversations, newest first.
     Search(crate::commands::search::Options),
     /// Follow new messages in rooms, and your direct messages.

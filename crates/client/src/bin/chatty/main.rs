@@ -3,6 +3,7 @@
 mod commands;
 mod args;
 mod bench;
+mod files;
 mod output;
 mod piped;
 mod plain;
@@ -126,6 +127,8 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         }
         Some(Command::Dm { whom, text, reply }) => commands::send::dm(run, whom, text, reply).await,
         Some(Command::Message(command)) => commands::messages::run(run, command).await,
+        Some(Command::Upload(arguments)) => commands::upload::run(run, arguments).await,
+        Some(Command::Download(arguments)) => commands::download::run(run, arguments).await,
         Some(Command::Search(options)) => commands::search::run(run, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
             commands::tail::run(run, rooms, *last, *until_idle).await

@@ -10,6 +10,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Messages",
         &["send", "dm", "edit", "delete-message", "react", "tail", "history", "search", "pins"],
     ),
+    ("Files", &["upload", "download"]),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
     ("Your account", &["nick", "register", "login", "password", "devices", "delete-account"]),
     ("Invitations", &["invite", "invitations", "accept"]),

@@ -101,13 +101,25 @@ pub async fn find(
 }
 
 impl MessageArgs {
+    pub fn conversation(&self) -> Result<Target, Trouble> {
+        target(&self.room)
+    }
+
+    pub async fn find_in(
+        &self,
+        chat: &Chat,
+        conversation: &Target,
+    ) -> Result<DetailedMessage, Trouble> {
+        find(chat, conversation, self.mid, &self.author).await
+    }
+
     async fn find<'a>(
         &self,
         run: &'a CommandContext,
     ) -> Result<(&'a Chat, DetailedMessage), Trouble> {
-        let conversation = target(&self.room)?;
+        let conversation = self.conversation()?;
         let chat = run.connect(Answers::Anywhere).await?;
-        Ok((chat, find(chat, &conversation, self.mid, &self.author).await?))
+        Ok((chat, self.find_in(chat, &conversation).await?))
     }
 }
 

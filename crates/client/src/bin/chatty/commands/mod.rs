@@ -3,6 +3,7 @@
 pub(crate) mod accounts;
 pub(crate) mod admin;
 pub(crate) mod delete_account;
+pub(crate) mod download;
 pub(crate) mod health;
 pub(crate) mod invitations;
 pub(crate) mod line_reader;
@@ -17,7 +18,9 @@ pub(crate) mod rooms;
 pub(crate) mod run;
 pub(crate) mod search;
 pub(crate) mod send;
+pub(crate) mod signals;
 pub(crate) mod status;
 pub(crate) mod tail;
+pub(crate) mod upload;
 pub(crate) mod verify;
 pub(crate) mod waiting;

@@ -58,8 +58,8 @@ pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
 }
 
 /// Quotes a name for a shell.
-fn shell_quote(name: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
+pub fn shell_quote(name: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
     if name.chars().all(is_plain) {
         return name.to_owned();
     }

@@ -16,6 +16,7 @@ use chatty_view::commands::nearest::nearest;
 use crate::Trouble;
 use crate::args::{Answers, Args};
 use crate::commands::messages::{self, AuthorArg};
+use crate::commands::send::ACK_TIMEOUT;
 use crate::output::json::{DoneObject, ParticipantObject, RoomObject};
 use crate::output::printer::{self, Printer};
 
@@ -50,9 +51,22 @@ impl CommandContext {
         answers: Answers,
         invitation: Option<Secret>,
     ) -> Result<&Chat, Trouble> {
+        let pinned = answers == Answers::ThatServer && self.args.server.is_some();
+        self.attach(answers, invitation, if pinned { PINNED_TIMEOUT } else { TIMEOUT }).await
+    }
+
+    /// Like [`Self::connect`], for a transfer, which waits as long for a server as `send` does.
+    pub async fn connect_for_transfer(&self) -> Result<&Chat, Trouble> {
+        self.attach(Answers::Anywhere, None, ACK_TIMEOUT).await
+    }
+
+    async fn attach(
+        &self,
+        answers: Answers,
+        invitation: Option<Secret>,
+        patience: Duration,
+    ) -> Result<&Chat, Trouble> {
         let Self { args, cluster, .. } = self;
-        let pinned = answers == Answers::ThatServer && args.server.is_some();
-        let patience = if pinned { PINNED_TIMEOUT } else { TIMEOUT };
         let options = args.options(answers, patience)?;
         let (chat, events) = match invitation {
             Some(secret) => {
@@ -63,7 +77,9 @@ impl CommandContext {
         tokio::spawn(log_events(events));
         match (chat.attached().await, &args.server) {
             (Ok(()), _) => Ok(self.chat.get_or_init(|| chat)),
-            (Err(ConnectError::NoServer(troubles)), Some(server)) if pinned => {
+            (Err(ConnectError::NoServer(troubles)), Some(server))
+                if answers == Answers::ThatServer =>
+            {
                 let seconds = patience.as_secs();
                 Err(Trouble::Say(format!("{server} was not ready within {seconds} s{troubles}")))
             }

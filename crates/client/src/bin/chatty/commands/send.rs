@@ -22,7 +22,7 @@ use crate::output::json::{PersistedObject, Receipt, RefusedObject, RestoredObjec
 use crate::output::printer::{self, Printer};
 
 /// How long to wait for acknowledgements after the input ends.
-const ACK_TIMEOUT: Duration = Duration::from_secs(45);
+pub const ACK_TIMEOUT: Duration = Duration::from_secs(45);
 /// How long to wait for messages that are only stored to be replicated.
 const REPLICATION_TIMEOUT: Duration = Duration::from_secs(3);
 /// Explains what happens to an unacknowledged message that is in the outbox.
@@ -34,7 +34,11 @@ async fn start(run: &CommandContext) -> Result<(Chat, Events), Trouble> {
 }
 
 /// Looks up what the messages reply to. Without a server, a reply can't enter the outbox.
-async fn find_parent(chat: &Chat, to: &Target, args: &ReplyArgs) -> Result<Option<Reply>, Trouble> {
+pub async fn find_parent(
+    chat: &Chat,
+    to: &Target,
+    args: &ReplyArgs,
+) -> Result<Option<Reply>, Trouble> {
     let Some(mid) = args.reply_to else { return Ok(None) };
     let found = match chat.attached().await {
         Ok(()) => messages::find(chat, to, mid, &args.author).await,

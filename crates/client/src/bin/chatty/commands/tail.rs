@@ -6,12 +6,12 @@ use std::time::Duration;
 use chatty_client::{Activity, Chat, Direct, Event, Events, MessageChange};
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{Instant, sleep_until};
 
 use crate::Trouble;
 use crate::args::Answers;
 use crate::commands::run::{CommandContext, last_messages, suggest_room};
+use crate::commands::signals::StopSignals;
 use crate::output::changes::{ChangeObject, StaleObject};
 use crate::output::printer::{self, Printer};
 
@@ -63,28 +63,6 @@ impl IdleTimer {
     /// Extends the timer while disconnected, when silence means nothing. The wait is still bounded.
     fn without_server(&mut self) {
         self.until = self.limit.map(|limit| Instant::now() + limit.max(TIMEOUT));
-    }
-}
-
-/// The signals that stop the command.
-struct StopSignals {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
-impl StopSignals {
-    /// Installs the handlers. From then on, these signals no longer terminate the process.
-    fn listen() -> std::io::Result<Self> {
-        let (interrupt, terminate) = (SignalKind::interrupt(), SignalKind::terminate());
-        Ok(Self { interrupt: signal(interrupt)?, terminate: signal(terminate)? })
-    }
-
-    /// Waits for either signal. Cancel-safe.
-    async fn recv(&mut self) {
-        tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
-        }
     }
 }
 

@@ -1,11 +1,14 @@
 //! The JSON objects that `docs/scripts.md` documents. Fields are written in declaration order.
 
+use std::time::Duration;
+
 use chatty_client::sanitize::rfc3339;
 use chatty_client::{
-    DetailedMessage, Failure, Happening, Left, Level, MessageState, Target, What, Why,
+    Attachment, DetailedMessage, Failure, Happening, Left, Level, MessageState, Target, What, Why,
 };
 use chatty_core::event::Retention;
 use chatty_core::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
+use chatty_core::types::strings::hex;
 use serde::Serialize;
 
 use super::changes::ReactionObject;
@@ -34,6 +37,29 @@ pub struct MessageObject<'a> {
     thread: Option<ThreadKeys>,
     #[serde(skip_serializing_if = "Option::is_none")]
     replies: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<FileObject<'a>>,
+}
+
+/// A message's file.
+#[derive(Serialize)]
+pub struct FileObject<'a> {
+    name: &'a str,
+    size: u64,
+    #[serde(rename = "type")]
+    media_type: &'a str,
+    hash: String,
+    width: Option<u32>,
+    height: Option<u32>,
+    caption: &'a str,
+}
+
+impl<'a> FileObject<'a> {
+    pub fn new(file: &'a Attachment, caption: &'a str) -> Self {
+        let (width, height) = file.dimensions.map(|it| (it.width, it.height)).unzip();
+        let Attachment { name, size, media_type, hash, .. } = file;
+        Self { name, size: *size, media_type, hash: hex::encode(hash), width, height, caption }
+    }
 }
 
 /// The further keys of a reply.
@@ -67,6 +93,7 @@ impl<'a> MessageObject<'a> {
                 thread_author: reply.root.author.to_string(),
             }),
             replies: Some(message.replies).filter(|replies| *replies > 0),
+            file: message.file.as_ref().map(|file| FileObject::new(file, message.caption())),
         }
     }
 
@@ -231,9 +258,14 @@ impl DeliveryState {
             level,
             replicas: state.replicas,
             server: state.server.to_string(),
-            ms: (state.elapsed.as_secs_f64() * 1e6).round() / 1e3,
+            ms: milliseconds(state.elapsed),
         }
     }
+}
+
+/// A duration in milliseconds, with three decimals.
+pub fn milliseconds(duration: Duration) -> f64 {
+    (duration.as_secs_f64() * 1e6).round() / 1e3
 }
 
 /// An input line of `send` that failed.

@@ -4,3 +4,4 @@ pub(crate) mod changes;
 pub(crate) mod clock;
 pub(crate) mod json;
 pub(crate) mod printer;
+pub(crate) mod progress;

@@ -1,0 +1,122 @@
+//! `download`: saves a message's file, or writes it to standard output.
+
+use std::fs::File;
+use std::io::{self, IsTerminal as _};
+use std::os::fd::AsFd as _;
+use std::path::{Path, PathBuf};
+
+use chatty_client::sanitize::one_line;
+use chatty_client::transfer::TransferFailure;
+use chatty_client::{Attachment, Chat, DetailedMessage};
+use chatty_core::types::file::format_size;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::commands::messages::MessageArgs;
+use crate::commands::run::CommandContext;
+use crate::commands::signals::StopSignals;
+use crate::files::{Destination, Overwrite};
+use crate::output::json::FileObject;
+use crate::output::progress::TransferBar;
+
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    #[command(flatten)]
+    message: MessageArgs,
+    /// The file or folder to save it in, or `-` for standard output [default: its own name in the current folder,
+    /// with a number if that is taken].
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Replace an existing file.
+    #[arg(long)]
+    force: bool,
+}
+
+/// The confirmation of a saved file.
+#[derive(Serialize)]
+struct DownloadedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    room: &'a str,
+    mid: String,
+    path: &'a str,
+    file: FileObject<'a>,
+}
+
+pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let output = arguments.output.as_deref();
+    let is_stdout = output == Some(Path::new("-"));
+    if is_stdout && io::stdout().is_terminal() {
+        let why = "a file could disturb your terminal; pipe it to a program, or use -o FILE";
+        return Err(Trouble::Usage(why.into()));
+    }
+    let conversation = arguments.message.conversation()?;
+    let chat = run.connect_for_transfer().await?;
+    let message = arguments.message.find_in(chat, &conversation).await?;
+    let Some(file) = &message.file else {
+        return Err(Trouble::Say(format!(
+            "message {} has no file; in `history --json`, messages with one have the key `file`",
+            message.mid
+        )));
+    };
+    let download = Download { chat, message: &message, file };
+    let path = match output {
+        _ if is_stdout => {
+            // `Stdout` would buffer by lines.
+            let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
+            return download.write_to(stdout).await;
+        }
+        // A device or a named pipe is written to, never replaced.
+        Some(path) if path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir()) => {
+            let failed = |error| Trouble::Say(format!("can't write {}: {error}", path.display()));
+            download.write_to(File::options().write(true).open(path).map_err(failed)?).await?;
+            path.to_owned()
+        }
+        _ => {
+            let overwrite = if arguments.force { Overwrite::Allowed } else { Overwrite::Never };
+            download.save(output, overwrite).await?
+        }
+    };
+    let path = path.to_string_lossy();
+    let object = DownloadedObject {
+        kind: "downloaded",
+        room: &message.room,
+        mid: message.mid.to_string(),
+        path: &path,
+        file: FileObject::new(file, message.caption()),
+    };
+    run.out.print(&object, |_| one_line(&format!("saved {path} ({})", format_size(file.size))))
+}
+
+struct Download<'a> {
+    chat: &'a Chat,
+    message: &'a DetailedMessage,
+    file: &'a Attachment,
+}
+
+impl Download<'_> {
+    async fn save(&self, wanted: Option<&Path>, overwrite: Overwrite) -> Result<PathBuf, Trouble> {
+        let mut stop = StopSignals::listen()?;
+        let destination = match Destination::create(wanted, &self.file.name, overwrite) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                return Err(Trouble::Say(format!("{error}; use --force to replace it")));
+            }
+            created => created?,
+        };
+        let cancelled = || Trouble::Say("the download was cancelled".into());
+        let written = stop.unless_stopped(self.write_to(destination.writer()?)).await;
+        written.ok_or_else(cancelled)??;
+        Ok(destination.finish().await?)
+    }
+
+    async fn write_to(&self, sink: File) -> Result<(), Trouble> {
+        let bar = TransferBar::new(&self.file.name, self.file.size);
+        match self.chat.download(self.message, sink, |progress| bar.update(progress)).await {
+            Ok(_) => Ok(()),
+            Err(TransferFailure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
+                Err(Trouble::Silent)
+            }
+            Err(failure) => Err(failure.into()),
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Lets a command clean up after Ctrl-C.
+
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+/// The signals that stop a command.
+pub struct StopSignals {
+    interrupt: Signal,
+    terminate: Signal,
+}
+
+impl StopSignals {
+    /// Installs the handlers. From then on, these signals no longer terminate the process.
+    pub fn listen() -> std::io::Result<Self> {
+        let (interrupt, terminate) = (SignalKind::interrupt(), SignalKind::terminate());
+        Ok(Self { interrupt: signal(interrupt)?, terminate: signal(terminate)? })
+    }
+
+    /// Waits for either signal. Cancel-safe.
+    pub async fn recv(&mut self) {
+        tokio::select! {
+            _ = self.interrupt.recv() => {}
+            _ = self.terminate.recv() => {}
+        }
+    }
+
+    /// Awaits a future, or returns `None` if a signal arrives first.
+    pub async fn unless_stopped<T>(&mut self, future: impl Future<Output = T>) -> Option<T> {
+        tokio::select! { biased;
+            output = future => Some(output),
+            () = self.recv() => None,
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! `upload`: sends a file, and waits until it is replicated.
+
+use std::fs::File;
+use std::io::{self, IsTerminal as _, Read};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use chatty_client::sanitize::one_line;
+use chatty_client::transfer::{Source, TransferFailure, Uploaded};
+use chatty_client::{Chat, MessageId, Reply, Target};
+use chatty_core::types::file::format_size;
+use serde::Serialize;
+use tokio::time::timeout;
+
+use crate::Trouble;
+use crate::args::{ReplyArgs, room_name};
+use crate::commands::rooms::{new_room_warning, shell_quote};
+use crate::commands::run::{CommandContext, target};
+use crate::commands::send::{ACK_TIMEOUT, find_parent};
+use crate::commands::signals::StopSignals;
+use crate::files::{LocalFile, Metadata};
+use crate::output::json::{FileObject, milliseconds};
+use crate::output::printer;
+use crate::output::progress::TransferBar;
+
+/// While a pipe is copied, the limits are checked after each this many bytes.
+const SPOOL_STEP_BYTES: u64 = 16 << 20;
+/// How long a failed or cancelled upload tries to delete its message.
+const CLEANUP_TIMEOUT: Duration = Duration::from_secs(5);
+const CANCELLED: &str = "the upload was cancelled";
+
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// The room's name, or @NICK for a direct message.
+    #[arg(value_name = "ROOM|@NICK", value_parser = room_name)]
+    room: String,
+    /// The file, or `-` to read it from standard input.
+    file: PathBuf,
+    /// A caption. Put `--` before one that starts with a dash.
+    text: Option<String>,
+    /// The name that others see [default: the file's name, or "stdin"].
+    #[arg(long)]
+    name: Option<String>,
+    /// Send a photo unchanged, including where it was taken.
+    #[arg(long)]
+    original: bool,
+    #[command(flatten)]
+    reply: ReplyArgs,
+}
+
+/// The receipt of a replicated file.
+#[derive(Serialize)]
+struct UploadedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    room: &'a str,
+    mid: String,
+    level: &'static str,
+    replicas: u16,
+    server: &'a str,
+    ms: f64,
+    sent: u64,
+    file: FileObject<'a>,
+}
+
+pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let started = Instant::now();
+    let (to, caption) = (target(&arguments.room)?, arguments.text.as_deref().unwrap_or_default());
+    let input = Input::open(&arguments.file)?;
+    let chat = run.connect_for_transfer().await?;
+    let reply = find_parent(chat, &to, &arguments.reply).await?;
+    let mut file = match input {
+        Input::File(file) => file,
+        Input::Stream(stream, name) => spool(chat, stream, &name).await?,
+    };
+    file.name = arguments.name.clone().unwrap_or(file.name);
+    chat.check_upload(file.size).await?;
+    let source = file.prepare(Metadata::keep_if(arguments.original)).await.map_err(Trouble::Say)?;
+    let new_room = new_room_warning(chat, &to).await;
+
+    let mut stop = StopSignals::listen()?;
+    let upload = Upload { chat, room: &arguments.room, source: &source };
+    let message = upload.send_message(&mut stop, to, caption, reply).await?;
+    let uploaded = upload.send_bytes(&mut stop, message).await?;
+    let file = source.attachment();
+    let object = UploadedObject {
+        kind: "uploaded",
+        room: &arguments.room,
+        mid: message.mid.to_string(),
+        level: "replicated",
+        replicas: uploaded.replicas,
+        server: uploaded.server.as_str(),
+        ms: milliseconds(started.elapsed()),
+        sent: uploaded.sent_bytes,
+        file: FileObject::new(file, caption),
+    };
+    run.out.print(&object, |paint| {
+        let (name, size) = (one_line(&file.name), format_size(file.size));
+        let mid = paint.dim(&object.mid);
+        format!("uploaded {name} ({size}), replicated ({} on disk) {mid}", object.replicas)
+    })?;
+    new_room.iter().for_each(|warning| printer::note(warning));
+    Ok(())
+}
+
+enum Input {
+    File(LocalFile),
+    /// Something that can be read only once, and its name.
+    Stream(Box<dyn Read + Send>, String),
+}
+
+impl Input {
+    fn open(path: &Path) -> Result<Self, Trouble> {
+        if path == Path::new("-") {
+            if io::stdin().is_terminal() {
+                printer::note("reading the file from the terminal; end it with Ctrl-D");
+            }
+            return Ok(Self::Stream(Box::new(io::stdin()), "stdin".into()));
+        }
+        // Files in `/proc` claim to be empty.
+        if path.metadata().is_ok_and(|it| !it.is_dir() && (!it.is_file() || it.len() == 0)) {
+            let failed = |error| Trouble::Say(format!("can't read {}: {error}", path.display()));
+            let stream = File::open(path).map_err(failed)?;
+            return Ok(Self::Stream(Box::new(stream), path.to_string_lossy().into_owned()));
+        }
+        LocalFile::open(path).map(Self::File).map_err(Trouble::Say)
+    }
+}
+
+/// Copies a stream to a temporary file without a name, because the message needs its hash, and
+/// another server may need its pieces again.
+async fn spool(
+    chat: &Chat,
+    mut stream: Box<dyn Read + Send>,
+    name: &str,
+) -> Result<LocalFile, Trouble> {
+    let folder = std::env::temp_dir();
+    let failed = |error: io::Error| {
+        Trouble::Say(format!("can't copy {name} to {} (TMPDIR): {error}", folder.display()))
+    };
+    let path = folder.join(format!("chatty-upload-{:016x}", chatty_client::chat::seed()?));
+    let created = File::options().read(true).write(true).create_new(true).mode(0o600).open(&path);
+    let mut file = created.map_err(failed)?;
+    std::fs::remove_file(&path).map_err(failed)?;
+    let mut size = 0;
+    loop {
+        let step = move || {
+            let copied = io::copy(&mut stream.by_ref().take(SPOOL_STEP_BYTES), &mut file)?;
+            Ok((stream, file, copied))
+        };
+        let copied;
+        (stream, file, copied) = tokio::task::spawn_blocking(step).await?.map_err(failed)?;
+        if copied < SPOOL_STEP_BYTES {
+            return LocalFile::new(file, name).map_err(failed);
+        }
+        size += copied;
+        let refused = |failure| Trouble::Say(format!("stopped reading {name}: {failure}"));
+        chat.check_upload(size).await.map_err(refused)?;
+    }
+}
+
+struct Upload<'a> {
+    chat: &'a Chat,
+    /// The conversation as the user typed it.
+    room: &'a str,
+    source: &'a Source,
+}
+
+impl Upload<'_> {
+    async fn send_message(
+        &self,
+        stop: &mut StopSignals,
+        to: Target,
+        caption: &str,
+        reply: Option<Reply>,
+    ) -> Result<MessageId, Trouble> {
+        let sending = self.chat.send_file(to, self.source.attachment(), caption, reply);
+        tokio::pin!(sending);
+        let unsure = || format!("the message was not acknowledged{}", self.chat.troubles());
+        match stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {
+            Some(Ok(sent)) => Ok(sent?),
+            Some(Err(_)) => Err(Trouble::Say(unsure())),
+            // The message is on its way, and can only be deleted once it has arrived.
+            None => match stop.unless_stopped(timeout(CLEANUP_TIMEOUT, sending)).await {
+                Some(Ok(sent)) => Err(self.abandon(stop, sent?, CANCELLED).await),
+                Some(Err(_)) | None => Err(Trouble::Say(format!("{CANCELLED}; {}", unsure()))),
+            },
+        }
+    }
+
+    async fn send_bytes(
+        &self,
+        stop: &mut StopSignals,
+        message: MessageId,
+    ) -> Result<Uploaded, Trouble> {
+        let file = self.source.attachment();
+        let bar = TransferBar::new(&file.name, file.size);
+        let uploading =
+            self.chat.upload_file(message, self.source, move |it| bar.update_upload(it));
+        match stop.unless_stopped(uploading).await {
+            Some(Ok(uploaded)) => Ok(uploaded),
+            Some(Err(failure @ TransferFailure::NotReplicated(_))) => Err(Trouble::Say(format!(
+                "{failure}; keep your copy, but don't send it again: it is message {}",
+                message.mid
+            ))),
+            Some(Err(failure)) => Err(self.abandon(stop, message, &failure.to_string()).await),
+            None => Err(self.abandon(stop, message, CANCELLED).await),
+        }
+    }
+
+    /// Deletes the message of a file that will never arrive, and describes the outcome.
+    async fn abandon(&self, stop: &mut StopSignals, message: MessageId, why: &str) -> Trouble {
+        let deleting = timeout(CLEANUP_TIMEOUT, self.chat.delete_message(message));
+        Trouble::Say(match stop.unless_stopped(deleting).await {
+            Some(Ok(Ok(()))) => format!("{why}; its message is deleted"),
+            _ => format!(
+                "{why}; to remove its message: `chatty delete-message {} {}`",
+                shell_quote(self.room),
+                message.mid
+            ),
+        })
+    }
+}

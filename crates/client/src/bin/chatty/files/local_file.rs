@@ -1,0 +1,121 @@
+//! Turns a file into a [`Source`]. A photo loses its metadata, and gains dimensions and a thumbnail.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use bytes::Bytes;
+use chatty_client::transfer::Source;
+use chatty_core::types::file::{Dimensions, SNIFF_BYTES, safe_name, sniff};
+
+use super::orientation::Orientation;
+use super::{strip, thumbnail};
+
+/// The largest image that is read into memory.
+const IMAGE_BYTES_MAX: u64 = 128 << 20;
+
+/// What happens to a photo's metadata, which often says where it was taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Metadata {
+    Strip,
+    /// The user asked for `--original`.
+    Keep,
+}
+
+impl Metadata {
+    pub const fn keep_if(is_original: bool) -> Self {
+        if is_original { Self::Keep } else { Self::Strip }
+    }
+}
+
+/// An open regular file, whose size can be checked against the limits before it is prepared.
+#[derive(Debug)]
+pub struct LocalFile {
+    file: File,
+    /// The name that the message gives it.
+    pub name: String,
+    pub size: u64,
+}
+
+impl LocalFile {
+    /// Opens a regular file. The error is a message for the user.
+    pub fn open(path: &Path) -> Result<Self, String> {
+        let open = || {
+            // Opening a named pipe would block.
+            let kind = std::fs::metadata(path)?.file_type();
+            if kind.is_dir() {
+                return Err(io::Error::other("it is a folder; pack it into an archive first"));
+            }
+            if !kind.is_file() {
+                return Err(io::Error::other("it is not a regular file"));
+            }
+            Self::new(File::open(path)?, &path.to_string_lossy())
+        };
+        open().map_err(|error| format!("can't read {}: {error}", path.display()))
+    }
+
+    /// Uses a regular file that is already open.
+    pub fn new(file: File, name: &str) -> io::Result<Self> {
+        Ok(Self { size: file.metadata()?.len(), file, name: safe_name(name) })
+    }
+
+    /// Reads and hashes the file on another thread. The error is a message for the user.
+    pub async fn prepare(self, metadata: Metadata) -> Result<Source, String> {
+        let name = self.name.clone();
+        let prepared = tokio::task::spawn_blocking(move || self.prepare_blocking(metadata)).await;
+        let prepared = prepared.map_err(io::Error::from).flatten();
+        prepared.map_err(|error| format!("can't upload {name}: {error}"))
+    }
+
+    fn prepare_blocking(self, metadata: Metadata) -> io::Result<Source> {
+        let head = self.read_start(self.size.min(SNIFF_BYTES as u64))?;
+        let is_image = sniff(&head).is_some_and(|media_type| media_type.starts_with("image/"));
+        if is_image && self.size <= IMAGE_BYTES_MAX {
+            return prepare_image(&self.name, self.read_start(self.size)?.into(), metadata);
+        }
+        if metadata == Metadata::Strip {
+            if is_image {
+                return Err(unstrippable("it is too large"));
+            }
+            if strip::is_unsupported_photo(&head) {
+                return Err(unstrippable("that only works for JPEG, PNG and WebP"));
+            }
+        }
+        Source::from_file(&self.name, self.file)
+    }
+
+    fn read_start(&self, len: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; len as usize];
+        self.file.read_exact_at(&mut bytes, 0).map(|()| bytes)
+    }
+}
+
+fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<Source> {
+    let orientation = Orientation::of(&original);
+    let image = match metadata {
+        Metadata::Strip => {
+            strip::strip(original, orientation).ok_or_else(|| unstrippable("it is damaged"))?
+        }
+        Metadata::Keep => original,
+    };
+    let (dimensions, thumbnail) =
+        (dimensions(&image, orientation), thumbnail::of_jpeg(&image, orientation));
+    let mut source = Source::from_bytes(name, image.into());
+    if let Some(dimensions) = dimensions {
+        source = source.with_dimensions(dimensions);
+    }
+    Ok(thumbnail.into_iter().fold(source, Source::with_thumbnail))
+}
+
+fn dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
+    let stored = imagesize::blob_size(image).ok().filter(|it| it.width > 0 && it.height > 0)?;
+    let (width, height) = orientation.upright_size((stored.width, stored.height));
+    Some(Dimensions { width: width.try_into().ok()?, height: height.try_into().ok()? })
+}
+
+fn unstrippable(why: &str) -> io::Error {
+    io::Error::other(format!(
+        "the photo's location can't be removed, because {why}; use --original to send it unchanged"
+    ))
+}

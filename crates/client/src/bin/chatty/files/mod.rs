@@ -1,0 +1,10 @@
+//! Local files, for every mode of the program: preparing one for upload, and saving a download.
+
+mod destination;
+mod local_file;
+mod orientation;
+mod strip;
+mod thumbnail;
+
+pub(crate) use destination::{Destination, Overwrite};
+pub(crate) use local_file::{LocalFile, Metadata};

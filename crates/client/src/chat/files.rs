@@ -1,0 +1,121 @@
+//! Uploading and downloading the files of messages.
+
+use std::io::Write;
+
+use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
+use chatty_core::client::Failure;
+use chatty_core::event::Identity;
+use chatty_core::session::{Code, Level, Target};
+use chatty_core::types::file::Attachment;
+use chatty_core::types::message::{Extras, Reply};
+use tokio::sync::oneshot;
+
+use super::task::Call;
+use super::{Chat, unexpected_answer};
+use crate::activity::DetailedMessage;
+use crate::transfer::{FileServers, Progress, Source, TransferFailure, Uploaded};
+
+impl Chat {
+    /// Sends a file with a caption, which may be empty. Returns its message's ID once the file is
+    /// replicated.
+    ///
+    /// This is [`Self::send_file`] followed by [`Self::upload_file`]. Call those to send a reply, or
+    /// to resume or delete an upload that has failed.
+    ///
+    /// # Errors
+    /// See [`TransferFailure`].
+    pub async fn upload(
+        &self,
+        to: Target,
+        source: &Source,
+        caption: &str,
+        progress: impl FnMut(Progress),
+    ) -> Result<Identity, TransferFailure> {
+        let message = self.send_file(to, source.attachment(), caption, None).await?;
+        self.upload_file(message, source, progress).await?;
+        Ok(message)
+    }
+
+    /// Checks whether the limits allow a file of this size, before the work of hashing it.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn check_upload(&self, size: u64) -> Result<(), Failure> {
+        self.ask_feature(CheckUpload::new(size)).await.map(drop)
+    }
+
+    /// Sends a file's message, which shows as unfinished until [`Self::upload_file`] has sent the
+    /// bytes. Returns its ID when [`Self::send`] would return.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn send_file(
+        &self,
+        to: Target,
+        file: &Attachment,
+        caption: &str,
+        reply: Option<Reply>,
+    ) -> Result<Identity, Failure> {
+        let (text, extras) = (file.text_with(caption), Extras::new(reply, Some(file.clone())));
+        let sent = self.enqueue_and_wait(to.clone(), &text, Level::Replicated, extras).await?;
+        let room = match sent.room {
+            Some(room) => room,
+            None => self.conversation_id(&to).await?,
+        };
+        let account = self.state.borrow().account.ok_or_else(unexpected_answer)?;
+        Ok(Identity { room, account, mid: sent.mid })
+    }
+
+    /// Uploads what the servers lack of the file of one of this account's messages, and waits until
+    /// it is replicated. To cancel, drop the future and call [`Self::delete_message`].
+    ///
+    /// # Errors
+    /// See [`TransferFailure`].
+    pub async fn upload_file(
+        &self,
+        message: Identity,
+        source: &Source,
+        progress: impl FnMut(Progress),
+    ) -> Result<Uploaded, TransferFailure> {
+        let ticket = self.file_ticket(message).await?;
+        self.file_servers().await?.upload(&ticket, source, progress).await
+    }
+
+    /// Writes a message's file to `sink`, and returns the sink. Only verified bytes are written. If
+    /// the file is still being uploaded, the download follows the upload.
+    ///
+    /// # Errors
+    /// See [`TransferFailure`]. The sink may have received the start of the file.
+    pub async fn download<W: Write + Send + 'static>(
+        &self,
+        message: &DetailedMessage,
+        sink: W,
+        progress: impl FnMut(Progress),
+    ) -> Result<W, TransferFailure> {
+        let no_file = || Failure::Refused(Code::Invalid, "that message has no file".into());
+        let file = message.file.as_ref().ok_or_else(no_file)?;
+        let ticket = self.file_ticket(message.id()).await?;
+        self.file_servers().await?.download(&ticket, file, sink, progress).await
+    }
+
+    /// A ticket for a message's file, which works on every server for at least 12 hours. The file is
+    /// also at `/files/TICKET` on each server's web address.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn file_ticket(&self, message: Identity) -> Result<String, Failure> {
+        let request = GetFileTickets::new(message.room, vec![message.into()]);
+        let is_ours = move |tickets: &FileTickets| {
+            tickets.files.iter().any(|access| access.message.in_room(tickets.room) == message)
+        };
+        let mut responses = self.query_matching(request, is_ours).await?;
+        let access = responses.pop().and_then(|mut tickets| tickets.files.pop());
+        access.map(|access| access.ticket).ok_or_else(unexpected_answer)
+    }
+
+    async fn file_servers(&self) -> Result<FileServers, Failure> {
+        let (reply, servers) = oneshot::channel();
+        self.calls.send(Call::FileServers(reply)).await.map_err(|_| Failure::Ended)?;
+        Ok(servers.await.map_err(|_| Failure::Ended)?.with_patience(self.patience))
+    }
+}

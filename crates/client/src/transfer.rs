@@ -1,0 +1,102 @@
+//! Transfers the bytes of a message's file, and continues on another server if one fails.
+//!
+//! Transfers have their own connections, and hold only a few pieces in memory. To cancel one, drop
+//! its future. [`Chat::upload`](crate::Chat::upload) and [`Chat::download`](crate::Chat::download)
+//! also take care of the message and the ticket.
+
+mod connection;
+mod download;
+mod failover;
+mod source;
+mod upload;
+
+use std::io;
+use std::time::Duration;
+
+use chatty_core::client::Failure;
+use chatty_core::id::Slot;
+use chatty_core::wire::transfer::TransferRefusal;
+
+use crate::driver::dial::DialTarget;
+pub use source::Source;
+
+/// How long a transfer keeps trying without progress, unless another limit is set.
+const DEFAULT_PATIENCE: Duration = Duration::from_mins(1);
+
+/// The servers that a session knows, starting with its current one. Transfers don't borrow the
+/// session, so they can run in their own tasks.
+#[derive(Clone)]
+pub struct FileServers {
+    servers: Vec<(Slot, DialTarget)>,
+    /// How long to wait for QUIC before also trying TCP.
+    head_start: Duration,
+    patience: Duration,
+}
+
+impl FileServers {
+    pub(crate) const fn new(servers: Vec<(Slot, DialTarget)>, head_start: Duration) -> Self {
+        Self { servers, head_start, patience: DEFAULT_PATIENCE }
+    }
+
+    /// Sets how long a transfer keeps trying without progress. It always tries each server once.
+    /// With [`Duration::MAX`], it waits for servers indefinitely.
+    #[must_use]
+    pub fn with_patience(self, patience: Duration) -> Self {
+        Self { patience, ..self }
+    }
+}
+
+/// How far a transfer has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Progress {
+    /// The bytes that have arrived. In an upload, these are on the current server, so the number can
+    /// fall after a failover. Once it equals `total`, the upload waits for replication.
+    pub bytes: u64,
+    /// The file's size.
+    pub total: u64,
+}
+
+/// The result of an upload, once the file is replicated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Uploaded {
+    /// The server that reported it.
+    pub server: Slot,
+    /// How many servers are known to have the whole file on disk.
+    pub replicas: u16,
+    /// The bytes that were sent, including those that were repeated after a failover.
+    pub sent_bytes: u64,
+}
+
+/// Why a transfer failed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum TransferFailure {
+    /// A request about the file's message failed.
+    #[error(transparent)]
+    Request(#[from] Failure),
+    /// The servers refused the transfer.
+    #[error("{0}")]
+    Refused(TransferRefusal),
+    /// No server made progress in time. It contains each server's problem.
+    #[error("no server can transfer the file: {0}")]
+    NoServer(String),
+    /// A server has stored the whole file, but a majority did not in time. The servers keep trying.
+    /// It contains each server's problem.
+    #[error("the file is stored, but not on a majority of the servers yet: {0}")]
+    NotReplicated(String),
+    /// The local file can't be read.
+    #[error("can't read the file: {0}")]
+    Read(io::Error),
+    /// The destination can't be written.
+    #[error("can't write the file: {0}")]
+    Write(io::Error),
+}
+
+/// Runs disk access or hashing outside the runtime's threads.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    tokio::task::spawn_blocking(work).await?
+}

@@ -1,0 +1,92 @@
+//! Fetches a file's pieces in order, and verifies each before it is written.
+
+use std::io::Write;
+
+use chatty_core::types::file::{Attachment, Part, PieceHashes};
+use chatty_net::transfer::Requester;
+
+use super::connection::TransferConnection;
+use super::failover::{Failover, Interruption};
+use super::{FileServers, Progress, TransferFailure, blocking};
+
+/// How many pieces are requested ahead, which fills a connection's window.
+const WINDOW_PIECES: u32 = 8;
+const DAMAGED: &str = "it sent bytes that don't match the file's hash";
+
+impl FileServers {
+    /// Downloads a message's file with a ticket for it. `sink` receives each byte once, in order, and
+    /// only after it has been verified. It may block, and is returned when it has the whole file.
+    ///
+    /// # Errors
+    /// See [`TransferFailure`]. The sink may have received the start of the file.
+    pub async fn download<W: Write + Send + 'static>(
+        &self,
+        ticket: &str,
+        file: &Attachment,
+        mut sink: W,
+        mut progress: impl FnMut(Progress),
+    ) -> Result<W, TransferFailure> {
+        let mut download = Download { failover: Failover::new(self)?, ticket, file, stream: None };
+        let mut bytes = 0;
+        for index in 0..file.pieces() {
+            let piece = loop {
+                match download.piece(index).await {
+                    Ok(piece) => break piece,
+                    Err(interruption) => download.failover.advance(interruption).await?,
+                }
+            };
+            bytes += piece.len() as u64;
+            let write = move || sink.write_all(&piece).and_then(|()| sink.flush()).map(|()| sink);
+            sink = blocking(write).await.map_err(TransferFailure::Write)?;
+            download.failover.record_progress();
+            progress(Progress { bytes, total: file.size });
+        }
+        Ok(sink)
+    }
+}
+
+struct Download<'a> {
+    failover: Failover<'a>,
+    ticket: &'a str,
+    file: &'a Attachment,
+    /// `None` at first and after a failure.
+    stream: Option<PieceStream>,
+}
+
+struct PieceStream {
+    connection: TransferConnection,
+    hashes: PieceHashes,
+    /// The first piece that has not been requested.
+    requested: u32,
+}
+
+impl Download<'_> {
+    /// Receives the next piece from the current server.
+    async fn piece(&mut self, index: u32) -> Result<Vec<u8>, Interruption> {
+        let mut stream = match self.stream.take() {
+            Some(stream) => stream,
+            None => self.open(index).await?,
+        };
+        while stream.requested < self.file.pieces().min(index + WINDOW_PIECES) {
+            let part = Part::Piece(stream.requested);
+            stream.connection.run(|stream| stream.request_part(part)).await?;
+            stream.requested += 1;
+        }
+        let piece = stream.connection.run(Requester::next_part).await?.bytes;
+        if !stream.hashes.matches(self.file, Part::Piece(index), &piece) {
+            return Err(Interruption::unavailable(DAMAGED));
+        }
+        self.stream = Some(stream);
+        Ok(piece)
+    }
+
+    async fn open(&self, first_piece: u32) -> Result<PieceStream, Interruption> {
+        let mut connection = self.failover.connect().await?;
+        connection.run(|stream| stream.open(self.ticket)).await?;
+        connection.run(|stream| stream.request_part(Part::Hashes)).await?;
+        let hashes = connection.run(Requester::next_part).await?.bytes;
+        let hashes = PieceHashes::verified(self.file, &hashes);
+        let hashes = hashes.ok_or_else(|| Interruption::unavailable(DAMAGED))?;
+        Ok(PieceStream { connection, hashes, requested: first_piece })
+    }
+}

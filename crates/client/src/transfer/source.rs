@@ -1,0 +1,142 @@
+//! A file to upload, with the hashes of its pieces.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
+
+use chatty_core::types::file::{
+    Attachment, Dimensions, FILE_BYTES_MAX, PIECE_BYTES, Part, PieceHashes, SNIFF_BYTES, Thumbnail,
+    piece_count, piece_hash, piece_offset,
+};
+
+/// A file that is ready to upload. Its bytes are sent exactly as they are, including any metadata.
+/// Clones share the contents.
+#[derive(Clone)]
+pub struct Source {
+    attachment: Attachment,
+    content: Arc<Content>,
+    hashes: Arc<PieceHashes>,
+    thumbnail: Arc<[u8]>,
+}
+
+enum Content {
+    File(File),
+    Memory(Vec<u8>),
+}
+
+impl Source {
+    /// Hashes a regular file, which must not change until the upload has finished. This blocks
+    /// while it reads the whole file.
+    ///
+    /// # Errors
+    /// The file can't be read, is not a regular file, or is larger than 8 GiB.
+    pub fn from_file(name: &str, file: File) -> io::Result<Self> {
+        let metadata = file.metadata()?;
+        let size = metadata.len();
+        if !metadata.is_file() {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not a regular file"));
+        }
+        if size > FILE_BYTES_MAX {
+            return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 8 GiB"));
+        }
+        let content = Content::File(file);
+        let read = |offset: u64, limit: usize| {
+            content.read(offset, (size - offset).min(limit as u64) as usize)
+        };
+        let hash = |index| Ok(piece_hash(size, index, &read(piece_offset(index), PIECE_BYTES)?));
+        let hashes = (0..piece_count(size)).map(hash).collect::<io::Result<_>>()?;
+        let attachment = Attachment::new(name, size, &read(0, SNIFF_BYTES)?, &hashes);
+        Ok(Self::new(attachment, content, hashes))
+    }
+
+    /// Hashes a file that is in memory.
+    pub fn from_bytes(name: &str, bytes: Vec<u8>) -> Self {
+        let hashes = PieceHashes::of(&bytes);
+        let attachment = Attachment::new(name, bytes.len() as u64, &bytes, &hashes);
+        Self::new(attachment, Content::Memory(bytes), hashes)
+    }
+
+    fn new(attachment: Attachment, content: Content, hashes: PieceHashes) -> Self {
+        let (content, hashes) = (Arc::new(content), Arc::new(hashes));
+        Self { attachment, content, hashes, thumbnail: Arc::default() }
+    }
+
+    /// Declares the size of an image or a video, so that clients can reserve space for it.
+    #[must_use]
+    pub const fn with_dimensions(mut self, dimensions: Dimensions) -> Self {
+        self.attachment.dimensions = Some(dimensions);
+        self
+    }
+
+    /// Adds a small JPEG, PNG or WebP preview. One that is larger than 512 KiB is left out.
+    #[must_use]
+    pub fn with_thumbnail(mut self, image: Vec<u8>) -> Self {
+        self.attachment.thumbnail = Thumbnail::of(&image);
+        self.thumbnail = image.into();
+        self
+    }
+
+    /// What the file's message says about it.
+    pub const fn attachment(&self) -> &Attachment {
+        &self.attachment
+    }
+
+    /// Reads a part. This blocks.
+    pub(super) fn read(&self, part: Part) -> io::Result<Vec<u8>> {
+        let unknown = || io::Error::other("it is not the file that the message describes");
+        let len = self.attachment.part_len(part).ok_or_else(unknown)?;
+        match part {
+            Part::Hashes => Ok(self.hashes.as_bytes().to_vec()),
+            Part::Thumbnail => Ok(self.thumbnail.to_vec()),
+            Part::Piece(index) => self.content.read(piece_offset(index), len),
+        }
+    }
+}
+
+impl std::fmt::Debug for Source {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Source").field(&self.attachment).finish()
+    }
+}
+
+impl Content {
+    /// Reads a range that was within the file when it was opened.
+    fn read(&self, offset: u64, len: usize) -> io::Result<Vec<u8>> {
+        match self {
+            Self::Memory(bytes) => Ok(bytes[offset as usize..][..len].to_vec()),
+            Self::File(file) => {
+                let mut bytes = vec![0; len];
+                file.read_exact_at(&mut bytes, offset).map_err(|error| match error.kind() {
+                    io::ErrorKind::UnexpectedEof => io::Error::other("it has become shorter"),
+                    _ => error,
+                })?;
+                Ok(bytes)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_and_memory_give_the_same_parts_until_the_file_shrinks() {
+        let path = std::env::temp_dir().join(format!("chatty-source-{}", std::process::id()));
+        for len in [0, 5, PIECE_BYTES, 2 * PIECE_BYTES + 1] {
+            let bytes: Vec<u8> = (0..len).map(|at| (at % 251) as u8).collect();
+            std::fs::write(&path, &bytes).unwrap();
+            let on_disk = Source::from_file("a", File::open(&path).unwrap()).unwrap();
+            let in_memory = Source::from_bytes("a", bytes);
+            assert_eq!(on_disk.attachment(), in_memory.attachment());
+            for part in on_disk.attachment().parts() {
+                assert!(on_disk.read(part).unwrap() == in_memory.read(part).unwrap(), "{part:?}");
+            }
+            on_disk.read(Part::Piece(3)).unwrap_err();
+            std::fs::write(&path, b"").unwrap();
+            assert_eq!(on_disk.read(Part::Piece(0)).is_ok(), len == 0);
+        }
+        std::fs::remove_file(path).unwrap();
+    }
+}
