@@ -14,7 +14,9 @@ use chatty_core::time::Time;
 use chatty_core::types::secret_link::parts;
 use chatty_core::types::token::FOREIGN_TOKEN;
 use chatty_core::wire::{DecodeError, Wire as _};
-use chatty_view::{Action, ConnectionState, View, Viewport, Visibility, view};
+use chatty_view::commands::grammar::{ParsedInput, parse};
+use chatty_view::commands::messages::MessageCommand;
+use chatty_view::{Action, ComposerMode, ConnectionState, View, Viewport, Visibility, view};
 
 use crate::frames::{FrameBuffer, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
@@ -77,6 +79,8 @@ pub enum HostCommand {
     KeepToken(Vec<u8>),
     /// Something on the screen has changed.
     Changed,
+    /// Open the file picker, because the user submitted `/upload`.
+    PickFile,
     /// A mention in a conversation that is not visible, as a [`chatty_view::Notification`] in JSON.
     Call(String),
     /// The session has ended.
@@ -175,11 +179,26 @@ impl Machine {
     /// # Errors
     /// The JSON is not a valid action.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), String> {
-        let action: Action = read(json).map_err(|error| error.to_string())?;
+        let mut action: Action = read(json).map_err(|error| error.to_string())?;
+        if matches!(action, Action::Submit | Action::SubmitConfirmed)
+            && let Some(caption) = self.upload_command()
+        {
+            action = Action::SetDraft(caption);
+            self.todo.extend([HostCommand::Changed, HostCommand::PickFile]);
+        }
         let now = self.at(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Action(action));
         Ok(())
+    }
+
+    /// The text after `/upload`, if the draft is that command.
+    fn upload_command(&self) -> Option<String> {
+        let ParsedInput::Message(MessageCommand::Upload(text)) = parse(self.view.draft()) else {
+            return None;
+        };
+        let mode = self.view.snapshot(&Viewport::default()).active?.composer_mode;
+        (!matches!(mode, Some(ComposerMode::Edit(_)))).then_some(text)
     }
 
     /// Returns the [`chatty_view::Snapshot`] for a [`Viewport`], both as JSON.

@@ -3,6 +3,8 @@
 //! Times are milliseconds of `performance.now()`. After each input, drain [`Machine::poll`], then
 //! set a timer for [`Machine::next_deadline`].
 
+use chatty_core::types::file::{PieceHashes, piece_hash};
+use chatty_core::types::strings::hex;
 use chatty_view::Visibility;
 use js_sys::{Array, JsString, Uint8Array};
 use wasm_bindgen::prelude::*;
@@ -21,6 +23,7 @@ export type Step =
     | ["keep_outbox", number, Uint8Array<ArrayBuffer>]
     | ["keep_token", Uint8Array<ArrayBuffer>]
     | ["changed"]
+    | ["pick_file"]
     | ["call", string]
     | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "name_taken", string];
 "#;
@@ -33,6 +36,19 @@ extern "C" {
 
     #[wasm_bindgen(js_namespace = console, js_name = error)]
     fn complain(text: &str);
+}
+
+/// The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
+/// one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+#[wasm_bindgen]
+pub fn hash_piece(file_size: f64, index: u32, piece: &[u8]) -> Vec<u8> {
+    piece_hash(file_size as u64, index, piece).to_vec()
+}
+
+/// A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+#[wasm_bindgen]
+pub fn hash_file(piece_hashes: &[u8]) -> String {
+    hex::encode(&PieceHashes::from_iter(piece_hashes.as_chunks().0.iter().copied()).file_hash())
 }
 
 /// The state machine as exported to JavaScript.
@@ -156,6 +172,7 @@ impl Machine {
             HostCommand::KeepOutbox(batch, all) => ("keep_outbox", vec![batch.into(), bytes(all)]),
             HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
             HostCommand::Changed => ("changed", vec![]),
+            HostCommand::PickFile => ("pick_file", vec![]),
             HostCommand::Call(call) => ("call", vec![call.into()]),
             HostCommand::Ended(over) => {
                 let (how, why) = match over {

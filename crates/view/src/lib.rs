@@ -14,6 +14,7 @@ mod saved_state;
 pub mod connection;
 pub mod view;
 mod messages;
+mod files;
 mod markup;
 pub mod commands;
 pub mod emoji;
@@ -26,6 +27,7 @@ pub mod released;
 
 pub use chatty_core::types::text::{self, Span};
 
+pub use files::Destination;
 pub use model::*;
 pub use view::{Config, Input, Output, View};
 

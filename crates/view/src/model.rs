@@ -1,6 +1,6 @@
 //! The types that pass between the view and a front end: [`Action`]s in, [`Snapshot`]s and [`Notification`]s out.
 //!
-//! All but the two ids are `#[non_exhaustive]`, so new fields and variants break no program. Outside this crate, start
+//! All but the ids are `#[non_exhaustive]`, so new fields and variants break no program. Outside this crate, start
 //! from `Default` or a constructor.
 //!
 //! The web app exchanges these types as JSON, and `page/web/src/types.ts` is generated from them. After a change, run
@@ -12,6 +12,7 @@ mod action;
 mod conversation;
 mod directory;
 mod entry;
+mod file;
 mod invitation;
 mod message;
 mod search;
@@ -28,6 +29,9 @@ pub use conversation::{
 };
 pub use directory::{Directory, DirectoryRoom};
 pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
+pub use file::{
+    FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
+};
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
 pub use search::{SearchMatch, SearchState};

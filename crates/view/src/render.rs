@@ -34,6 +34,8 @@ impl View {
             active: self.active.and_then(|conv| self.active_conversation(conv, look)),
             search: self.render_search(),
             clock_ms: self.clock_ms(),
+            uploads: self.uploads(),
+            upload_checks: self.uploads.checks.clone(),
         }
     }
 
@@ -181,9 +183,13 @@ impl View {
             mentions_me,
             text,
             unformatted,
-            delivery: entry.state.clone(),
+            file: self.render_file(conv, entry),
             ..TimelineEntry::default()
         };
+        shown.set_delivery(entry.state.clone());
+        if entry.file.is_some() {
+            shown.unformatted = Some(spans(&entry.labelled(&entry.text), callers));
+        }
         self.add_message_details(conv, entry, &mut shown);
         shown
     }

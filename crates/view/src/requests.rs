@@ -103,6 +103,7 @@ impl View {
             (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
             (RequestPurpose::Renewed(text), _) => {
                 self.renewals += 1;
+                self.file_tickets.renew();
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
@@ -215,7 +216,11 @@ impl View {
             (RequestPurpose::Invitations, _) => self.show_invitations(conv),
             (RequestPurpose::ResetLink(nick), _) => self.show_reset_link(conv, &nick),
             (RequestPurpose::ClusterUsers, _) => self.show_cluster_users(conv),
-            (RequestPurpose::AccountRequest(then), _) => self.on_account_done(then),
+            (RequestPurpose::AccountRequest(then), _) => {
+                // It may have set or changed the password.
+                self.file_tickets.renew();
+                self.on_account_done(then);
+            }
             (RequestPurpose::Owner, _) => self.account_state.is_owner = true,
             (RequestPurpose::Pins, Answer::Page(page)) => self.show_pins(conv, &page.lines),
             (RequestPurpose::Messages(purpose), answer) => {

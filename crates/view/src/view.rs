@@ -18,6 +18,7 @@ use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::client::{self, Client, Command, Ticket};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::time::{Key, Time};
+use chatty_core::types::file::Attachment;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::LinkPurpose;
 
@@ -25,6 +26,7 @@ use crate::connection::ConnectionTracker;
 use crate::conversations::entry_text;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
+use crate::files::{Destination, Tickets, Uploads};
 use crate::messages::copies::Deleted;
 use crate::messages::jump::Jump;
 use crate::messages::refresh::Refresher;
@@ -161,6 +163,8 @@ pub struct View {
     pub(crate) search: Option<OpenSearch>,
     pub(crate) utc_offset_minutes: i32,
     pub(crate) typists: Typists,
+    pub(crate) file_tickets: Tickets,
+    pub(crate) uploads: Uploads,
     mark_at: Option<Time>,
     save_at: Option<Time>,
     pub(crate) changed: bool,
@@ -229,6 +233,8 @@ impl View {
             search: None,
             utc_offset_minutes: 0,
             typists: Typists::default(),
+            file_tickets: Tickets::default(),
+            uploads: Uploads::default(),
             mark_at: None,
             save_at: None,
             changed: true,
@@ -311,6 +317,13 @@ impl View {
         self.drain();
     }
 
+    /// Like [`Action::SendFile`], for a destination from [`Self::take_destination`].
+    pub fn send_file(&mut self, now: Time, to: Destination, file: Attachment, caption: &str) {
+        (self.now, self.changed) = (now, true);
+        self.start_upload(to, file, caption);
+        self.drain();
+    }
+
     /// Fires every timer due at `now`. Calling early does nothing.
     pub fn handle_timeout(&mut self, now: Time) {
         self.now = now;
@@ -331,7 +344,10 @@ impl View {
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
         let own = [self.mark_at, self.save_at, self.refresher.deadline(), self.typists.deadline()];
-        own.into_iter().chain([self.client.next_deadline()]).flatten().min()
+        own.into_iter()
+            .chain([self.file_tickets.deadline(), self.client.next_deadline()])
+            .flatten()
+            .min()
     }
 
     /// The next output to handle.
@@ -347,6 +363,8 @@ impl View {
         self.process_client_outputs();
         self.advance_jump();
         self.refresh_messages();
+        self.advance_uploads();
+        self.refresh_tickets();
         self.process_client_outputs();
         self.refresh_read_position();
     }

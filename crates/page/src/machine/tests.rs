@@ -30,6 +30,7 @@ struct Page {
     dialled: Vec<String>,
     sent: Vec<Send>,
     pings: u32,
+    file_pickers: u32,
     refusal: Option<(Code, &'static str)>,
     visitor: Visitor,
     /// The names that attaches asked for.
@@ -128,6 +129,7 @@ impl Page {
                 }
                 HostCommand::KeepToken(token) => self.token = token,
                 HostCommand::Changed | HostCommand::Call(_) => {}
+                HostCommand::PickFile => self.file_pickers += 1,
                 HostCommand::Ended(over) => self.ended = Some(over),
             }
         }
@@ -359,4 +361,31 @@ fn connection_errors_are_worded_for_browsers() {
     page.advance(150.0);
     let why = &page.screen()["connection"]["connecting"]["errors"];
     assert_eq!(*why, serde_json::json!([format!("{S1}: not responding")]));
+}
+
+#[test]
+fn upload_command_opens_the_file_picker() {
+    let mut page = Page::default().open();
+    page.types("/upload at dawn");
+    assert_eq!((page.file_pickers, page.sent.len()), (1, 0));
+    assert_eq!(page.machine().view.draft(), "at dawn");
+}
+
+#[test]
+fn unsent_file_is_listed_again_after_a_reload() {
+    let mut page = Page::default().open();
+    page.kill(S2);
+    page.kill(S1);
+    let (room, hash) = (RoomId::public("lobby"), "ab".repeat(32));
+    let file = format!(
+        r#"{{"name":"../a.jpg","size":9,"head":[255,216,255],"hash":"{hash}","dimensions":[4,3],"thumbnail":[5,"{hash}"]}}"#
+    );
+    page.act(&format!(
+        r#"{{"send_file":{{"conversation":{{"room":"{room}"}},"in_thread":false,"file":{file},"caption":"hi"}}}}"#
+    ));
+    let mut page = page.close();
+    page.silent.push(S1);
+    let snapshot = page.open().machine().view.snapshot(&Viewport::new(9, None));
+    assert_eq!(Vec::from_iter(snapshot.uploads.iter().map(|it| &it.hash)), [&hash]);
+    assert_eq!(snapshot.uploads[0].name, "a.jpg");
 }

@@ -81,7 +81,13 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "open_message": string }
   | { "show_link": EntryId } | "jump_to_latest"
   | { "search": string } | "search_more" | "close_search"
-  | { "set_utc_offset": number } | "quit";
+  | { "set_utc_offset": number }
+  | { "check_upload": number }
+  | { "send_file": FileMessage }
+  | { "resume_upload": [string, PreparedFile] }
+  | { "report_upload": [UploadId, UploadReport] }
+  | { "retry_upload": UploadId }
+  | { "cancel_upload": UploadId } | "quit";
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -235,6 +241,43 @@ export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
 
+export type FileMessage = {
+/** Where to send it. The user may have switched conversations while the file was being hashed. */
+conversation: ConversationId,
+/** Whether it is a reply to the open thread's root. If not, it uses and ends the composer's reply mode. */
+in_thread: boolean,
+/** The file. */
+file: PreparedFile,
+/** The caption, which may be empty. It is not parsed for commands. */
+caption: string,
+};
+
+export type FileStatus = "unknown" | "incomplete" | "uploading" | "stored" | "replicated";
+
+export type FileSummary = {
+/** Its name. */
+name: string,
+/** Its size in bytes. */
+size: number,
+/** Its size as text, such as `1.2 MB`. */
+size_text: string,
+/** Its media type according to the sender. */
+media_type: string,
+/** Its BLAKE3 hash in hexadecimal. */
+hash: string,
+/** Its width and height in pixels, if it is an image or a video. */
+dimensions: [number, number] | null,
+/** Whether it has a thumbnail. */
+has_thumbnail: boolean,
+/** The ticket for transferring it, which works on every server. Absent until a server has issued one, and replaced
+ * before it expires. */
+ticket: string | null,
+/** How far it has got. */
+state: FileStatus,
+/** Its entry in [`Snapshot::uploads`](super::Snapshot::uploads), if it has one. */
+upload: Upload | null,
+};
+
 export type Focus = {
 /** The entry, which is loaded but may be outside the viewport. Pass it as
  * [`Viewport::last`](super::Viewport::last), or use [`View::below`](crate::View::below) to center it. */
@@ -285,6 +328,21 @@ people: Array<Member>,
 };
 
 export type MessageStatus = "loading" | "loaded" | "deleted" | "unavailable";
+
+export type PreparedFile = {
+/** Its name. Paths and unsafe characters are removed from it. */
+name: string,
+/** Its size in bytes. */
+size: number,
+/** Its first 64 bytes, or all if it has fewer. They determine its media type. */
+head: Array<number>,
+/** Its BLAKE3 hash in hexadecimal. */
+hash: string,
+/** Its width and height in pixels, if it is an image or a video. */
+dimensions: [number, number] | null,
+/** Its thumbnail's size, at most 512 KiB, and BLAKE3 hash in hexadecimal. */
+thumbnail: [number, string] | null,
+};
 
 export type Presence = "online"
   | { "away": {
@@ -416,6 +474,10 @@ active: ActiveConversation | null,
 search: SearchState | null,
 /** The servers' time in unix milliseconds; 0 until a server has responded. */
 clock_ms: number,
+/** The user's unfinished uploads in all conversations, oldest first. */
+uploads: Array<Upload>,
+/** The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size. */
+upload_checks: Array<UploadCheck>,
 };
 
 export type TextSpan = { "text": string }
@@ -460,9 +522,9 @@ kind: EntryKind,
 author: Author | null,
 /** The servers' time in unix milliseconds; 0 if not known yet. */
 time_ms: number,
-/** Its current text, formatted. */
+/** Its current text, formatted. For a message with a file this is the caption, which may be empty. */
 text: Array<TextSpan>,
-/** How far the user's own message has got. */
+/** How far the user's own message has got. It is replicated only once its file is. */
 delivery: DeliveryState,
 /** Whether it mentions the user or contains one of their highlight words. */
 mentions_me: boolean,
@@ -489,7 +551,42 @@ can_delete: boolean,
 can_react: boolean,
 /** Whether to offer replying to it. */
 can_reply: boolean,
+/** Its file. */
+file: FileSummary | null,
 };
+
+export type Upload = {
+/** The upload's id. */
+id: UploadId,
+/** The file's name. */
+name: string,
+/** The file's size in bytes. */
+size: number,
+/** The file's hash in hexadecimal. */
+hash: string,
+/** The link to its message, once a server has stored that. Save it with the source for
+ * [`Action::ResumeUpload`](super::Action::ResumeUpload). Until then the outbox brings the upload back after a
+ * restart. */
+link: string | null,
+/** The ticket to upload with. */
+ticket: string | null,
+/** The progress that the front end last reported. */
+sent_bytes: number,
+/** Why it has stopped. [`Action::RetryUpload`](super::Action::RetryUpload) clears it. */
+error: string | null,
+};
+
+export type UploadCheck = {
+/** The size that was asked about. */
+size: number,
+/** It fails only if a server refuses. Without a response it ends as done, because sending checks the limits again. */
+status: RequestStatus,
+};
+
+export type UploadId = number;
+
+export type UploadReport = { "progress": number }
+  | { "failed": string } | "replicated";
 
 export type UserSummary = {
 /** Their account. */

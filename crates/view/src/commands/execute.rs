@@ -88,6 +88,12 @@ impl View {
             Action::SearchMore => self.search_more(),
             Action::CloseSearch => self.search = None,
             Action::SetUtcOffset(minutes) => self.utc_offset_minutes = minutes,
+            Action::CheckUpload(size) => self.check_upload(size),
+            Action::SendFile(message) => self.send_prepared(&message),
+            Action::ResumeUpload(link, file) => self.resume_upload(&link, &file),
+            Action::ReportUpload(id, report) => self.report_upload(id, report),
+            Action::RetryUpload(id) => self.retry_upload(id),
+            Action::CancelUpload(id) => self.cancel_upload(id),
             Action::Quit => {
                 self.send_marks();
                 self.client.handle(self.now, Input::Command(Command::Detach));
@@ -332,7 +338,9 @@ impl View {
         let is_said = |entry: &RawEntry| entry.mid.is_some() && entry.key.is_some();
         let is_named = switch == Switch::Off && !words.is_empty();
         let found = lines.newest_first().find(|entry| {
-            is_said(entry) && has(&entry.text) && (is_named || self.is_wanted(entry))
+            is_said(entry)
+                && has(&entry.labelled(&entry.text))
+                && (is_named || self.is_wanted(entry))
         })?;
         Some((found.who.as_ref()?.0, found.mid?))
     }

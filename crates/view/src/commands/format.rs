@@ -105,7 +105,11 @@ pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
         return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
     }
     let one = |entry: &&RawEntry| {
-        format!("  {}: {}", entry.who.as_ref().map_or("", |(_, nick)| nick), entry.text)
+        format!(
+            "  {}: {}",
+            entry.who.as_ref().map_or("", |(_, nick)| nick),
+            entry.labelled(&entry.text)
+        )
     };
     format!("pinned:\n{}", listed(entries.iter().map(one), entries.len()))
 }

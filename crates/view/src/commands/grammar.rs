@@ -227,7 +227,11 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
             Some(
                 ParsedInput::Marked(..)
                     | ParsedInput::Person(..)
-                    | ParsedInput::Message(MessageCommand::Edit(_) | MessageCommand::Reply { .. })
+                    | ParsedInput::Message(
+                        MessageCommand::Edit(_)
+                            | MessageCommand::Reply { .. }
+                            | MessageCommand::Upload(_)
+                    )
                     | ParsedInput::Register(..)
                     | ParsedInput::Login(..)
                     | ParsedInput::Account(AccountCommand::Password(_))
@@ -312,7 +316,7 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             _ => ParsedInput::SwitchTo(room(command, first)?),
         },
         "edit" | "delete-message" | "reply" | "react" | "unreact" | "thread" | "permalink"
-        | "search" | "goto" => ParsedInput::Message(
+        | "search" | "goto" | "upload" | "save" | "cancel" => ParsedInput::Message(
             messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
         ),
         "clear" => ParsedInput::Clear,

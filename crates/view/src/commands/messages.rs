@@ -49,6 +49,12 @@ pub enum MessageCommand {
     Search(String),
     /// Open a link, or the search hit with this number. Without either, return to the newest messages.
     Goto(String),
+    /// Send a file. The front end handles this, with these arguments.
+    Upload(String),
+    /// Save a file. The front end handles this, with these arguments.
+    Save(String),
+    /// Cancel the last transfer.
+    Cancel,
 }
 
 /// Parses a command's arguments. `None` if they are incomplete.
@@ -72,6 +78,9 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
         "permalink" => MessageCommand::Permalink { words: all },
         "search" => MessageCommand::Search(all),
         "goto" => MessageCommand::Goto(all),
+        "upload" => MessageCommand::Upload(all),
+        "save" => MessageCommand::Save(all),
+        "cancel" => MessageCommand::Cancel,
         _ => return None,
     })
 }
@@ -162,6 +171,17 @@ impl View {
                 }
                 Err(_) => self.open_message(&place),
             },
+            MessageCommand::Upload(_) | MessageCommand::Save(_) => {
+                return Err(
+                    "That command only works in the terminal. In a browser, use the buttons.",
+                );
+            }
+            MessageCommand::Cancel => {
+                let last = self.uploads().pop().ok_or("There is no transfer to cancel.")?;
+                self.cancel_upload(last.id);
+                let text = format!("Cancelled the upload of {}.", last.name);
+                self.show_note(conv, EntryKind::Info, text);
+            }
         }
         Ok(true)
     }
@@ -173,7 +193,8 @@ impl View {
         fits: impl Fn(MessageRef, &RawEntry) -> bool,
     ) -> Result<EntryId, &'static str> {
         let words = words.to_lowercase();
-        let has_words = |entry: &RawEntry| entry.text.to_lowercase().contains(&words);
+        let has_words =
+            |entry: &RawEntry| entry.labelled(&entry.text).to_lowercase().contains(&words);
         let found = self.last_message(|message, entry| fits(message, entry) && has_words(entry));
         found.map(|entry| entry.id).ok_or(NO_MATCH)
     }

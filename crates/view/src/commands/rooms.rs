@@ -45,6 +45,7 @@ impl View {
         let is_there = |conv: &&mut ConversationId| **conv == begun;
         let asked = self.requests.values_mut().map(|(conv, _)| conv);
         asked.filter(is_there).for_each(|conv| *conv = room);
+        self.uploads.correct_conversation(begun, room);
         let saying = self.saying.iter().filter(|(_, conv)| **conv == begun);
         let own: Vec<Ticket> = saying.map(|(ticket, _)| *ticket).collect();
         match self.conversations.get_mut(&room) {

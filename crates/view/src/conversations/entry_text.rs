@@ -5,6 +5,7 @@ use std::sync::Arc;
 use chatty_core::event::{Body, Direct, Msg, Rank, Retention};
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
+use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{Annotations, MessageRef, Reply};
 use chatty_core::types::message_style::Manner;
 
@@ -15,14 +16,14 @@ use crate::model::{DeliveryState, EntryId, EntryKind};
 /// The timeline entry for an event, or `None` if users do not see such events.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
     let event = &line.event;
-    let besides = event.besides();
+    let (besides, details) = (event.besides(), event.details());
     let names_me = me.is_some_and(|me| besides.mentions.contains(&me));
     let (kind, nick, text) = match event.body()? {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
             let bare = besides.manner.unmarked(&text);
             let (manner, bare) = bare.map_or((Manner::Said, &*text), |bare| (besides.manner, bare));
-            (kind(manner), nick, display_text(manner, bare))
+            (kind(manner), nick, display_text(manner, details.caption(bare)))
         }
         body => {
             let (nick, text) = describe_event(body, event.is_ban())?;
@@ -30,7 +31,6 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             (EntryKind::Event, nick, text)
         }
     };
-    let details = event.details();
     let Annotations { edit, reactions, replies, .. } = details.annotations.unwrap_or_default();
     Some(RawEntry {
         id,
@@ -41,6 +41,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         time_ms: event.wall_ms,
         markup: (kind != EntryKind::Event).then(|| parse(&text)).flatten(),
         text,
+        file: details.file.map(Arc::from),
         state: DeliveryState::Replicated,
         mentions_me: names_me,
         reply: details.reply,
@@ -58,6 +59,11 @@ impl RawEntry {
     /// The message that it shows, if a server has stored it.
     pub(crate) fn message(&self) -> Option<MessageRef> {
         self.key.and(Some(MessageRef::new(self.who.as_ref()?.0, self.mid?)))
+    }
+
+    /// A form of its text, after its file's label if it has one.
+    pub(crate) fn labelled(&self, text: &str) -> String {
+        self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
     }
 
     /// Applies the message's current state, and returns whether that changed anything.
@@ -84,7 +90,8 @@ impl RawEntry {
     }
 
     fn set_text(&mut self, typed: &str) {
-        let (manner, bare) = Manner::of(typed);
+        let (manner, bare) =
+            if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
         (self.kind, self.text) = (kind(manner), display_text(manner, bare));
         self.markup = parse(&self.text);
     }
@@ -121,9 +128,11 @@ pub(crate) fn outgoing(
     text: &str,
     time_ms: u64,
     reply: Option<Reply>,
+    file: Option<Arc<Attachment>>,
 ) -> RawEntry {
     let state = DeliveryState::Sending;
-    let mut entry = RawEntry { id, who: Some(me), time_ms, state, reply, ..RawEntry::default() };
+    let mut entry =
+        RawEntry { id, who: Some(me), time_ms, state, reply, file, ..RawEntry::default() };
     entry.set_text(text);
     entry
 }

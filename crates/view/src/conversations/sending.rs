@@ -1,12 +1,16 @@
 //! Outgoing messages: sending them, tracking their delivery, and retrying failed ones.
 
-use chatty_core::client::{Command, Failure, Input, MessageState, Ticket};
+use std::sync::Arc;
+
+use chatty_core::client::{Failure, MessageState, Ticket};
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::session::{Level, Target, id_and_name};
-use chatty_core::types::message::{MessageRef, Reply};
+use chatty_core::types::file::Attachment;
+use chatty_core::types::message::{Extras, MessageRef, Reply};
 use chatty_core::types::message_style::Manner;
 
 use crate::conversations::entry_text;
+use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind};
 use crate::view::View;
 
@@ -31,7 +35,21 @@ impl View {
             self.show_note(conv, EntryKind::Error, why.into());
             return false;
         };
-        let Some(conversation) = self.conversations.get(&conv) else { return true };
+        for text in pieces {
+            self.send_part(conv, &text, reply, None);
+        }
+        true
+    }
+
+    /// Sends one message. With a file, the text is its caption.
+    pub(crate) fn send_part(
+        &mut self,
+        conv: ConversationId,
+        text: &str,
+        reply: Option<Reply>,
+        file: Option<Arc<Attachment>>,
+    ) {
+        let Some(conversation) = self.conversations.get(&conv) else { return };
         let to = match conv {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
@@ -41,24 +59,21 @@ impl View {
         {
             self.jump_to_latest(conv);
         }
-        for text in pieces {
-            let (ticket, id) = (self.ticket(), self.next_entry_id());
-            let me = (self.me(), self.my_name().to_owned());
-            let entry = entry_text::outgoing(id, me, &text, self.clock_ms(), reply);
-            if let Some(conversation) = self.conversations.get_mut(&conv) {
-                conversation.lines.push_outgoing(ticket, entry);
-            }
-            self.saying.insert(ticket, conv);
-            let (to, level) = (to.clone(), Level::Stored);
-            match reply {
-                Some(reply) => self.client.send_reply(self.now, ticket, to, text, level, reply),
-                None => {
-                    let send = Command::Send { ticket, to, text, level };
-                    self.client.handle(self.now, Input::Command(send));
-                }
-            }
+        let (ticket, id) = (self.ticket(), self.next_entry_id());
+        let me = (self.me(), self.my_name().to_owned());
+        let extras = Extras::new(reply, file.as_deref().cloned());
+        let entry = entry_text::outgoing(id, me, text, self.clock_ms(), reply, file);
+        let message = (to, entry.labelled(text), Level::Stored);
+        self.show_outgoing(conv, ticket, entry);
+        self.client.send_with(self.now, ticket, message, extras);
+    }
+
+    fn show_outgoing(&mut self, conv: ConversationId, ticket: Ticket, entry: RawEntry) {
+        self.uploads.on_outgoing(conv, ticket, &entry);
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.lines.push_outgoing(ticket, entry);
         }
-        true
+        self.saying.insert(ticket, conv);
     }
 
     /// The user's nickname, or the one from the last run until a server sends it.
@@ -77,19 +92,14 @@ impl View {
             return;
         }
         if let Some(entry) = conversation.lines.remove(id) {
-            self.send(front, &entry_text::as_typed(entry.kind, &entry.text), entry.reply);
+            let text = entry_text::as_typed(entry.kind, &entry.text);
+            self.send_part(front, &text, entry.reply, entry.file);
         }
     }
 
     /// Restores a message that an earlier run had not sent yet. It shows in its conversation until
     /// it is sent.
-    pub(crate) fn restore(
-        &mut self,
-        ticket: Ticket,
-        to: &Target,
-        text: &str,
-        reply: Option<Reply>,
-    ) {
+    pub(crate) fn restore(&mut self, ticket: Ticket, to: &Target, text: &str, extras: Extras) {
         let conv = match to {
             Target::Room(said) => {
                 let (room, name) = id_and_name(said);
@@ -107,12 +117,10 @@ impl View {
             Target::Nick(_) => return,
         };
         let (me, id) = ((self.me(), self.my_name().to_owned()), self.next_entry_id());
-        let entry = entry_text::outgoing(id, me, text, 0, reply);
+        let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
+        let entry = entry_text::outgoing(id, me, text, 0, extras.reply, extras.file.map(Arc::from));
         self.refresher.check(conv);
-        if let Some(conversation) = self.conversations.get_mut(&conv) {
-            conversation.lines.push_outgoing(ticket, entry);
-        }
-        self.saying.insert(ticket, conv);
+        self.show_outgoing(conv, ticket, entry);
     }
 
     /// Removes a conversation. Its pending messages are remembered until answered, because a
@@ -121,7 +129,7 @@ impl View {
         let Some(mut conversation) = self.conversations.remove(&conv) else { return };
         for (ticket, _) in self.saying.iter().filter(|(_, of)| **of == conv) {
             if let Some(entry) = conversation.lines.take_outgoing(*ticket) {
-                let text = entry_text::as_typed(entry.kind, &entry.text);
+                let text = entry.labelled(&entry_text::as_typed(entry.kind, &entry.text));
                 self.orphaned.push((*ticket, format!("{}: {text}", conversation.name)));
             }
         }
@@ -145,6 +153,7 @@ impl View {
         }
         let (me, nick) = (self.me(), self.client.called().to_owned());
         let sent = MessageRef::new(me, message.mid);
+        self.uploads.on_message_stored(message.ticket, self.identity(conv, sent));
         let is_deleted = self.deleted.contains(&self.identity(conv, sent));
         let has_annotations = self.has_annotations();
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
@@ -181,6 +190,7 @@ impl View {
         ticket: Ticket,
         failure: &Failure,
     ) {
+        self.uploads.on_message_failed(ticket, failure);
         if let Some(left) = self.take_orphaned(ticket) {
             let not = if failure.is_certain() { "was not sent" } else { "may not have been sent" };
             return self.show_in_active(

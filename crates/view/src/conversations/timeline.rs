@@ -11,6 +11,7 @@ use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::time::Key;
+use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{MessageRef, Reaction, Reply};
 
 use crate::markup::Markup;
@@ -40,7 +41,9 @@ pub(crate) struct RawEntry {
     /// Its key, or `None` for local notes.
     pub(crate) key: Option<Key>,
     pub(crate) time_ms: u64,
+    /// Its text, without its file's label.
     pub(crate) text: String,
+    pub(crate) file: Option<Arc<Attachment>>,
     /// Its parsed text, if that has markup.
     pub(crate) markup: Option<Arc<Markup>>,
     pub(crate) state: DeliveryState,

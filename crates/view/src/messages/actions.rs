@@ -107,7 +107,8 @@ impl View {
         text: &str,
     ) -> bool {
         let text = text.trim_end().trim_start_matches(['\r', '\n']);
-        let problem = match text.len() {
+        let held = self.conversations.get(&conv).and_then(|c| c.message(message));
+        let problem = match held.map_or(text.len(), |held| held.labelled(text).len()) {
             0 => Some("A message can't be empty. To remove it, delete it instead.".to_owned()),
             1..=TEXT_BYTES_MAX => self.read_only_reason(conv),
             _ => Some(format!("An edit can have at most {} KB.", TEXT_BYTES_MAX / 1000)),
@@ -116,7 +117,6 @@ impl View {
             self.show_note(conv, EntryKind::Error, problem);
             return false;
         }
-        let held = self.conversations.get(&conv).and_then(|c| c.message(message));
         let is_same = held.is_some_and(|held| entry_text::as_typed(held.kind, &held.text) == text);
         let is_edit = |change: &Change| matches!(change, Change::Edit(_));
         if !is_same || self.pending_changes(conv, message).any(is_edit) {
@@ -196,8 +196,12 @@ impl View {
     }
 
     fn change(&mut self, conv: ConversationId, message: MessageRef, change: Change) {
-        let identity = self.identity(conv, message);
-        let purpose = RequestPurpose::Messages(MessageRequest::Change(message, change.clone()));
+        self.change_in(conv, self.identity(conv, message), change);
+    }
+
+    pub(crate) fn change_in(&mut self, conv: ConversationId, identity: Identity, change: Change) {
+        let purpose = MessageRequest::Change(identity.into(), change.clone());
+        let purpose = RequestPurpose::Messages(purpose);
         match change {
             Change::Edit(text) => {
                 self.request_feature(conv, purpose, &EditMessage::new(identity, text));

@@ -103,6 +103,9 @@ impl View {
             return None;
         }
         let mut entry = entry_text::entry(self.next_entry_id(), line, self.client.account())?;
+        if entry.file.is_some() {
+            self.file_tickets.check();
+        }
         let conversation = self.conversations.get(&conv);
         if let Some(held) = entry.message().and_then(|message| conversation?.message(message)) {
             entry.keep_later_edit(held);

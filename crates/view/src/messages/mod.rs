@@ -17,6 +17,7 @@ pub(crate) mod typing;
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::files::FileTickets;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_core::chat::features::timeline::search::SearchResults;
 use chatty_core::chat::features::timeline::typing::Typing;
@@ -45,6 +46,10 @@ pub(crate) enum MessageRequest {
     Newer(Key),
     /// To load a page of search hits.
     Search,
+    /// To fetch tickets for files.
+    FileTickets,
+    /// To learn whether a file of this size is within the limits.
+    CheckUpload(u64),
 }
 
 impl View {
@@ -78,6 +83,8 @@ impl View {
             MessageRequest::Jump => self.on_jump_target(ticket, page),
             MessageRequest::Newer(after) => self.on_newer_page(conv, after, page),
             MessageRequest::Search => self.on_search_done(ticket, response.err()),
+            MessageRequest::FileTickets => self.file_tickets.on_response(),
+            MessageRequest::CheckUpload(size) => self.uploads.on_checked(size, response.err()),
         }
     }
 
@@ -91,6 +98,8 @@ impl View {
             self.on_typing(typing);
         } else if let Some(results) = SearchResults::read(fact) {
             self.on_search_results(results);
+        } else if let Some(tickets) = FileTickets::read(fact) {
+            self.file_tickets.on_tickets(self.now, tickets);
         } else {
             return false;
         }

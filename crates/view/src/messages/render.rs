@@ -97,7 +97,7 @@ impl View {
             // Acknowledgements go to the conversation's timeline.
             if let Some(message) = entry.message() {
                 let state = lines.message(message).map(|sent| sent.state.clone());
-                shown.delivery = state.unwrap_or(DeliveryState::Replicated);
+                shown.set_delivery(state.unwrap_or(DeliveryState::Replicated));
             }
             shown
         };
@@ -114,7 +114,7 @@ impl View {
 
 /// The start of a message, on one line and without markup.
 fn preview(entry: &RawEntry) -> String {
-    let plain = markup::plain_of(&entry.text, entry.markup.as_deref());
+    let plain = entry.labelled(&markup::plain_of(&entry.text, entry.markup.as_deref()));
     let mut line = Vec::from_iter(plain.split_whitespace().take(QUOTE_CHARS_MAX)).join(" ");
     if let Some((end, _)) = line.char_indices().nth(QUOTE_CHARS_MAX) {
         line.truncate(end);

@@ -10,6 +10,7 @@ use chatty_core::event::{Body, Direct, Identity, Msg};
 use chatty_core::id::{Mid, RoomId};
 use chatty_core::session::Target;
 use chatty_core::time::Key;
+use chatty_core::types::file::Attachment;
 use chatty_core::types::message::Annotations;
 
 use super::{MessageRequest, link};
@@ -43,6 +44,8 @@ struct Hit {
     edit: Option<Mid>,
     /// The parts of its text that matched, to find them again after an edit.
     words: Vec<String>,
+    /// Its file, whose label stays when the caption is edited.
+    file: Option<Box<Attachment>>,
     shown: SearchMatch,
 }
 
@@ -139,8 +142,9 @@ impl View {
         words.sort_unstable();
         words.dedup();
         let words = words.into_iter().map(str::to_owned).collect();
-        let edit = line.event.details().annotations.and_then(|state| Some(state.edit?.mid));
-        Some(Hit { message, edit, words, shown })
+        let details = line.event.details();
+        let edit = details.annotations.and_then(|state| Some(state.edit?.mid));
+        Some(Hit { message, edit, words, file: details.file, shown })
     }
 
     /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether there was one.
@@ -151,10 +155,11 @@ impl View {
         let is_outdated = |hit: &Hit| hit.message == message && hit.edit < Some(edit.mid);
         let Some(at) = search.hits.iter().position(is_outdated) else { return false };
         let hit = &mut search.hits[at];
-        let found = hit.words.iter().flat_map(|word| edit.text.match_indices(word.as_str()));
+        let text = hit.file.as_ref().map_or(edit.text.clone(), |file| file.text_with(&edit.text));
+        let found = hit.words.iter().flat_map(|word| text.match_indices(word.as_str()));
         let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
         matches.sort_by_key(|range| range.start);
-        (hit.edit, hit.shown.excerpt) = (Some(edit.mid), excerpt(&edit.text, &matches));
+        (hit.edit, hit.shown.excerpt) = (Some(edit.mid), excerpt(&text, &matches));
         if matches.is_empty() && !hit.words.is_empty() {
             search.hits.remove(at);
         }

@@ -2,7 +2,9 @@
 
 use serde::Deserialize;
 
-use super::{AccountAction, ConversationId, EntryId};
+use super::{
+    AccountAction, ConversationId, EntryId, FileMessage, PreparedFile, UploadId, UploadReport,
+};
 
 /// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -95,6 +97,21 @@ pub enum Action {
     CloseSearch,
     /// Sets how many minutes the user's time zone is ahead of UTC, for the dates in a search.
     SetUtcOffset(i32),
+    /// Asks whether a file of this size is within the limits, before the work of preparing it. The result appears in
+    /// [`Snapshot::upload_checks`](super::Snapshot::upload_checks).
+    CheckUpload(u64),
+    /// Sends a file's message and adds it to [`Snapshot::uploads`](super::Snapshot::uploads), or else shows an error.
+    /// The draft is unchanged. If a loaded message of the user has the same file unfinished, that one is resumed.
+    SendFile(FileMessage),
+    /// Lists an upload of an earlier session again, given its [`Upload::link`](super::Upload::link). Send it once
+    /// connected. It does nothing for another account's message.
+    ResumeUpload(String, PreparedFile),
+    /// Reports how a transfer is going.
+    ReportUpload(UploadId, UploadReport),
+    /// Restarts an upload that has an error.
+    RetryUpload(UploadId),
+    /// Ends an upload and deletes its message. Also send it if a server says that the message is deleted already.
+    CancelUpload(UploadId),
     /// Ends the session.
     Quit,
 }

@@ -4,7 +4,7 @@ use chatty_core::id::{AccountId, Mid};
 use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
-use super::{Quote, ReactionSummary};
+use super::{FileStatus, FileSummary, Quote, ReactionSummary};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
 #[derive(
@@ -26,9 +26,9 @@ pub struct TimelineEntry {
     pub author: Option<Author>,
     /// The servers' time in unix milliseconds; 0 if not known yet.
     pub time_ms: u64,
-    /// Its current text, formatted.
+    /// Its current text, formatted. For a message with a file this is the caption, which may be empty.
     pub text: Vec<TextSpan>,
-    /// How far the user's own message has got.
+    /// How far the user's own message has got. It is replicated only once its file is.
     pub delivery: DeliveryState,
     /// Whether it mentions the user or contains one of their highlight words.
     pub mentions_me: bool,
@@ -56,15 +56,31 @@ pub struct TimelineEntry {
     pub can_react: bool,
     /// Whether to offer replying to it.
     pub can_reply: bool,
-    /// Its text with the markup left in, if it has any, for the released types.
+    /// Its file.
+    pub file: Option<FileSummary>,
+    /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,
 }
 
 impl TimelineEntry {
-    /// The text without formatting. See [`TextSpan::plain_text`].
+    /// The text without formatting, after its file's label. See [`TextSpan::plain_text`].
     pub fn plain_text(&self) -> String {
-        TextSpan::plain_text(&self.text)
+        let text = TextSpan::plain_text(&self.text);
+        match &self.file {
+            Some(file) => file.attachment().text_with(&text),
+            None => text,
+        }
+    }
+
+    /// Sets its delivery state, given that of the message alone.
+    pub(crate) fn set_delivery(&mut self, state: DeliveryState) {
+        let is_file_behind = self.author.as_ref().is_some_and(|author| author.is_me)
+            && self.file.as_ref().is_some_and(|file| file.state != FileStatus::Replicated);
+        self.delivery = match state {
+            DeliveryState::Replicated if is_file_behind => DeliveryState::Stored,
+            state => state,
+        };
     }
 }
 

@@ -4,7 +4,10 @@ use chatty_core::id::Slot;
 use chatty_core::types::problem::Problem;
 use serde::Serialize;
 
-use super::{ActiveConversation, ChatSummary, ConversationId, ConversationSummary, SearchState};
+use super::{
+    ActiveConversation, ChatSummary, ConversationId, ConversationSummary, SearchState, Upload,
+    UploadCheck,
+};
 
 /// Everything that a front end draws.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -31,6 +34,10 @@ pub struct Snapshot {
     pub search: Option<SearchState>,
     /// The servers' time in unix milliseconds; 0 until a server has responded.
     pub clock_ms: u64,
+    /// The user's unfinished uploads in all conversations, oldest first.
+    pub uploads: Vec<Upload>,
+    /// The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size.
+    pub upload_checks: Vec<UploadCheck>,
 }
 
 /// The state of the connection to the cluster.

@@ -43,6 +43,7 @@ impl View {
                 }
                 self.resend_marks(attached.outage.unwrap_or_default());
                 self.retry_unanswered();
+                self.file_tickets.renew();
                 self.resume_after_login();
             }
             ClientEvent::Lost { server, why } => {
@@ -97,6 +98,7 @@ impl View {
         self.saying.clear();
         self.orphaned.clear();
         (self.refresher, self.typists) = Default::default();
+        (self.file_tickets, self.uploads) = Default::default();
         (self.jump, self.focus, self.search) = (None, None, None);
         self.save_later();
     }
@@ -166,7 +168,7 @@ impl View {
             (entry.id, entry.state) = (said.id, said.state);
         }
         let most = if front == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
-        let (key, text, by_me) = (line.key(), entry.text.clone(), line.event.actor == me);
+        let (key, text, by_me) = (line.key(), entry.labelled(&entry.text), line.event.actor == me);
         let names_me = entry.mentions_me;
         let is_said = entry.mid.is_some();
         conversation.add_to_thread(key, &entry);

@@ -64,7 +64,7 @@ impl View {
                 (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
                 (to, _) => to.clone(),
             };
-            self.restore(Ticket::restored(nth), &to, &message.text, journal.reply(nth));
+            self.restore(Ticket::restored(nth), &to, &message.text, journal.extras(nth));
         }
         for (account, name) in kept.names.people {
             if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))

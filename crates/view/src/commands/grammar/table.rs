@@ -113,6 +113,20 @@ pub const COMMANDS: &[Command] = &[
         &[("find", "search"), ("grep", "search"), ("lastlog", "search")],
     ),
     row(MESSAGES, "/goto [LINK|N]", "open a link, hit N, or the newest", "/goto 2", &[]),
+    row(
+        MESSAGES,
+        "/upload [--original] PATH [TEXT]",
+        "send a photo or a file",
+        "/upload ~/deck.jpg at dawn",
+        &[("attach", "upload")],
+    ),
+    row(
+        MESSAGES,
+        "/save [PATH], /cancel",
+        "save a file; cancel a transfer",
+        "/save ~/Pictures",
+        &[("download", "save")],
+    ),
     row(OPS, "/pin [TEXT], /unpin [TEXT]", "pin the last message with TEXT", "/pin at five", &[]),
     row(
         OPS,

@@ -1,0 +1,168 @@
+//! Fetches the tickets and states of the active conversation's files and of the user's uploads.
+//!
+//! Servers don't announce a file's progress, so it is polled until the file is replicated. One request is pending at a
+//! time.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use chatty_core::chat::features::timeline::files::{FileTickets, GetFileTickets};
+use chatty_core::chat::features::timeline::read_messages::SELECTED_MAX;
+use chatty_core::event::Identity;
+use chatty_core::time::Time;
+use chatty_core::types::file::FileState;
+
+use crate::conversations::timeline::Timeline;
+use crate::messages::MessageRequest;
+use crate::model::{ConversationId, FileStatus};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+/// The delay before a file's state is first read again. It doubles every time.
+const POLL_FIRST: Duration = Duration::from_millis(250);
+/// The longest delay while a file is being uploaded, and otherwise.
+const POLL_UPLOADING_MAX: Duration = Duration::from_secs(2);
+const POLL_MAX: Duration = Duration::from_secs(30);
+/// Half of a ticket's shortest life.
+const RENEW_AFTER: Duration = Duration::from_secs(6 * 3600);
+/// How many tickets are retained besides those in use, so that switching conversations shows images at once.
+const SPARE_MAX: usize = 2000;
+
+/// What servers have reported about files.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tickets {
+    files: BTreeMap<Identity, KnownFile>,
+    /// The conversation that was active at the last check. `None` forces a check.
+    checked: Option<ConversationId>,
+    check_at: Option<Time>,
+    is_requesting: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct KnownFile {
+    ticket: Option<String>,
+    state: FileStatus,
+    /// When to ask again, and the delay that led to that time.
+    due: Time,
+    delay: Duration,
+}
+
+impl Tickets {
+    /// The ticket and state of a message's file.
+    pub(super) fn get(&self, message: Option<Identity>) -> (Option<String>, FileStatus) {
+        let file = message.and_then(|message| self.files.get(&message));
+        file.map(|file| (file.ticket.clone(), file.state)).unwrap_or_default()
+    }
+
+    /// Notes that there may be new files.
+    pub(crate) const fn check(&mut self) {
+        self.checked = None;
+    }
+
+    /// Fetches all tickets again, because they end with the login that they were issued to.
+    pub(crate) fn renew(&mut self) {
+        for file in self.files.values_mut() {
+            (file.due, file.delay) = Default::default();
+        }
+        self.check();
+    }
+
+    /// Makes sure that this file's ticket gets fetched.
+    pub(super) fn want(&mut self, message: Identity) {
+        if !self.files.contains_key(&message) {
+            self.check();
+        }
+    }
+
+    pub(super) fn set_replicated(&mut self, message: Identity) {
+        self.files.entry(message).or_default().state = FileStatus::Replicated;
+    }
+
+    pub(crate) const fn deadline(&self) -> Option<Time> {
+        self.check_at
+    }
+
+    /// Handles the end of a request. If it failed, its files are asked for again after their delays.
+    pub(crate) const fn on_response(&mut self) {
+        self.is_requesting = false;
+        self.check();
+    }
+
+    pub(crate) fn on_tickets(&mut self, now: Time, tickets: FileTickets) {
+        for access in tickets.files {
+            let Some(file) = self.files.get_mut(&access.message.in_room(tickets.room)) else {
+                continue;
+            };
+            file.ticket = Some(access.ticket);
+            file.state = match access.state {
+                // A server counts only the copies that it can reach.
+                _ if file.state == FileStatus::Replicated => FileStatus::Replicated,
+                FileState::Replicated => FileStatus::Replicated,
+                FileState::Stored => FileStatus::Stored,
+                FileState::Uploading => FileStatus::Uploading,
+                _ => FileStatus::Incomplete,
+            };
+            match file.state {
+                FileStatus::Replicated => file.due = now + RENEW_AFTER,
+                FileStatus::Uploading => {
+                    file.delay = file.delay.min(POLL_UPLOADING_MAX);
+                    file.due = now + file.delay;
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The next files to ask for, all of one conversation. If there are none, it sets the deadline.
+    fn next_batch(&mut self, now: Time, wanted: &[Identity]) -> Vec<Identity> {
+        if self.files.len() > wanted.len() + SPARE_MAX {
+            let mut all = std::mem::take(&mut self.files);
+            for (message, file) in wanted.iter().filter_map(|message| all.remove_entry(message)) {
+                self.files.insert(message, file);
+            }
+        }
+        let mut batch: Vec<Identity> = Vec::new();
+        for message in wanted {
+            let file = self.files.entry(*message).or_default();
+            if file.due > now {
+                self.check_at = Some(self.check_at.map_or(file.due, |at| at.min(file.due)));
+            } else if batch.len() < SELECTED_MAX
+                && batch.first().is_none_or(|first| first.room == message.room)
+            {
+                file.delay = (file.delay * 2).clamp(POLL_FIRST, POLL_MAX);
+                file.due = now + file.delay;
+                batch.push(*message);
+            }
+        }
+        batch
+    }
+}
+
+impl View {
+    /// Sends the next request for tickets, if one is due.
+    pub(crate) fn refresh_tickets(&mut self) {
+        let (active, now) = (self.active.unwrap_or_default(), self.now);
+        if self.file_tickets.check_at.take_if(|at| *at <= now).is_some() {
+            self.file_tickets.check();
+        }
+        let tickets = &self.file_tickets;
+        if tickets.checked == Some(active) || tickets.is_requesting || !self.has_annotations() {
+            return;
+        }
+        let mut wanted = Vec::from_iter(self.uploads.messages());
+        if let Some(conversation) = self.conversations.get(&active) {
+            let loaded = conversation.timelines().flat_map(Timeline::newest_first);
+            let all = loaded.chain(conversation.referenced.values().flatten());
+            let files = all.filter(|entry| entry.file.is_some()).filter_map(|it| it.message());
+            wanted.extend(files.map(|message| self.identity(active, message)));
+        }
+        (self.file_tickets.checked, self.file_tickets.check_at) = (Some(active), None);
+        let batch = self.file_tickets.next_batch(now, &wanted);
+        if let Some(room) = batch.first().map(|message| message.room) {
+            self.file_tickets.is_requesting = true;
+            let request = GetFileTickets::new(room, batch.into_iter().map(Into::into).collect());
+            let purpose = RequestPurpose::Messages(MessageRequest::FileTickets);
+            self.request_feature(active, purpose, &request);
+        }
+    }
+}
