@@ -290,6 +290,46 @@ mod chosen {
         RoomsOrphaned = "rooms-orphaned",
         /// Messages do not name the deletions of accounts.
         DeletionUnnamed = "deletion-unnamed",
+        /// Every server sends a push at the same time.
+        PushUnranked = "push-unranked",
+        /// Only the first-ranked server ever sends a push.
+        PushOnlyFirst = "push-only-first",
+        /// A server does not tell the others about its pushes.
+        PushUntold = "push-untold",
+        /// A new link is not told about earlier pushes.
+        PushNoticesNotRepeated = "push-notices-not-repeated",
+        /// A message from before a subscription is pushed to it.
+        PushBeforeSubscription = "push-before-subscription",
+        /// A server pushes while it is catching up.
+        PushWhileBehind = "push-while-behind",
+        /// A message is pushed however old it is.
+        PushOld = "push-old",
+        /// A push that failed is not tried again.
+        PushNotRetried = "push-not-retried",
+        /// A push service's `Retry-After` is ignored.
+        PushRetriesEarly = "push-retries-early",
+        /// A subscription outlives a 404 or 410.
+        PushToGone = "push-to-gone",
+        /// A subscription outlives its device's login.
+        PushAfterLogout = "push-after-logout",
+        /// A message that was read is pushed.
+        PushRead = "push-read",
+        /// A message is pushed as it arrived, although it was deleted or edited.
+        PushDeleted = "push-deleted",
+        /// A message that has expired is pushed.
+        PushExpired = "push-expired",
+        /// A message is pushed before the access changes that it names have arrived.
+        PushWithheld = "push-withheld",
+        /// A user who was removed or suspended gets pushes.
+        PushWithoutAccess = "push-without-access",
+        /// A user's own message is pushed to them.
+        PushOwn = "push-own",
+        /// A blocked user's message is pushed.
+        PushBlocked = "push-blocked",
+        /// A muted conversation's message is pushed.
+        PushMuted = "push-muted",
+        /// A room's messages are pushed after the user has turned that off.
+        PushUnwanted = "push-unwanted",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

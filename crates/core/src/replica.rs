@@ -12,6 +12,7 @@ mod inspect;
 mod erasure;
 mod files;
 mod monitoring;
+mod push;
 
 use std::sync::Arc;
 

@@ -176,6 +176,7 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("listeners.rs LISTENERS_EVENT", 5),
     ("problems.rs PROBLEMS_EVENT", 6),
     ("features/timeline/typing.rs TYPING_EVENT", 7),
+    ("push/notices.rs PUSH_EVENT", 8),
 ];
 
 /// The advice for a new entry in a list.

@@ -9,6 +9,7 @@ mod log_level;
 mod lookalikes;
 mod monitoring;
 mod proxies;
+mod push;
 mod search;
 mod sizes;
 mod template;
@@ -34,6 +35,7 @@ use crate::system::files::{self, FileError};
 
 pub use monitoring::Monitoring;
 pub use proxies::Proxies;
+pub use push::Push;
 use reader::{Section, Source, describe_value};
 use sizes::size;
 pub(crate) use template::{Sections, member_template, template};
@@ -63,7 +65,7 @@ const WATCHDOG: Duration = Duration::from_secs(30);
 const QUEUE_KIB_MIN: u64 = 64;
 
 /// The top-level keys and sections.
-const KEYS: [&str; 16] = [
+const KEYS: [&str; 17] = [
     "name",
     "listen",
     "data",
@@ -77,6 +79,7 @@ const KEYS: [&str; 16] = [
     "limits",
     "retention",
     "search",
+    "push",
     "log",
     "monitoring",
     "servers",
@@ -153,6 +156,8 @@ pub struct Config {
     pub watchdog: Duration,
     /// Whether the server keeps a search index. Without one, each search scans the newest messages.
     pub has_search_index: bool,
+    /// The settings for push notifications.
+    pub push: Push,
     /// The log settings.
     pub log: LogConfig,
     /// The listener for health checks and metrics.
@@ -396,6 +401,7 @@ fn parse_with(
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
         watchdog,
         has_search_index: search::has_index(&mut top)?,
+        push: push::push(&mut top)?,
         log,
         monitoring: monitoring::monitoring(&mut top)?,
     })

@@ -6,6 +6,7 @@
 //! its inbox. [`store`] is its storage. The operator's commands arrive through [`control`] and are
 //! executed by `operator`. `up` runs a whole cluster on one machine. `search` indexes the events
 //! that a `follower` reads. `files` stores attachments and copies them between servers.
+//! `push` sends Web Push notifications.
 
 // Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
@@ -25,6 +26,7 @@ mod monitoring;
 pub mod control;
 mod operator;
 mod purge;
+mod push;
 pub mod identity;
 pub mod backup;
 mod search;

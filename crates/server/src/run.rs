@@ -35,6 +35,7 @@ use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
 use crate::operator::{self, OperatorContext};
 use crate::purge::{self, LocalPurge, PurgeBoard, PurgeCommand};
+use crate::push::PushSender;
 use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
@@ -293,6 +294,9 @@ impl RunningServer {
         let local =
             LocalPurge { inbox: doors.clone(), store: store.purger(), search: search.clone() };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
+        let counts = monitor.push_counts();
+        let pushes =
+            PushSender::new(&config, &proof.token_key, &mut replica, doors.clone(), counts)?;
         let links = (links, state, file_ledger);
         let store = data.with_rosters(disk(store));
         let driver = Driver::start(
@@ -301,8 +305,8 @@ impl RunningServer {
             Disk::start(store, search, &doors)?,
             links,
             (doors.clone(), inbox),
-            pulse,
-            monitor.probe(),
+            (pulse, monitor.probe()),
+            pushes,
         )?;
         let driver = tokio::spawn(driver.run());
         sources.spawn(web::serve_monitoring(config.monitoring.clone(), monitor.clone()));

@@ -3,6 +3,7 @@
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
 use crate::chat::features::timeline::typing;
+use crate::chat::push::notices::PUSH_EVENT;
 use crate::chat::{
     Chat, address_bans, away_status, listeners, login_cache, problems, read_markers,
 };
@@ -43,6 +44,7 @@ impl Chat {
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
             typing::TYPING_EVENT => typing::on_remote(self, node, &word),
             problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
+            PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &word),
             _ => {
                 // A kind from a newer server.
             }
@@ -63,6 +65,7 @@ impl Chat {
             .marks
             .unwritten()
             .chain(self.away_statuses.events_for_new_link())
+            .chain(self.pushes.notices.events_for_new_link())
             .chain(self.login_cache.events_for_new_link());
         let own = self.listeners.event_for_new_link(&node.config.me.slot);
         let own = own.into_iter().chain(self.problems.event_for_new_link());

@@ -16,6 +16,7 @@ pub(crate) mod read_markers;
 mod nicknames;
 pub mod presence;
 mod problems;
+pub mod push;
 mod register_kinds;
 pub(crate) mod retention;
 pub mod rooms;
@@ -45,6 +46,7 @@ use listeners::Listeners;
 use login_cache::LoginCache;
 use presence::Presence;
 use problems::Problems;
+use push::Pushes;
 use read_markers::ReadMarkers;
 use retention::RetentionState;
 use rooms::Rooms;
@@ -73,8 +75,7 @@ pub(crate) struct Chat {
     pub(crate) salts: Salts,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
-    /// `None` if push notifications are turned off.
-    pub(crate) push_settings: Option<crate::types::push::PushSettings>,
+    pub(crate) pushes: Pushes,
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
@@ -86,6 +87,7 @@ impl Chat {
         let rooms = Rooms::load(loaded);
         Self {
             invitations: InvitationUses::of(&rooms),
+            pushes: Pushes::load(&rooms, loaded),
             rooms,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
@@ -102,7 +104,6 @@ impl Chat {
             problems: Problems::default(),
             salts: Salts::default(),
             public_urls: Vec::new(),
-            push_settings: None,
             ephemeral_outbox: Vec::new(),
         }
     }
@@ -114,6 +115,7 @@ impl Chat {
         self.balance(node, now);
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
+        push::handle_timeout(self, node, now);
     }
 
     pub(crate) fn next_deadline(&self, grace: Duration) -> Option<Time> {
@@ -124,6 +126,7 @@ impl Chat {
             self.retention.next_deadline(),
             self.marks.next_deadline(),
             self.handover.next_deadline(),
+            self.pushes.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }
@@ -177,6 +180,7 @@ impl Chat {
         }
         self.withheld.end_batch();
         self.show_withheld(node, now);
+        push::on_persisted(self, node, now, batch, committed);
     }
 
     /// Handles the result of a disk query.
@@ -213,5 +217,6 @@ impl Chat {
         self.away_statuses.assert_invariants();
         self.addresses.assert_invariants();
         self.login_cache.assert_invariants();
+        self.pushes.assert_invariants();
     }
 }

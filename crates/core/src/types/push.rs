@@ -1,9 +1,13 @@
-//! Web Push subscriptions, and the URLs that servers may send pushes to.
+//! Web Push subscriptions and notifications, and the URLs that servers may send pushes to.
 //!
 //! A subscription's endpoint is a URL that a user chose. Servers therefore accept only the browsers'
 //! push services and the hosts that the operator lists.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
+
+use crate::types::event::{Identity, first_eight};
 
 /// The maximum length of an endpoint in bytes.
 pub const ENDPOINT_BYTES_MAX: usize = 2048;
@@ -41,6 +45,10 @@ impl Subscription {
         Self { endpoint, p256dh, auth }
     }
 
+    pub(crate) fn id(&self) -> SubscriptionId {
+        SubscriptionId(first_eight(&blake3::hash(self.endpoint.as_bytes())))
+    }
+
     /// Whether the keys have the form that RFC 8291 requires.
     pub(crate) fn has_valid_keys(&self) -> bool {
         self.p256dh.len() == PUBLIC_KEY_BYTES
@@ -53,6 +61,62 @@ impl std::fmt::Debug for Subscription {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Subscription(secret)")
     }
+}
+
+/// Identifies a subscription within its account: a hash of its endpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct SubscriptionId(pub(crate) u64);
+
+/// Identifies a [`Push`] within a server's run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct PushId(pub(crate) u64);
+
+/// A notification that the driver must send to a push service.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Push {
+    /// Identifies it when its result is reported.
+    pub id: PushId,
+    /// The recipient.
+    pub subscription: Subscription,
+    /// The message.
+    pub message: Identity,
+    /// The room's name, or `None` for a direct message.
+    pub room: Option<String>,
+    /// The author's name.
+    pub author: String,
+    /// The message's current text.
+    pub text: String,
+    /// When the message was sent, in Unix milliseconds.
+    pub time_ms: u64,
+    /// Whether it should wake the device.
+    pub urgency: Urgency,
+}
+
+/// The urgency of a push (RFC 8030, section 5.3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Urgency {
+    /// Any message in a room that always notifies.
+    Normal,
+    /// A mention, a highlight word or a direct message.
+    High,
+}
+
+/// The result of sending a [`Push`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PushOutcome {
+    /// The push service has accepted it.
+    Accepted,
+    /// The subscription can never be used again.
+    Gone,
+    /// The push service asked to try again after this long.
+    RetryAfter(Duration),
+    /// The push service was unreachable or failed, so a later attempt may work.
+    Failed,
+    /// Another attempt by this server would fail too.
+    Rejected,
 }
 
 /// A server's push settings, which it only has if push is enabled.

@@ -81,5 +81,11 @@ fn sections(grant: &Grant, address: &Address) -> Sections {
     if settings.acme_authority.is_some() {
         web.insert("acme_authority".into(), ACME_AUTHORITY.into());
     }
-    Sections { top: settings.top, web, limits: settings.limits, retention: settings.retention }
+    Sections {
+        top: settings.top,
+        web,
+        limits: settings.limits,
+        retention: settings.retention,
+        push: settings.push,
+    }
 }

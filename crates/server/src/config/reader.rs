@@ -178,6 +178,18 @@ impl<'a> Section<'a> {
         list.into_iter().map(text).collect::<Result<Vec<_>, _>>().map(Some)
     }
 
+    /// Reads `true` or `false`.
+    pub(super) fn boolean(&mut self, key: &str, default: bool) -> Result<bool, ConfigError> {
+        match self.take(key) {
+            None => Ok(default),
+            Some((_, DeValue::Boolean(value))) => Ok(value),
+            Some((at, other)) => Err(at.error(format!(
+                "{} is not valid; use true or false, without quotes",
+                describe_value(&other)
+            ))),
+        }
+    }
+
     /// Reads an integer between `least` and the type's maximum. Defaults to `usual`.
     pub(super) fn number<T: TryFrom<u64> + Display>(
         &mut self,

@@ -1,20 +1,11 @@
 //! The `[search]` section. `init` does not write it, because released servers reject unknown keys.
 
-use toml::de::DeValue;
-
 use super::ConfigError;
-use super::reader::{Section, describe_value};
+use super::reader::Section;
 
 /// Reads whether the server keeps a search index.
 pub(super) fn has_index(top: &mut Section<'_>) -> Result<bool, ConfigError> {
-    match top.section("search", &["index"])?.take("index") {
-        None => Ok(true),
-        Some((_, DeValue::Boolean(has_index))) => Ok(has_index),
-        Some((at, other)) => Err(at.error(format!(
-            "{} is not valid; use true or false, without quotes",
-            describe_value(&other)
-        ))),
-    }
+    top.section("search", &["index"])?.boolean("index", true)
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ pub(crate) struct Sections {
     pub(crate) web: Table,
     pub(crate) limits: Table,
     pub(crate) retention: Table,
+    pub(crate) push: Table,
 }
 
 /// The configuration of a server with a fixed list.
@@ -44,7 +45,7 @@ pub(crate) fn member_template(name: &Slot, listen: SocketAddr, sections: &Sectio
 
 /// A configuration without the server list, every key explained. `keys` is the folder of the keys.
 fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
-    let Sections { top, web, limits, retention } = sections;
+    let Sections { top, web, limits, retention, push } = sections;
     let Limits {
         sessions,
         session_rate,
@@ -187,6 +188,17 @@ token_key = "{keys}token.key"
 # check_seconds = {CHECK_SECONDS}
 # Seconds from a deletion until the server rewrites its files to remove the text (`chatty-server purge`).
 # purge_seconds = {PURGE_SECONDS}
+
+[push]
+{push}# Notifications for browsers and phones whose app is closed. The server sends them, encrypted, to the
+# push services of Apple, Google, Microsoft and Mozilla. Use the same values on all servers.
+# enabled = true
+# Whether notifications show the message's text, or only its author and room.
+# include_text = true
+# Further push services (HOST or HOST:PORT) that users can subscribe with, even on a private network.
+# extra_hosts = []
+# Where push services can reach you. The default is the web app's address.
+#   contact = "admin@example.org"
 
 [monitoring]
 # A separate TCP address for /health and /metrics over plain HTTP (docs/monitoring.md), and the

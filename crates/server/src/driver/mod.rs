@@ -26,6 +26,7 @@ use tokio::sync::watch;
 
 use crate::links::{DuplicateChecks, Links};
 use crate::monitoring::Probe;
+use crate::push::PushSender;
 use crate::runtime::cluster_state::ClusterState;
 use crate::runtime::inbox::{Inbox, InboxEvent, InboxSender, ReplicaRequest};
 use crate::runtime::passwords::PasswordWorker;
@@ -83,6 +84,7 @@ pub(crate) struct Driver {
     clock: Clock,
     disk: Disk,
     passwords: PasswordWorker,
+    pushes: PushSender,
     links: Links,
     /// What the other tasks know of the cluster, and what hellos announce.
     cluster: watch::Sender<ClusterState>,
@@ -152,8 +154,8 @@ impl Driver {
         disk: Disk,
         (links, cluster, files): (Links, watch::Sender<ClusterState>, watch::Sender<u64>),
         (doors, inbox): (InboxSender, Inbox),
-        pulse: Heartbeat,
-        probe: Probe,
+        (pulse, probe): (Heartbeat, Probe),
+        pushes: PushSender,
     ) -> std::io::Result<Self> {
         let passwords = PasswordWorker::start(&doors)?;
         Ok(Self {
@@ -161,6 +163,7 @@ impl Driver {
             clock,
             disk,
             passwords,
+            pushes,
             links,
             cluster,
             files,
@@ -275,6 +278,7 @@ impl Driver {
             self.on_output(output);
         }
         self.deliver();
+        self.pushes.send_pending(&mut self.replica);
         let now = Instant::now();
         self.pace.end_tick(now);
         self.probe.tick_ended(&self.replica, now);

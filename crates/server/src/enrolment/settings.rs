@@ -20,6 +20,7 @@ pub(crate) struct Settings {
     pub(crate) web: Table,
     pub(crate) limits: Table,
     pub(crate) retention: Table,
+    pub(crate) push: Table,
     /// The port for HTTPS, if servers get their own certificates.
     pub(crate) web_port: Option<u16>,
     /// The contents of the file `acme_authority`.
@@ -32,8 +33,8 @@ impl Settings {
         let text = files::read(&config.file)?;
         let mut top: Table = config::from_toml(&config.file, &text)?;
         let mut section = |name| top.remove(name).and_then(|it| it.try_into::<Table>().ok());
-        let [mut web, limits, retention] =
-            ["web", "limits", "retention"].map(|name| section(name).unwrap_or_default());
+        let [mut web, limits, retention, push] =
+            ["web", "limits", "retention", "push"].map(|name| section(name).unwrap_or_default());
         let authority = web.get("acme_authority").and_then(toml::Value::as_str);
         let authority =
             authority.map(|file| files::read(&config.file.with_file_name("").join(file)));
@@ -47,6 +48,7 @@ impl Settings {
             web,
             limits,
             retention,
+            push,
         })
     }
 }

@@ -9,6 +9,8 @@ use chatty_core::store::Batch;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
+use crate::push::PushCounts;
+
 /// The most writes whose replication is timed at once. Without a quorum, later ones are not timed.
 const TIMED_MAX: usize = 1024;
 
@@ -21,6 +23,7 @@ pub(super) struct Measurements {
     pub(super) written: Counter,
     pub(super) disk_write: Histogram,
     pub(super) replication: Histogram,
+    pub(super) pushes: PushCounts,
 }
 
 impl Default for Measurements {
@@ -32,6 +35,7 @@ impl Default for Measurements {
             written: Counter::default(),
             disk_write: latencies(),
             replication: latencies(),
+            pushes: PushCounts::default(),
         }
     }
 }

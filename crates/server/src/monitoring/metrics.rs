@@ -120,7 +120,7 @@ impl Metrics {
     }
 
     fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
-        let Measurements { accepted, written, disk_write, replication } = measured.clone();
+        let Measurements { accepted, written, disk_write, replication, pushes } = measured.clone();
         self.gauge("sessions", "Connected clients", scrape.sessions as u64);
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
@@ -131,6 +131,7 @@ impl Metrics {
         let help = "Time until a write of this server is on a quorum's disks";
         self.0.register("replication_seconds", help, replication);
         self.0.register("disk_write_seconds", "Time to write and fsync a batch", disk_write);
+        self.0.register("pushes", "Attempts to send a push notification", pushes);
     }
 
     fn resources(&mut self, server: &Observation, host: &Host) {

@@ -17,6 +17,7 @@ use std::time::Duration;
 use chatty_core::types::problem::Problem;
 
 use crate::config::Config;
+use crate::push::PushCounts;
 use crate::runtime::inbox::InboxSender;
 use crate::search::SearchIndex;
 use code::Code;
@@ -65,6 +66,11 @@ impl Monitor {
     /// Returns the event loop's side of the measurements.
     pub(crate) fn probe(&self) -> Probe {
         Probe::new(self.measurements.clone())
+    }
+
+    /// Returns the counters for push notifications.
+    pub(crate) fn push_counts(&self) -> PushCounts {
+        self.measurements.pushes.clone()
     }
 
     fn last_check(&self) -> MutexGuard<'_, Check> {

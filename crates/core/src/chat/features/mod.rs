@@ -259,6 +259,7 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::SUSPENDED => admin::suspend::changed(after),
         kept::CHAT_NAME => admin::chat_name::changed(after),
         kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
+        kept::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
         kept::NOTIFY_ALL => account::push::notify_all_changed(after),
         _ => {}
     }

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::bugs::bug;
+use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::kept::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
@@ -9,11 +11,13 @@ use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::rooms::Rooms;
+use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription};
+use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription, SubscriptionId};
+use crate::types::time::{Hlc, Now};
 use crate::types::token::LoginClaims;
 use crate::wire::session::{Item, Why};
 
@@ -33,7 +37,7 @@ struct Stored {
 impl Stored {
     /// A subscription lasts as long as the token of the device that made it.
     fn is_active(&self, rooms: &Rooms, account: AccountId) -> bool {
-        rooms.accepts_token(account, self.login.as_ref()).is_ok()
+        rooms.accepts_token(account, self.login.as_ref()).is_ok() || bug!(PushAfterLogout)
     }
 }
 
@@ -43,8 +47,39 @@ fn registers(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = (u128, O
     all.map(|(subkey, value, _)| (subkey, postcard::from_bytes(value).ok().flatten()))
 }
 
+/// An account's active subscriptions, and since when it has had each.
+pub(crate) fn subscriptions(
+    rooms: &Rooms,
+    account: AccountId,
+) -> impl Iterator<Item = (Hlc, Subscription)> {
+    let own = RoomId::own(account);
+    registers(rooms, account).filter_map(move |(subkey, stored)| {
+        let stored = stored.filter(|stored| stored.is_active(rooms, account))?;
+        let written = rooms.winner(&RegisterKey::Feature(PUSH_SUBSCRIPTION, own, subkey))?;
+        Some((written.hlc, stored.subscription))
+    })
+}
+
+/// Ends a subscription that its push service no longer knows.
+pub(crate) fn end_subscription(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    account: AccountId,
+    id: SubscriptionId,
+) {
+    let found = subscriptions(&chat.rooms, account).find(|(_, it)| it.id() == id);
+    let Some((_, Subscription { endpoint, .. })) = found else { return };
+    for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
+        let (by, register) =
+            ((account, None, Hlc::default()), (PUSH_SUBSCRIPTION, RoomId::own(account), subkey));
+        // If this server can't write, the next one to try the subscription ends it.
+        _ = chat.write_change(node, now, by, register, Merge::Last, &None::<Stored>);
+    }
+}
+
 /// The subkeys of the registers that hold an endpoint. Concurrent writes can leave more than one.
-pub(crate) fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
+fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
     let holds = |stored: Stored| stored.subscription.endpoint == endpoint;
     let all = registers(rooms, account);
     all.filter_map(|(subkey, stored)| stored.is_some_and(holds).then_some(subkey)).collect()
@@ -102,7 +137,7 @@ impl FeatureHandler for GetPushKey {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let key = context.chat.push_settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
+        let key = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
         context.answer(Item::Fact(PushKey::new(key).to_fact()));
         context.done();
         Ok(())
@@ -146,7 +181,7 @@ impl FeatureHandler for SubscribePush {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let settings = context.chat.push_settings.as_ref().ok_or_else(turned_off)?;
+        let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
         Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|why| (Why::Invalid, why))?;
         if !self.subscription.has_valid_keys() {
@@ -293,5 +328,11 @@ impl Tell for NotifyAllRooms {}
 
 /// Sends the new list of rooms to the user's devices.
 pub(crate) fn notify_all_changed(after: &mut CommitContext<'_>) {
+    after.changed_push_settings();
     after.changed_for_own_devices();
+}
+
+/// Considers the account for pushes from now on.
+pub(crate) fn subscription_changed(after: &mut CommitContext<'_>) {
+    after.add_push_subscriber();
 }

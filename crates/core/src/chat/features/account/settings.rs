@@ -134,5 +134,6 @@ impl FeatureHandler for ChangeSetting {
 /// Updates the user's devices, and recomputes unread counts with the new settings.
 pub(crate) fn changed(after: &mut CommitContext<'_>) {
     after.changed_unread_settings();
+    after.changed_push_settings();
     after.changed_for_own_devices();
 }

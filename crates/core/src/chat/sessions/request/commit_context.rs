@@ -207,6 +207,16 @@ impl CommitContext<'_> {
         AccountId::new(self.change.about)
     }
 
+    /// Considers the author for pushes from now on.
+    pub(crate) fn add_push_subscriber(&mut self) {
+        self.chat.pushes.interests.add_subscriber(&self.chat.rooms, self.event.actor);
+    }
+
+    /// Applies the author's changed settings to their pushes.
+    pub(crate) fn changed_push_settings(&mut self) {
+        self.chat.pushes.interests.update(&self.chat.rooms, self.event.actor);
+    }
+
     /// Applies a changed setting to the author's unread counts.
     pub(crate) fn changed_unread_settings(&mut self) {
         self.chat.follow_settings(self.now, self.event.actor, &self.change.value);

@@ -1,0 +1,285 @@
+//! Decides which messages are pushed to which subscriptions, when, and by which server.
+//!
+//! Every server schedules a push for each new message that may notify a subscriber. The linked
+//! servers are ranked for each account. The first waits [`FIRST_DELAY`], so that a user who is
+//! looking can read the message, then sends the push and tells the others. Each later one waits
+//! [`RANK_DELAY`] longer, and sends only if it has not been told. No server depends on another, so a
+//! push survives any one of them, and goes twice if its sender dies before telling or is cut off.
+//!
+//! - `interests.rs`: an index of whom a message may notify
+//! - `rules.rs`: whether it still does when the push is due
+//! - `notices.rs`: what servers tell each other
+
+mod interests;
+pub(crate) mod notices;
+mod rules;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use super::Chat;
+use super::features::account::push::{end_subscription, subscriptions};
+use crate::bugs::bug;
+use crate::io::Severity;
+use crate::node::Node;
+use crate::store::{Batch, Committed, LoadedState, Outcome};
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, Slot};
+use crate::types::push::{Push, PushId, PushOutcome, PushSettings, SubscriptionId};
+use crate::types::time::{Key, Now, Time};
+use crate::wire::session::{Line, ServerState};
+
+use super::rooms::Rooms;
+use interests::Interests;
+use notices::{Notice, Notices};
+use rules::Decision;
+
+/// How long the first-ranked server waits.
+pub const FIRST_DELAY: Duration = Duration::from_secs(3);
+/// How much longer each server waits than the one ranked before it.
+pub const RANK_DELAY: Duration = Duration::from_secs(10);
+/// Older messages are not pushed.
+pub const AGE_MAX_MS: u64 = 3_600_000;
+/// The delay after a first failure. It doubles with each further one.
+pub const RETRY_DELAY: Duration = Duration::from_secs(30);
+/// How often a push is considered again while this server lacks the events to decide.
+const RECHECK_DELAY: Duration = Duration::from_secs(1);
+/// The maximum number of messages with scheduled pushes. Further messages are not pushed.
+const MESSAGES_MAX: usize = 10_000;
+/// The maximum number of pushes that are scheduled or being sent.
+const TASKS_MAX: usize = 100_000;
+/// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
+const IN_FLIGHT_MAX: usize = 128;
+/// The maximum number of pushes decided in one tick.
+const TASKS_PER_TICK: usize = 128;
+/// The maximum number of keys kept for a message that several servers accepted.
+const KEYS_MAX: usize = 5;
+
+/// A server's state for push notifications.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Pushes {
+    /// `None` if push is turned off.
+    pub(crate) settings: Option<PushSettings>,
+    pub(crate) interests: Interests,
+    pub(crate) notices: Notices,
+    messages: BTreeMap<Identity, PendingMessage>,
+    scheduled: BTreeSet<(Time, Task)>,
+    in_flight: BTreeMap<PushId, Task>,
+    /// Those in flight that the driver has not taken yet.
+    outbox: VecDeque<Push>,
+    last_id: u64,
+    /// Nothing is decided before this time.
+    held_until: Time,
+}
+
+/// A message in its current state.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PendingMessage {
+    line: Line,
+    /// All keys under which it may have been read or pushed.
+    keys: Vec<Key>,
+    /// How many tasks refer to it.
+    tasks: usize,
+}
+
+/// One message for one subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Task {
+    /// Orders the tasks that are due at the same time.
+    key: Key,
+    message: Identity,
+    account: AccountId,
+    subscription: SubscriptionId,
+    failures: u32,
+}
+
+impl Pushes {
+    pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState) -> Self {
+        Self { interests: Interests::load(rooms, loaded), ..Self::default() }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Time> {
+        let first = self.scheduled.first().filter(|_| self.in_flight.len() < IN_FLIGHT_MAX);
+        first.map(|(at, _)| self.held_until.max(*at))
+    }
+
+    /// The next push for the driver to send.
+    pub(crate) fn poll(&mut self) -> Option<Push> {
+        self.outbox.pop_front()
+    }
+
+    fn finish(&mut self, task: &Task) {
+        let Some(message) = self.messages.get_mut(&task.message) else { return };
+        message.tasks -= 1;
+        if message.tasks == 0 {
+            self.messages.remove(&task.message);
+        }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        assert!(self.messages.len() <= MESSAGES_MAX, "messages to push exceed their limit");
+        assert!(self.scheduled.len() + self.in_flight.len() <= TASKS_MAX, "too many pushes");
+        assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pushes are being sent");
+        let tasks = || self.scheduled.iter().map(|(_, task)| task).chain(self.in_flight.values());
+        let live = tasks().filter(|task| self.messages.contains_key(&task.message)).count();
+        let counted: usize = self.messages.values().map(|message| message.tasks).sum();
+        assert_eq!(live, counted, "each message counts its pushes");
+        self.notices.assert_invariants();
+    }
+}
+
+/// A server's rendezvous hash for an account. The highest ranks first.
+pub fn rank_score(account: AccountId, server: &Slot) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&account.to_bytes()).update(server.as_str().as_bytes()).finalize().into()
+}
+
+/// How long this server leaves an account's pushes to the linked servers that rank before it.
+fn rank_delay(node: &Node, account: AccountId) -> Duration {
+    let own = rank_score(account, &node.config.me.slot);
+    let before = node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count();
+    if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * before as u32 }
+}
+
+fn is_too_old(now_ms: u64, key: Key) -> bool {
+    now_ms.saturating_sub(key.hlc.ms()) > AGE_MAX_MS && !bug!(PushOld)
+}
+
+/// Schedules pushes for a batch's new messages, and applies its edits and deletions to those that wait.
+pub(crate) fn on_persisted(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    batch: &Batch,
+    committed: &Committed,
+) {
+    if chat.pushes.settings.is_none() || chat.pushes.interests.is_empty() {
+        return;
+    }
+    for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
+        let Some(message) = entry.event.identity() else { continue };
+        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
+        if *outcome == Outcome::New {
+            schedule(chat, node, now, message, line);
+        } else if let Some(pending) = chat.pushes.messages.get_mut(&message)
+            && pending.keys.len() < KEYS_MAX
+        {
+            pending.keys.push(line.key());
+        }
+    }
+    for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
+        if annotations.is_deleted {
+            chat.pushes.messages.remove(message);
+        } else if let Some(pending) = chat.pushes.messages.get_mut(message) {
+            pending.line = pending.line.refreshed(annotations);
+        }
+    }
+}
+
+fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, line: Line) {
+    let Chat { pushes, rooms, .. } = chat;
+    let key = line.key();
+    if is_too_old(node.clock.client_time_ms(now), key) || pushes.messages.contains_key(&message) {
+        return;
+    }
+    let mut tasks = BTreeSet::new();
+    for account in pushes.interests.candidates(rooms, &line.event) {
+        let delay = rank_delay(node, account);
+        if bug!(PushOnlyFirst) && !delay.is_zero() {
+            continue;
+        }
+        // A server that catches up must not push what the others saw before the subscription.
+        let latest_ms = key.hlc.ms().saturating_add(node.config.timing.max_skew_ms);
+        for (since, subscription) in subscriptions(rooms, account) {
+            if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
+                let task =
+                    Task { key, message, account, subscription: subscription.id(), failures: 0 };
+                tasks.insert((now.time + FIRST_DELAY + delay, task));
+            }
+        }
+    }
+    if tasks.is_empty() {
+        return;
+    }
+    let total = pushes.scheduled.len() + pushes.in_flight.len() + tasks.len();
+    if total > TASKS_MAX || pushes.messages.len() >= MESSAGES_MAX {
+        node.log(
+            Severity::Warn,
+            "too many push notifications are waiting; dropping new ones".into(),
+        );
+        return;
+    }
+    pushes.messages.insert(message, PendingMessage { line, keys: vec![key], tasks: tasks.len() });
+    pushes.scheduled.extend(tasks);
+}
+
+/// Sends, postpones or drops the pushes that are due.
+pub(crate) fn handle_timeout(chat: &mut Chat, node: &Node, now: Now) {
+    for _ in 0..TASKS_PER_TICK {
+        if chat.pushes.next_deadline().is_none_or(|at| at > now.time) {
+            return;
+        }
+        // It may still lack deletions, removals and read markers.
+        if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
+            chat.pushes.held_until = now.time + RECHECK_DELAY;
+            return;
+        }
+        let Some((_, task)) = chat.pushes.scheduled.pop_first() else { return };
+        let id = PushId(chat.pushes.last_id + 1);
+        let decision = rules::decide(chat, node, node.clock.client_time_ms(now), &task, id);
+        let pushes = &mut chat.pushes;
+        match decision {
+            Decision::Drop => pushes.finish(&task),
+            Decision::Wait(delay) => _ = pushes.scheduled.insert((now.time + delay, task)),
+            Decision::Send(push) => {
+                pushes.last_id += 1;
+                pushes.in_flight.insert(id, task);
+                pushes.outbox.push_back(*push);
+            }
+        }
+    }
+}
+
+/// Handles the result of sending a push.
+pub(crate) fn on_sent(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    id: PushId,
+    outcome: PushOutcome,
+) {
+    let Some(task) = chat.pushes.in_flight.remove(&id) else { return };
+    let now_ms = node.clock.client_time_ms(now);
+    let Task { account, subscription, message, .. } = task;
+    let mut announce = |notice: Notice| {
+        chat.pushes.notices.record(now_ms, account, notice);
+        chat.ephemeral_outbox.extend(Some(notice.to_event(account)).filter(|_| !bug!(PushUntold)));
+    };
+    let mut retry = None;
+    match outcome {
+        PushOutcome::Accepted => {
+            for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
+                announce(Notice::Sent { subscription, room: message.room, key: *key });
+            }
+        }
+        PushOutcome::RetryAfter(delay) => {
+            let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
+            announce(Notice::Paused { subscription, until_ms: now_ms + delay.as_millis() as u64 });
+            retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
+        }
+        PushOutcome::Failed if !bug!(PushNotRetried) => {
+            retry = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
+        }
+        PushOutcome::Gone if !bug!(PushToGone) => {
+            end_subscription(chat, node, now, account, subscription);
+        }
+        PushOutcome::Rejected | PushOutcome::Failed | PushOutcome::Gone => {}
+    }
+    match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
+        Some(delay) => {
+            let task = Task { failures: task.failures + 1, ..task };
+            chat.pushes.scheduled.insert((now.time + delay, task));
+        }
+        None => chat.pushes.finish(&task),
+    }
+}

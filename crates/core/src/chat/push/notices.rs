@@ -1,0 +1,139 @@
+//! What servers tell each other about pushes. Notices are repeated to new links, because a server
+//! that catches up receives messages that the others have already pushed.
+//!
+//! A notification replaces the previous one of its conversation, so a push also stands for the
+//! earlier messages of that conversation in the same log. Only the latest is remembered.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{AGE_MAX_MS, Task};
+use crate::bugs::bug;
+use crate::types::id::{AccountId, Origin, RoomId};
+use crate::types::push::SubscriptionId;
+use crate::types::time::Key;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of the [`RawEphemeral`] that carries a [`Notice`] about its account.
+pub(crate) const PUSH_EVENT: u16 = 8;
+
+/// The maximum number of notices. Beyond it, those that expire first are dropped.
+const NOTICES_MAX: usize = 50_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Notice {
+    /// The push service has accepted the push for this message.
+    Sent { subscription: SubscriptionId, room: RoomId, key: Key },
+    /// The push service asked for no requests until this Unix millisecond.
+    Paused { subscription: SubscriptionId, until_ms: u64 },
+}
+
+/// What a notice is about: a subscription, and for [`Notice::Sent`] a conversation and a log.
+type Subject = (AccountId, SubscriptionId, Option<(RoomId, Origin)>);
+
+impl Notice {
+    const fn subject(self, account: AccountId) -> Subject {
+        match self {
+            Self::Sent { subscription, room, key } => {
+                (account, subscription, Some((room, key.origin)))
+            }
+            Self::Paused { subscription, .. } => (account, subscription, None),
+        }
+    }
+
+    const fn expires_ms(self) -> u64 {
+        match self {
+            Self::Sent { key, .. } => key.hlc.ms().saturating_add(AGE_MAX_MS),
+            Self::Paused { until_ms, .. } => until_ms,
+        }
+    }
+
+    /// Of two notices with the same subject, the greater one implies the other.
+    const fn extent(self) -> u64 {
+        match self {
+            Self::Sent { key, .. } => key.seq,
+            Self::Paused { until_ms, .. } => until_ms,
+        }
+    }
+
+    pub(super) fn to_event(self, account: AccountId) -> RawEphemeral {
+        let what = crate::types::to_bytes(&self);
+        RawEphemeral { account, room: RoomId::new(0), number: PUSH_EVENT, what }
+    }
+}
+
+/// The notices of all servers.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Notices {
+    latest: BTreeMap<Subject, Notice>,
+    by_expiry: BTreeSet<(u64, Subject)>,
+}
+
+impl Notices {
+    pub(super) fn record(&mut self, now_ms: u64, account: AccountId, notice: Notice) {
+        let subject = notice.subject(account);
+        if self.latest.get(&subject).is_some_and(|known| known.extent() >= notice.extent()) {
+            return;
+        }
+        if let Some(replaced) = self.latest.insert(subject, notice) {
+            self.by_expiry.remove(&(replaced.expires_ms(), subject));
+        }
+        self.by_expiry.insert((notice.expires_ms(), subject));
+        while let Some((expires_ms, subject)) = self.by_expiry.first().copied()
+            && (expires_ms < now_ms || self.latest.len() > NOTICES_MAX)
+        {
+            self.by_expiry.pop_first();
+            self.latest.remove(&subject);
+        }
+    }
+
+    /// Handles another server's notice.
+    pub(crate) fn receive(&mut self, now_ms: u64, event: &RawEphemeral) {
+        if let Ok(notice) = postcard::from_bytes(&event.what) {
+            self.record(now_ms, event.account, notice);
+        }
+    }
+
+    pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
+        let all = self.latest.iter().filter(|_| !bug!(PushNoticesNotRepeated));
+        all.map(|((account, ..), notice)| notice.to_event(*account))
+    }
+
+    /// Whether any server has pushed the task's message under this key, or a later one of its log.
+    pub(super) fn was_sent(&self, task: &Task, key: Key) -> bool {
+        let subject = (task.account, task.subscription, Some((task.message.room, key.origin)));
+        self.latest.get(&subject).is_some_and(|notice| notice.extent() >= key.seq)
+    }
+
+    /// How much longer the task's push service wants no requests.
+    pub(super) fn pause_left(&self, now_ms: u64, task: &Task) -> Option<Duration> {
+        let until_ms = self.latest.get(&(task.account, task.subscription, None))?.expires_ms();
+        (until_ms > now_ms).then(|| Duration::from_millis(until_ms - now_ms))
+    }
+
+    pub(super) fn assert_invariants(&self) {
+        assert!(self.latest.len() <= NOTICES_MAX, "push notices exceed their limit");
+        assert_eq!(self.latest.len(), self.by_expiry.len(), "each push notice expires");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notices_expire_and_are_bounded() {
+        let mut notices = Notices::default();
+        let mut pause = |now_ms, n: u64| {
+            let notice = Notice::Paused { subscription: SubscriptionId(n), until_ms: 100 + n };
+            notices.record(now_ms, AccountId::new(1), notice);
+            (notices.latest.len(), notices.by_expiry.first().map(|(expires_ms, _)| *expires_ms))
+        };
+        let last = NOTICES_MAX as u64;
+        (0..last).for_each(|n| _ = pause(0, n));
+        assert_eq!(pause(0, last), (NOTICES_MAX, Some(101)));
+        assert_eq!(pause(100 + last, last + 1), (2, Some(100 + last)));
+    }
+}

@@ -1,0 +1,25 @@
+//! Connects the driver's Web Push client to [`crate::chat::push`].
+
+use super::Replica;
+use crate::chat::push;
+use crate::types::push::{Push, PushId, PushOutcome, PushSettings};
+use crate::types::time::Now;
+
+impl Replica {
+    /// Turns push notifications on. The driver must then call [`Self::poll_push`] in every tick.
+    pub fn enable_push(&mut self, settings: PushSettings) {
+        self.chat.pushes.settings = Some(settings);
+    }
+
+    /// Returns the next push to send. Its result must be reported to [`Self::on_push_sent`], which
+    /// bounds how many are sent at once.
+    pub fn poll_push(&mut self) -> Option<Push> {
+        self.chat.pushes.poll()
+    }
+
+    /// Handles the result of sending a push.
+    pub fn on_push_sent(&mut self, now: Now, id: PushId, outcome: PushOutcome) {
+        let now = self.node.tick(now);
+        push::on_sent(&mut self.chat, &mut self.node, now, id, outcome);
+    }
+}

@@ -1,0 +1,98 @@
+//! Message encryption for Web Push (RFC 8291): one `aes128gcm` record (RFC 8188).
+
+use chatty_core::types::push::Subscription;
+use ring::aead::{AES_128_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
+use ring::agreement::{ECDH_P256, EphemeralPrivateKey, UnparsedPublicKey, agree_ephemeral};
+use ring::error::Unspecified;
+use ring::hkdf::{HKDF_SHA256, KeyType, Prk, Salt};
+use ring::rand::{SystemRandom, generate};
+
+const RECORD_BYTES: u32 = 4096;
+/// What fits in the 4096 bytes that every push service accepts (RFC 8291, section 4).
+const PLAINTEXT_BYTES_MAX: usize = 3993;
+/// Plaintexts are padded to a multiple of this, so that their size says little about the text.
+const PADDING_BYTES: usize = 512;
+/// The delimiter that ends the last record's data.
+const LAST_RECORD: u8 = 2;
+
+/// Why a push could not be encrypted.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum EncryptError {
+    #[error("the subscription's public key is invalid")]
+    InvalidKey,
+    #[error("the notification is longer than {PLAINTEXT_BYTES_MAX} bytes")]
+    TooLong,
+    #[error("encryption failed")]
+    Crypto,
+}
+
+impl From<Unspecified> for EncryptError {
+    fn from(_: Unspecified) -> Self {
+        Self::Crypto
+    }
+}
+
+/// Returns the body of the request.
+pub(super) fn encrypt(to: &Subscription, mut plaintext: Vec<u8>) -> Result<Vec<u8>, EncryptError> {
+    if plaintext.len() > PLAINTEXT_BYTES_MAX {
+        return Err(EncryptError::TooLong);
+    }
+    plaintext.push(LAST_RECORD);
+    plaintext
+        .resize(plaintext.len().next_multiple_of(PADDING_BYTES).min(PLAINTEXT_BYTES_MAX + 1), 0);
+
+    let random = SystemRandom::new();
+    let private_key = EphemeralPrivateKey::generate(&ECDH_P256, &random)?;
+    let public_key = private_key.compute_public_key()?;
+    let extract = |shared: &[u8]| Salt::new(HKDF_SHA256, &to.auth).extract(shared);
+    let secret =
+        agree_ephemeral(private_key, &UnparsedPublicKey::new(&ECDH_P256, &to.p256dh), extract)
+            .map_err(|_| EncryptError::InvalidKey)?;
+    let input: [u8; 32] = expand(&secret, &[b"WebPush: info\0", &to.p256dh, public_key.as_ref()])?;
+
+    let salt: [u8; 16] = generate(&random)?.expose();
+    let secret = Salt::new(HKDF_SHA256, &salt).extract(&input);
+    let key: [u8; 16] = expand(&secret, &[b"Content-Encoding: aes128gcm\0"])?;
+    let nonce = Nonce::assume_unique_for_key(expand(&secret, &[b"Content-Encoding: nonce\0"])?);
+    let key = LessSafeKey::new(UnboundKey::new(&AES_128_GCM, &key)?);
+    key.seal_in_place_append_tag(nonce, Aad::empty(), &mut plaintext)?;
+
+    let key_id = public_key.as_ref();
+    Ok([&salt[..], &RECORD_BYTES.to_be_bytes(), &[key_id.len() as u8], key_id, &plaintext].concat())
+}
+
+fn expand<const N: usize>(secret: &Prk, info: &[&[u8]]) -> Result<[u8; N], Unspecified> {
+    struct Length(usize);
+
+    impl KeyType for Length {
+        fn len(&self) -> usize {
+            self.0
+        }
+    }
+
+    let mut output = [0; N];
+    secret.expand(info, Length(N))?.fill(&mut output)?;
+    Ok(output)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn body_is_padded_and_fits_every_push_service() {
+        let key = EphemeralPrivateKey::generate(&ECDH_P256, &SystemRandom::new()).unwrap();
+        let key = key.compute_public_key().unwrap().as_ref().to_vec();
+        let to = Subscription::new(String::new(), key, vec![7; 16]);
+        let size = |bytes| encrypt(&to, vec![b'a'; bytes]).map(|body| body.len());
+        assert_eq!(size(200), size(300));
+        assert_eq!(size(PLAINTEXT_BYTES_MAX), Ok(4096));
+        assert_eq!(size(PLAINTEXT_BYTES_MAX + 1), Err(EncryptError::TooLong));
+    }
+
+    #[test]
+    fn point_that_is_not_on_the_curve_is_refused() {
+        let to = Subscription::new(String::new(), vec![4; 65], vec![7; 16]);
+        assert_eq!(encrypt(&to, Vec::new()), Err(EncryptError::InvalidKey));
+    }
+}

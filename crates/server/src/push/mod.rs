@@ -1,0 +1,157 @@
+//! Sends Web Push notifications (RFC 8030). The core decides what to send and when to retry, and
+//! bounds how many requests are in flight.
+//!
+//! - `payload`: what the service worker receives
+//! - `encrypt`: encrypting it for the browser
+//! - `vapid`: identifying the cluster to the push service
+//! - `http`: the request and the meaning of its response
+//! - `addresses`: which IP addresses may be contacted
+
+mod addresses;
+mod encrypt;
+mod http;
+mod payload;
+mod vapid;
+
+use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant, SystemTime};
+
+use chatty_core::replica::Replica;
+use chatty_core::token::TokenKey;
+use chatty_core::types::push::{Endpoint, Push, PushOutcome, PushSettings, Urgency};
+use http_body_util::Full;
+use hyper::Request;
+use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HOST};
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+
+use crate::config::{self, Config};
+use crate::runtime::inbox::InboxSender;
+use encrypt::EncryptError;
+use http::Client;
+use vapid::Vapid;
+
+/// How long a push service keeps a notification for a device that is offline.
+const TTL: Duration = Duration::from_secs(24 * 3600);
+/// The time limit of one attempt. It ends before the next server's turn.
+const ATTEMPT_LIMIT: Duration = Duration::from_secs(8);
+/// The minimum time between warnings about failed pushes.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The number of attempts, by result.
+pub(crate) type PushCounts = Family<[(&'static str, &'static str); 1], Counter>;
+
+/// Sends a server's pushes. Clones share its state.
+#[derive(Clone)]
+pub(crate) struct PushSender(Arc<Inner>);
+
+struct Inner {
+    settings: config::Push,
+    vapid: Vapid,
+    client: Client,
+    inbox: InboxSender,
+    counts: PushCounts,
+    last_warning: Mutex<Option<Instant>>,
+}
+
+/// Why a push was not accepted: what the core does next, and the reason for the log.
+type Failure = (PushOutcome, String);
+
+impl PushSender {
+    /// Creates the sender, and turns push on in the replica unless the operator has turned it off.
+    pub(crate) fn new(
+        config: &Config,
+        token_key: &TokenKey,
+        replica: &mut Replica,
+        inbox: InboxSender,
+        counts: PushCounts,
+    ) -> io::Result<Self> {
+        let settings = config.push.clone();
+        let vapid = Vapid::new(token_key, contact(config))?;
+        if settings.is_enabled {
+            replica
+                .enable_push(PushSettings::new(vapid.public_key(), settings.extra_hosts.clone()));
+        }
+        for result in ["accepted", "gone", "failed"] {
+            counts.get_or_create(&[("result", result)]).inc_by(0);
+        }
+        let (client, last_warning) = (Client::default(), Mutex::default());
+        Ok(Self(Arc::new(Inner { settings, vapid, client, inbox, counts, last_warning })))
+    }
+
+    /// Starts sending the replica's new pushes.
+    pub(crate) fn send_pending(&self, replica: &mut Replica) {
+        while let Some(push) = replica.poll_push() {
+            tokio::spawn(self.0.clone().send(push));
+        }
+    }
+}
+
+/// The configured contact, or else the server's own address. Apple rejects tokens without one.
+fn contact(config: &Config) -> String {
+    let web = || config.web.address.clone().filter(|address| address.starts_with("https://"));
+    config
+        .push
+        .contact
+        .clone()
+        .or_else(web)
+        .unwrap_or_else(|| format!("https://{}", config.address()))
+}
+
+impl Inner {
+    async fn send(self: Arc<Self>, push: Push) {
+        let (outcome, result) = match self.attempt(&push).await {
+            Ok(()) => (PushOutcome::Accepted, "accepted"),
+            Err((PushOutcome::Gone, _)) => (PushOutcome::Gone, "gone"),
+            Err((outcome, reason)) => {
+                self.warn(&reason);
+                (outcome, "failed")
+            }
+        };
+        self.inbox.submit(move |replica, now| replica.on_push_sent(now, push.id, outcome));
+        self.counts.get_or_create(&[("result", result)]).inc();
+    }
+
+    async fn attempt(&self, push: &Push) -> Result<(), Failure> {
+        // The server that accepted the subscription may have allowed other hosts.
+        let endpoint = Endpoint::parse(&push.subscription.endpoint, &self.settings.extra_hosts)
+            .map_err(|reason| (PushOutcome::Rejected, reason))?;
+        let request = self.request(push, &endpoint)?;
+        let response = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
+        let response =
+            response.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
+        // The rest of the URL is a secret.
+        response.map_err(|(outcome, reason)| (outcome, format!("{}: {reason}", endpoint.authority)))
+    }
+
+    fn request(&self, push: &Push, endpoint: &Endpoint) -> Result<http::PushRequest, Failure> {
+        let failed = |error: &dyn std::fmt::Display| (PushOutcome::Failed, error.to_string());
+        let plaintext = payload::json(push, self.settings.includes_text);
+        let body =
+            encrypt::encrypt(&push.subscription, plaintext).map_err(|error| match error {
+                EncryptError::InvalidKey => (PushOutcome::Gone, error.to_string()),
+                EncryptError::TooLong => (PushOutcome::Rejected, error.to_string()),
+                EncryptError::Crypto => failed(&error),
+            })?;
+        let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
+        Request::post(&endpoint.path)
+            .header(HOST, endpoint.authority.to_string())
+            .header(AUTHORIZATION, authorization.map_err(|error| failed(&error))?)
+            .header(CONTENT_ENCODING, "aes128gcm")
+            .header(CONTENT_TYPE, "application/octet-stream")
+            .header("ttl", TTL.as_secs())
+            .header("urgency", if push.urgency == Urgency::High { "high" } else { "normal" })
+            .header("topic", payload::topic(push))
+            .body(Full::from(body))
+            .map_err(|error| (PushOutcome::Rejected, error.to_string()))
+    }
+
+    fn warn(&self, reason: &str) {
+        let mut last = self.last_warning.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.is_none_or(|last| last.elapsed() >= WARNING_INTERVAL) {
+            *last = Some(Instant::now());
+            tracing::warn!("could not send a push notification: {reason}");
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The notification that the web app's service worker shows.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use chatty_core::event::Identity;
+use chatty_core::types::push::Push;
+
+/// The maximum number of characters of a message that a notification shows.
+const BODY_CHARS_MAX: usize = 200;
+/// A topic has at most 32 characters (RFC 8030, section 5.4).
+const TOPIC_BYTES: usize = 24;
+
+/// The plaintext of a push.
+pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
+    let Identity { room, account, mid } = push.message;
+    // The open app uses the same title and tag, so that one notification replaces the other.
+    let (title, tag) = match &push.room {
+        Some(name) => (format!("{} in {name}", push.author), format!("#{room}")),
+        None => (push.author.clone(), format!("@{account}")),
+    };
+    let body = match push.text.char_indices().nth(BODY_CHARS_MAX) {
+        _ if !includes_text => "New message".to_owned(),
+        Some((end, _)) => format!("{}…", &push.text[..end]),
+        None => push.text.clone(),
+    };
+    let link = format!("message/{room}/{account}/{mid}");
+    let payload = serde_json::json!({
+        "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
+    });
+    payload.to_string().into_bytes()
+}
+
+/// The topic under which the push service keeps only a conversation's latest push. It differs for
+/// each subscription, so that the service can't tell who shares a room.
+pub(super) fn topic(push: &Push) -> String {
+    let mut hasher = blake3::Hasher::new_derive_key("chatty push topic");
+    hasher.update(&push.subscription.auth).update(&push.message.room.to_bytes());
+    URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES])
+}
