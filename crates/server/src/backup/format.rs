@@ -5,11 +5,12 @@ use std::fs::File;
 use std::io::{BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
-use chatty_core::event::Body;
+use chatty_core::event::{Body, Identity};
 use chatty_core::id::{Generation, Log, ServerId, Slot};
 use chatty_core::store::{ChainVerifier, Entry};
+use chatty_core::types::file::{Attachment, Part, PieceHashes};
 
-use super::{BackupError, MAGIC, MAGIC_CHANGES, Record, Source};
+use super::{BackupError, MAGIC, MAGIC_CHANGES, MAGIC_FILES, Record, Source};
 use crate::system::files::FileError;
 
 /// The maximum size of a record: one piece plus one event, with room for the encoding.
@@ -35,6 +36,11 @@ impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
         let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
         bytes.extend_from_slice(&length.to_be_bytes());
         bytes.extend_from_slice(&body);
+        self.put_raw(bytes)
+    }
+
+    /// Like [`Self::put`], for bytes whose length the reader knows.
+    pub(super) fn put_raw(&mut self, bytes: Vec<u8>) -> bool {
         self.hasher.update(&bytes);
         (self.take)(bytes)
     }
@@ -63,6 +69,36 @@ pub struct Summary {
     pub events: u64,
     /// The size of the file.
     pub bytes: u64,
+    /// The number of whole attachments.
+    pub files: u64,
+    /// The number of attachments that were incomplete or damaged on the server.
+    pub missing_files: u64,
+}
+
+impl Summary {
+    /// What it holds, as in `12 events of 3 logs and 2 files`.
+    pub(crate) fn contents(&self) -> String {
+        let files = match self.files {
+            0 => String::new(),
+            1 => " and 1 file".to_owned(),
+            count => format!(" and {count} files"),
+        };
+        format!("{} events of {} logs{files}", self.events, self.logs)
+    }
+}
+
+/// A verified portion of a backup.
+pub(super) enum Content<'a> {
+    Events(Vec<Entry>),
+    FilePart(FilePart<'a>),
+}
+
+/// A part of a message's attachment.
+pub(super) struct FilePart<'a> {
+    pub(super) message: &'a Identity,
+    pub(super) attachment: &'a Attachment,
+    pub(super) part: Part,
+    pub(super) bytes: &'a [u8],
 }
 
 /// Reads a whole backup and verifies its lengths, order, chains and hash.
@@ -81,10 +117,10 @@ pub fn verify_from(file: &Path, from: impl Read) -> Result<Summary, BackupError>
     scan_records(RecordReader::new(file, from)?, |_| Ok(()))
 }
 
-/// Reads a backup; `take` is given each piece once its chain is checked.
+/// Reads a backup; `take` is given its contents as they are verified.
 pub(super) fn scan(
     file: &Path,
-    take: impl FnMut(Vec<Entry>) -> Result<(), BackupError>,
+    take: impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<Summary, BackupError> {
     let opened = File::open(file).map_err(FileError::new(file, "opening"))?;
     scan_records(RecordReader::new(file, BufReader::new(opened))?, take)
@@ -92,7 +128,7 @@ pub(super) fn scan(
 
 fn scan_records<R: Read>(
     mut from: RecordReader<R>,
-    mut take: impl FnMut(Vec<Entry>) -> Result<(), BackupError>,
+    mut take: impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<Summary, BackupError> {
     let (source, taken_ms, holders) = match from.next()? {
         Some(Record::Head { source, taken_ms, holders }) => (source, taken_ms, holders),
@@ -102,7 +138,7 @@ fn scan_records<R: Read>(
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
     servers.insert(source.server);
     let mut heads: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
-    let mut count: u64 = 0;
+    let (mut count, mut files, mut missing_files) = (0_u64, 0, 0);
     loop {
         let before = *from.hasher.finalize().as_bytes();
         match from.next()? {
@@ -125,7 +161,14 @@ fn scan_records<R: Read>(
                     return Err(from.damaged("events do not match their hash chain"));
                 }
                 count += entries.len() as u64;
-                take(entries)?;
+                take(Content::Events(entries))?;
+            }
+            Some(Record::File { message, attachment }) => {
+                let is_whole = scan_file(&mut from, &message, &attachment, &mut take)?;
+                *(if is_whole { &mut files } else { &mut missing_files }) += 1;
+            }
+            Some(Record::FilePart | Record::FileMissing) => {
+                return Err(from.damaged("a part belongs to no attachment"));
             }
             Some(Record::End { events, hash }) => {
                 if hash != before || events != count {
@@ -135,13 +178,55 @@ fn scan_records<R: Read>(
                     return Err(from.damaged("unexpected data after the end"));
                 }
                 let (logs, bytes) = (heads.len(), from.at);
-                return Ok(Summary { source, taken_ms, holders, servers, logs, events, bytes });
+                return Ok(Summary {
+                    source,
+                    taken_ms,
+                    holders,
+                    servers,
+                    logs,
+                    events,
+                    bytes,
+                    files,
+                    missing_files,
+                });
             }
             Some(Record::Failed(why)) => return Err(BackupError::Unfinished(why)),
             Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
             None => return Err(from.truncated()),
         }
     }
+}
+
+/// Reads the parts of an attachment, and returns whether all of them are there.
+fn scan_file<R: Read>(
+    from: &mut RecordReader<R>,
+    message: &Identity,
+    attachment: &Attachment,
+    take: &mut impl FnMut(Content<'_>) -> Result<(), BackupError>,
+) -> Result<bool, BackupError> {
+    // This also bounds the length of its parts.
+    attachment.validate().map_err(|what| from.damaged(what))?;
+    let mut hashes = None;
+    for part in attachment.parts() {
+        match from.next()? {
+            Some(Record::FilePart) => {}
+            Some(Record::FileMissing) => return Ok(false),
+            Some(_) => return Err(from.damaged("part of an attachment is missing")),
+            None => return Err(from.truncated()),
+        }
+        let mut bytes = vec![0; attachment.part_len(part).unwrap_or(0)];
+        if from.fill(&mut bytes)? != bytes.len() {
+            return Err(from.truncated());
+        }
+        if part == Part::Hashes {
+            hashes = PieceHashes::verified(attachment, &bytes);
+        }
+        if !hashes.as_ref().is_some_and(|hashes| hashes.matches(attachment, part, &bytes)) {
+            return Err(from.damaged("an attachment does not match its hash"));
+        }
+        take(Content::FilePart(FilePart { message, attachment, part, bytes: &bytes }))?;
+    }
+    Ok(true)
 }
 
 /// Reads the records of a file in order.
@@ -157,7 +242,9 @@ impl<R: Read> RecordReader<R> {
         let mut records =
             Self { file: file.to_owned(), from, hasher: blake3::Hasher::new(), at: 0 };
         let mut magic = [0; MAGIC.len()];
-        if records.fill(&mut magic)? != magic.len() || ![MAGIC, MAGIC_CHANGES].contains(&&magic) {
+        if records.fill(&mut magic)? != magic.len()
+            || ![MAGIC, MAGIC_CHANGES, MAGIC_FILES].contains(&&magic)
+        {
             return Err(BackupError::NotABackup { file: file.to_owned() });
         }
         Ok(records)

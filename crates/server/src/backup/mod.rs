@@ -1,15 +1,16 @@
-//! Backups: one file with all of a server's logs and their stored events, in an order and format
-//! that are independent of the database.
+//! Backups: one file with all of a server's logs and attachments, in an order and format that
+//! are independent of the database.
 //!
 //! ```text
 //! "chatty backup 1\n"
 //! records: u32 length (big-endian), postcard of a Record:
-//!   Head, Piece of a log, …, End with the BLAKE3 of all bytes before it
+//!   Head, Piece of a log, …, File, FilePart and its bytes, …, End with the BLAKE3 of all bytes before it
 //! ```
 //!
 //! A restore rebuilds derived data (timelines, names, digests). A backup is a snapshot: it has
 //! everything that was durable when it began, and nothing later.
 
+mod attachments;
 mod destination;
 mod format;
 mod restore;
@@ -20,9 +21,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use chatty_core::event::Event;
+use chatty_core::event::{Event, Identity};
 use chatty_core::id::{ClusterId, Generation, Log, ServerId, Slot};
 use chatty_core::store::{ChainVerifier, Query, Reader, Rows, Store, StoreError};
+use chatty_core::types::file::Attachment;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
@@ -30,10 +32,11 @@ use crate::commands::check::CheckError;
 use crate::config::Config;
 use crate::control::{self, ControlError};
 use crate::data_dir::{self, DataDir};
+use crate::files::folder::FileFolder;
 use crate::identity::credentials;
 use crate::init::InitError;
 use crate::runtime::inbox::DiskSnapshot;
-use crate::store;
+use crate::store::{self, FjallReader};
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::FileError;
 use crate::system::wall_clock::unix_ms;
@@ -50,6 +53,8 @@ const MAGIC: &[u8; 16] = b"chatty backup 1\n";
 /// The magic bytes of a backup that contains feature changes. The first release would store these
 /// without applying them.
 const MAGIC_CHANGES: &[u8; 16] = b"chatty backup 2\n";
+/// The magic bytes of a backup that contains attachments.
+const MAGIC_FILES: &[u8; 16] = b"chatty backup 3\n";
 /// Bytes of events in a piece.
 const PIECE_BYTES: usize = 256 * 1024;
 /// Pieces to read ahead.
@@ -87,6 +92,15 @@ enum Record {
         events: u64,
         hash: [u8; 32],
     },
+    /// An attachment, whose parts follow in the order of [`Attachment::parts`].
+    File {
+        message: Identity,
+        attachment: Box<Attachment>,
+    },
+    /// The bytes of the attachment's next part follow this record.
+    FilePart,
+    /// Stands for the attachment's remaining parts, which the server could not read.
+    FileMissing,
 }
 
 /// Why a backup or restore failed. Nothing was changed, unless the error says so.
@@ -210,40 +224,45 @@ pub enum BackupError {
 
 /// Produces a backup on a blocking thread and streams its bytes. Dropping the receiver cancels it.
 pub(crate) fn read(
-    reader: impl Reader + 'static,
+    (reader, folder): (FjallReader, FileFolder),
     source: Source,
     held: DiskSnapshot,
 ) -> mpsc::Receiver<Vec<u8>> {
     let (to, pieces) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
-        produce(&reader, source, &held, |bytes| to.blocking_send(bytes).is_ok());
+        produce((&reader, &folder), source, &held, |bytes| to.blocking_send(bytes).is_ok());
     });
     pieces
 }
 
 /// Produces a backup. `take` receives its bytes and returns whether to continue.
 fn produce(
-    reader: &impl Reader,
+    data: (&FjallReader, &FileFolder),
     source: Source,
     held: &DiskSnapshot,
     take: impl FnMut(Vec<u8>) -> bool,
 ) {
-    let mut to = RecordWriter::new(take, if held.uses_changes { MAGIC_CHANGES } else { MAGIC });
-    if let Err(why) = pieces(reader, source, held, &mut to) {
+    let files = data.0.files_within(&held.vector).map_err(|error| error.to_string());
+    let magic = match &files {
+        Ok(files) if !files.is_empty() => MAGIC_FILES,
+        _ if held.uses_changes => MAGIC_CHANGES,
+        _ => MAGIC,
+    };
+    let mut to = RecordWriter::new(take, magic);
+    let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
+    to.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
+    if let Err(why) = files.and_then(|files| contents(data, held, files, &mut to)) {
         tracing::error!("backup failed: {why}");
         to.put(&Record::Failed(why));
     }
 }
 
-fn pieces<T: FnMut(Vec<u8>) -> bool>(
-    reader: &impl Reader,
-    source: Source,
+fn contents<T: FnMut(Vec<u8>) -> bool>(
+    (reader, folder): (&FjallReader, &FileFolder),
     held: &DiskSnapshot,
+    files: Vec<Identity>,
     to: &mut RecordWriter<T>,
 ) -> Result<(), String> {
-    let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
-    let taken_ms = unix_ms(SystemTime::now());
-    to.put(&Record::Head { source, taken_ms, holders });
     let mut count = 0;
     for (log, upto) in held.vector.iter() {
         let mut walk = ChainVerifier::START;
@@ -266,6 +285,11 @@ fn pieces<T: FnMut(Vec<u8>) -> bool>(
                 return Ok(());
             }
             count += walk.next - base;
+        }
+    }
+    for message in files {
+        if !attachments::back_up((reader, folder), message, to)? {
+            return Ok(());
         }
     }
     to.end(count);
@@ -310,7 +334,8 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
     out.save(|to| {
         let mut to = ReserveGuard::new(config, out, to);
         let mut failed = Ok(());
-        produce(&store.reader(), source, &held, |bytes| {
+        let folder = FileFolder::in_data_folder(&config.data);
+        produce((&store.reader(), &folder), source, &held, |bytes| {
             failed = to.write_all(&bytes);
             failed.is_ok()
         });

@@ -9,11 +9,12 @@ use std::path::Path;
 use chatty_core::id::ClusterId;
 use chatty_core::store::{Batch, NameHolder, Store};
 
-use super::BackupError;
-use super::format::{Summary, scan, verify};
+use super::format::{Content, Summary, scan, verify};
+use super::{BackupError, attachments};
 use crate::commands::check::CheckError;
 use crate::config::Config;
 use crate::data_dir::{self, DataDir};
+use crate::files::folder::{self, FileFolder};
 use crate::identity::credentials;
 use crate::init;
 use crate::store::{FjallStore, roster_file};
@@ -84,7 +85,7 @@ pub(crate) fn verify_file(from: &Path) -> Result<Summary, BackupError> {
     verify(from)
 }
 
-/// Creates the database of a locked data folder from a verified backup.
+/// Creates the database and the attachments of a locked data folder from a verified backup.
 ///
 /// # Errors
 /// See [`BackupError`].
@@ -96,7 +97,7 @@ pub(crate) fn write_database(
     let broken = |source| BackupError::Store { data: data.to_owned(), source };
     let mark = data.join(HIGH_WATER_MARK);
     files::remove(&mark).map_err(FileError::new(&mark, "removing"))?;
-    // Build the database under a temporary name, so that it appears atomically.
+    // Build the database under a temporary name, so that it appears atomically and last.
     let new = data.join(UNFINISHED);
     files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
@@ -108,8 +109,13 @@ pub(crate) fn write_database(
     });
     let holders = Batch { slots: slots.collect(), ..Batch::default() };
     store.commit(&holders).map_err(broken)?;
-    let again = scan(from, |entries| {
-        store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
+    let folder = FileFolder::in_data_folder(data);
+    let again = scan(from, |content| match content {
+        Content::Events(entries) => {
+            store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
+        }
+        Content::FilePart(part) => attachments::restore(&folder, &part)
+            .map_err(|error| FileError::new(&data.join(folder::NAME), "writing")(error).into()),
     })?;
     drop(store);
     fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
@@ -160,6 +166,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
             "identity.toml.new",
             HIGH_WATER_MARK,
             UNFINISHED,
+            folder::NAME,
             // mkfs creates this on a dedicated volume.
             "lost+found",
         ];

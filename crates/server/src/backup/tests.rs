@@ -53,9 +53,10 @@ fn store(dir: &Path, count: u64) -> (FjallStore, DiskSnapshot) {
 }
 
 fn save(store: &FjallStore, held: &DiskSnapshot, out: &Path) -> Result<Summary, BackupError> {
+    let files = FileFolder::in_data_folder(&out.with_file_name(""));
     Destination::open(out)?.save(|to| {
         let mut done = Ok(());
-        produce(&store.reader(), source(), held, |bytes| {
+        produce((&store.reader(), &files), source(), held, |bytes| {
             done = to.write_all(&bytes);
             done.is_ok()
         });
@@ -77,7 +78,8 @@ fn backup_contains_only_the_snapshot_at_its_start() {
     assert_eq!(summary.bytes, fs::metadata(&out).unwrap().len());
     assert_eq!(verify(&out).unwrap(), summary);
     let mut read = Vec::new();
-    format::scan(&out, |entries| {
+    format::scan(&out, |content| {
+        let format::Content::Events(entries) = content else { panic!("an attachment") };
         read.extend(entries.into_iter().map(|entry| (entry.log, entry.event.seq)));
         Ok(())
     })
@@ -168,7 +170,12 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
     Destination::open(&out)
         .unwrap()
         .save(|to| {
-            produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
+            produce(
+                (&store.reader(), &FileFolder::in_data_folder(dir.path())),
+                source,
+                &held,
+                |bytes| to.write_all(&bytes).is_ok(),
+            );
             Ok(())
         })
         .unwrap();
@@ -194,7 +201,12 @@ fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
         .unwrap()
         .save(|to| {
             let source = Source { cluster, slot, server };
-            produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
+            produce(
+                (&store.reader(), &FileFolder::in_data_folder(dir.path())),
+                source,
+                &held,
+                |bytes| to.write_all(&bytes).is_ok(),
+            );
             Ok(())
         })
         .unwrap();

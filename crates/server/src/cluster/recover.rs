@@ -150,11 +150,8 @@ pub(crate) fn from_backup(from: &Path, dir: Option<&Path>, recover: &Recover) ->
     replace_keys(&config::load(&file)?, cluster, recover, || {
         if !has_data {
             files::write(&marker, &backup_id, Readable::ByOwner)?;
-            let events = backup::write_database(&data, from, &summary)?.events;
-            print_err(format!(
-                "Restored {events} events from a backup of {}.",
-                summary.source.slot
-            ));
+            let contents = backup::write_database(&data, from, &summary)?.contents();
+            print_err(format!("Restored {contents} from a backup of {}.", summary.source.slot));
         }
         Ok(())
     })?;

@@ -9,7 +9,7 @@ use chatty_core::io::GuestPolicy;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
-use crate::backup::{Destination, Summary};
+use crate::backup::Destination;
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::control::OnTimeout;
@@ -505,9 +505,17 @@ fn drain(config: &Path, limit: Duration, otherwise: OnTimeout) -> CommandResult 
 fn backup(config: &Path, out: &Path) -> CommandResult {
     let config = config::load(config)?;
     let out = Destination::open(out)?;
-    let Summary { events, logs, bytes, .. } = backup::backup(&config, &out)?;
+    let summary = backup::backup(&config, &out)?;
+    if summary.missing_files > 0 {
+        print_err(format!(
+            "warning: files that are incomplete or damaged on this server are not in the backup ({} of {}). They \
+             may be unfinished uploads. Run `chatty verify`, which has the server fetch what others have.",
+            summary.missing_files,
+            summary.files + summary.missing_files
+        ));
+    }
     let summary =
-        format!("{}: {events} events of {logs} logs, {bytes} bytes", out.name().display());
+        format!("{}: {}, {} bytes", out.name().display(), summary.contents(), summary.bytes);
     if out.is_standard_output() {
         print_err(summary);
         return Ok(());
@@ -525,10 +533,12 @@ fn purge(server: &AnyServer) -> CommandResult {
 
 fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> CommandResult {
     let config = config::load(config)?;
-    let Summary { source, events, logs, .. } = backup::restore(&config, from, dir)?;
+    let summary = backup::restore(&config, from, dir)?;
     Ok(print_out(format!(
-        "{}: restored {events} events of {logs} logs from a backup of {}; start it, and it will fetch the rest \
+        "{}: restored {} from a backup of {}; start it, and it will fetch the rest \
          from the other servers",
-        config.name, source.slot
+        config.name,
+        summary.contents(),
+        summary.source.slot
     ))?)
 }

@@ -18,6 +18,8 @@ use chatty_core::types::strings::hex;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, Readable};
 
+/// The name of the folder.
+pub(crate) const NAME: &str = "files";
 const PARTIAL_SUFFIX: &str = ".part";
 
 /// Whether a stored file has all its parts.
@@ -33,7 +35,7 @@ pub(crate) struct FileFolder(PathBuf);
 
 impl FileFolder {
     pub(crate) fn in_data_folder(data: &Path) -> Self {
-        Self(data.join("files"))
+        Self(data.join(NAME))
     }
 
     pub(crate) fn path(&self, message: &Identity, completeness: Completeness) -> PathBuf {

@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 
 use crate::backup;
 use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
+use crate::files::folder::FileFolder;
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::owner_link::{self, OwnerLinks};
@@ -181,7 +182,8 @@ async fn send_backup(link: &mut ControlConnection, door: &OperatorContext) -> st
     };
     link.reply(&Reply::Bytes).await?;
     tracing::info!(logs = held.vector.len(), "backup started");
-    let mut pieces = backup::read(door.reader.clone(), door.source.clone(), held);
+    let files = FileFolder::in_data_folder(&door.reloader.config().data);
+    let mut pieces = backup::read((door.reader.clone(), files), door.source.clone(), held);
     while let Some(piece) = pieces.recv().await {
         link.stream.write_all(&piece).await?;
     }

@@ -33,6 +33,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::SystemTime;
 
+use chatty_core::event::Identity;
 use chatty_core::id::{Log, Origin};
 use chatty_core::store::scrub::ScrubPosition;
 use chatty_core::store::{
@@ -479,6 +480,18 @@ impl FjallReader {
     /// The last event of each log.
     pub(crate) fn heads(&self) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
         with_tables(&self.shared, read_heads)
+    }
+
+    /// The messages among these events that have a file.
+    pub(crate) fn files_within(&self, events: &Vector) -> Result<Vec<Identity>, StoreError> {
+        with_tables(&self.shared, |tables| {
+            let mut messages = Vec::new();
+            for row in meta_rows(tables, tag::FILE, encoding::read_file) {
+                let (message, row) = row?;
+                messages.extend((row.event.seq <= events.upto(row.event.log)).then_some(message));
+            }
+            Ok(messages)
+        })
     }
 
     /// Runs lookups on one snapshot of the database.
