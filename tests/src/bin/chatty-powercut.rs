@@ -12,7 +12,7 @@ use clap::Parser;
 #[derive(Parser)]
 #[command(name = "scripts/powercut")]
 struct Args {
-    /// Run only these scenes: talk, tables, mend, purge, backup, restore, renew, outbox.
+    /// Run only these scenes: talk, tables, files, mend, purge, backup, restore, renew, outbox.
     #[arg(value_parser = scene)]
     scenes: Vec<Scenario>,
     /// How many disk states to rebuild for each scene.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::trace::strace;
+use crate::attachments::random_file;
 use crate::cluster::programs;
 use crate::server::Server;
 use crate::system::{output, succeed, with_path};
@@ -86,16 +87,38 @@ impl SingleServerFixture {
         Ok(server)
     }
 
-    /// The lobby's messages, as a new user reads them.
+    /// The lobby's messages, as a new user reads them. A message with a file appears as the file's
+    /// name, and only if the file can be downloaded.
     pub fn lobby(&self) -> Result<Vec<String>, String> {
         let state = self.root.with_extension("state");
         let _ = fs::remove_dir_all(&state);
         let mut history = self.client_command("reader", &state);
         let printed = output(history.args(["history", "lobby", "--last", "1000000", "--json"]))?;
-        let text = |line: &str| {
-            let value: Value = serde_json::from_str(line).map_err(|error| error.to_string())?;
-            value["text"].as_str().map(str::to_owned).ok_or_else(|| format!("no message: {line}"))
-        };
-        printed.lines().map(text).collect()
+        let mut found = Vec::new();
+        for line in printed.lines() {
+            let message: Value = serde_json::from_str(line).map_err(|error| error.to_string())?;
+            let text = message["text"].as_str().ok_or_else(|| format!("no message: {line}"))?;
+            match message["file"]["name"].as_str() {
+                None => found.push(text.to_owned()),
+                Some(name) if self.has_file(&state, &message, name)? => found.push(name.to_owned()),
+                Some(_) => {}
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether a message's [`random_file`] can be downloaded. Wrong bytes are an error.
+    fn has_file(&self, state: &Path, message: &Value, name: &str) -> Result<bool, String> {
+        let details = message["mid"].as_str().zip(message["file"]["size"].as_u64());
+        let (mid, size) = details.ok_or_else(|| format!("no ID or size: {message}"))?;
+        let mut download = self.client_command("reader", state);
+        let done = download.args(["download", "lobby", mid, "-o", "-"]).output();
+        let done = done.map_err(|error| error.to_string())?;
+        let original = random_file(state, name, size);
+        let original = fs::read(&original).map_err(with_path(&original))?;
+        if !original.starts_with(&done.stdout) {
+            return Err(format!("{name} has the wrong bytes"));
+        }
+        Ok(done.status.success() && done.stdout.len() == original.len())
     }
 }

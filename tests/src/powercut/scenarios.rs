@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::disk::Disk;
 use super::fixture::SingleServerFixture;
 use super::trace::{self, Step, strace};
+use crate::attachments::random_file;
 use crate::marker::Marker;
 use crate::system::{pid_of, succeed, wrap_command};
 
@@ -24,6 +25,8 @@ pub enum Scenario {
     Talk,
     /// Enough messages that journals are rotated and tables are written.
     Tables,
+    /// Files of all sizes are uploaded, with a restart in between.
+    Files,
     /// A server repairs its database.
     Repair,
     /// A server purges a deleted room while messages arrive.
@@ -40,9 +43,10 @@ pub enum Scenario {
 
 impl Scenario {
     /// All scenarios.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Talk,
         Self::Tables,
+        Self::Files,
         Self::Repair,
         Self::Purge,
         Self::Backup,
@@ -56,6 +60,7 @@ impl Scenario {
         match self {
             Self::Talk => "talk",
             Self::Tables => "tables",
+            Self::Files => "files",
             Self::Repair => "mend",
             Self::Purge => "purge",
             Self::Backup => "backup",
@@ -69,7 +74,7 @@ impl Scenario {
 /// The text that [`Scenario::Purge`] deletes.
 const DELETED_TEXT: &str = "purgemepurgeme";
 
-/// The texts that were sent, each with the time from which it must survive.
+/// The texts and the names of the files that were sent, each with the time from which it must survive.
 pub type SentMessages = BTreeMap<String, Option<f64>>;
 
 /// A recorded scenario.
@@ -169,6 +174,7 @@ pub fn record(scene: Scenario, folder: &Path, port: u16, seed: u64) -> Result<Re
     match scene {
         Scenario::Talk => recorder.talk(),
         Scenario::Tables => recorder.tables(),
+        Scenario::Files => recorder.files(),
         Scenario::Repair => recorder.repair(),
         Scenario::Purge => recorder.purge(),
         Scenario::Backup => recorder.backup(),
@@ -186,13 +192,22 @@ struct Recorder {
 }
 
 impl Recorder {
-    /// Starts the server, sends messages, stops it and returns the messages.
+    /// Starts the server, sends messages and a file, stops it and returns what was sent.
     fn used(&mut self, prefix: &str) -> Result<SentMessages, String> {
         let mut server = self.fixture.start(None)?;
         let texts = texts(&mut self.rng, prefix, 60, 9000);
-        let said = send(&self.fixture, &self.state, "lobby", &texts, &[])?;
+        let mut said = send(&self.fixture, &self.state, "lobby", &texts, &[])?;
+        said.extend(self.upload(&format!("{prefix}.bin"), 30_000)?);
         server.stop()?;
         Ok(settled(said))
+    }
+
+    /// Uploads a file, and returns when it was reported as replicated.
+    fn upload(&self, name: &str, size: u64) -> Result<SentMessages, String> {
+        fs::create_dir_all(&self.state).map_err(failed)?;
+        let mut command = self.fixture.client_command("writer", &self.state);
+        succeed(command.args(["upload", "lobby"]).arg(random_file(&self.state, name, size)))?;
+        Ok(BTreeMap::from([(name.to_owned(), Some(now()))]))
     }
 
     fn begin(&self) -> Result<Disk, String> {
@@ -265,6 +280,25 @@ impl Recorder {
             Ok(said)
         })?;
         Ok(self.finish(before, steps, said, None))
+    }
+
+    fn files(mut self) -> Result<Recording, String> {
+        let before = self.begin()?;
+        let mut all = (Vec::new(), BTreeMap::new());
+        for (run, sizes) in [("a", [9_000, 0, 600_000]), ("b", [100, 1_100_000, 40_000])] {
+            let (steps, sent) = self.serve(Signal::SIGKILL, |this| {
+                let mut sent = BTreeMap::new();
+                for size in sizes {
+                    sent.extend(this.upload(&format!("{run}{size}.bin"), size)?);
+                    let text = [format!("after {run}{size}")];
+                    sent.extend(send(&this.fixture, &this.state, "lobby", &text, &[])?);
+                }
+                Ok(sent)
+            })?;
+            all.0.extend(steps);
+            all.1.extend(sent);
+        }
+        Ok(self.finish(before, all.0, all.1, None))
     }
 
     fn repair(mut self) -> Result<Recording, String> {
@@ -436,6 +470,7 @@ pub fn recover(
     match scene {
         Scenario::Talk
         | Scenario::Tables
+        | Scenario::Files
         | Scenario::Repair
         | Scenario::Purge
         | Scenario::Renew

@@ -29,6 +29,11 @@ fn acknowledged_messages_survive_power_loss() {
 }
 
 #[test]
+fn replicated_files_survive_power_loss() {
+    keeps_everything(Scenario::Files, 20);
+}
+
+#[test]
 fn repair_survives_power_loss() {
     keeps_everything(Scenario::Repair, 15);
 }
@@ -117,6 +122,12 @@ fn journal_bit_flip_on_single_server_loses_only_that_batch() {
 
 mod long {
     use super::*;
+
+    #[test]
+    fn missing_fsync_of_a_file_is_detected() {
+        let outcome = explored(Scenario::Files, 40, Some(".part"));
+        assert!(outcome.failures.iter().any(|why| why.contains("are lost")), "{outcome:?}");
+    }
 
     #[test]
     fn missing_fsync_is_detected() {
