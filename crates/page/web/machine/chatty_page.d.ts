@@ -10,6 +10,7 @@ export type Step =
 | ["keep_outbox", number, Uint8Array<ArrayBuffer>]
 | ["keep_token", Uint8Array<ArrayBuffer>]
 | ["changed"]
+| ["pick_file"]
 | ["call", string]
 | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "name_taken", string];
 
@@ -103,11 +104,24 @@ export class Machine {
     woke(now_ms: number): void;
 }
 
+/**
+ * A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+ */
+export function hash_file(piece_hashes: Uint8Array | number[]): string;
+
+/**
+ * The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
+ * one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+ */
+export function hash_piece(file_size: number, index: number, piece: Uint8Array | number[]): Uint8Array;
+
 export type InitInput = RequestInfo | URL | Response | BufferSource | WebAssembly.Module;
 
 export interface InitOutput {
     readonly memory: WebAssembly.Memory;
     readonly __wbg_machine_free: (a: number, b: number) => void;
+    readonly hash_file: (a: number, b: number) => [number, number];
+    readonly hash_piece: (a: number, b: number, c: number, d: number) => [number, number];
     readonly machine_act: (a: number, b: number, c: number, d: number) => [number, number];
     readonly machine_affairs: (a: number) => [number, number, number, number];
     readonly machine_bytes_in: (a: number, b: number, c: number, d: number, e: number) => void;

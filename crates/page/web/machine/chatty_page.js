@@ -245,6 +245,45 @@ export class Machine {
     }
 }
 if (Symbol.dispose) Machine.prototype[Symbol.dispose] = Machine.prototype.free;
+
+/**
+ * A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+ * @param {Uint8Array | number[]} piece_hashes
+ * @returns {string}
+ */
+export function hash_file(piece_hashes) {
+    let deferred2_0;
+    let deferred2_1;
+    try {
+        const ptr0 = passArray8ToWasm0(piece_hashes, wasm.__wbindgen_malloc);
+        const len0 = WASM_VECTOR_LEN;
+        const ret = wasm.hash_file(ptr0, len0);
+        deferred2_0 = ret[0];
+        deferred2_1 = ret[1];
+        return getStringFromWasm0(ret[0], ret[1]);
+    } finally {
+        wasm.__wbindgen_free(deferred2_0, deferred2_1, 1);
+    }
+}
+
+/**
+ * The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
+ * one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+ * @param {number} file_size
+ * @param {number} index
+ * @param {Uint8Array | number[]} piece
+ * @returns {Uint8Array}
+ */
+export function hash_piece(file_size, index, piece) {
+    const val2 = +file_size;
+    const val3 = +index;
+    const ptr0 = passArray8ToWasm0(piece, wasm.__wbindgen_malloc);
+    const len0 = WASM_VECTOR_LEN;
+    const ret = wasm.hash_piece(val2, val3, ptr0, len0);
+    var v4 = getArrayU8FromWasm0(ret[0], ret[1]).slice();
+    wasm.__wbindgen_free(ret[0], ret[1] * 1, 1);
+    return v4;
+}
 function __wbg_get_imports() {
     const import0 = {
         __proto__: null,
