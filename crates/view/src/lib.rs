@@ -21,6 +21,7 @@ pub mod emoji;
 mod requests;
 pub mod account;
 mod passwords;
+mod push;
 mod directory;
 mod render;
 pub mod released;

@@ -15,6 +15,7 @@ mod entry;
 mod file;
 mod invitation;
 mod message;
+mod push;
 mod search;
 mod snapshot;
 
@@ -34,5 +35,6 @@ pub use file::{
 };
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
+pub use push::PushState;
 pub use search::{SearchMatch, SearchState};
 pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};

@@ -34,6 +34,7 @@ impl View {
             active: self.active.and_then(|conv| self.active_conversation(conv, look)),
             search: self.render_search(),
             clock_ms: self.clock_ms(),
+            push: self.push_state(),
             uploads: self.uploads(),
             upload_checks: self.uploads.checks.clone(),
         }
@@ -150,6 +151,7 @@ impl View {
             draft_has_password: crate::commands::grammar::password_at(self.draft()).is_some(),
             read_only_reason: self.awaits().or_else(|| self.read_only_reason(conv)),
             is_draft_pending: self.awaits().is_some(),
+            notifies_all: self.notifies_all(conv),
         })
     }
 

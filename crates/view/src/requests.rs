@@ -90,6 +90,8 @@ pub(crate) enum RequestPurpose {
     Background,
     /// To learn whether the user owns the cluster.
     Owner,
+    /// To get the push key, or to subscribe.
+    Push,
     /// To read or change messages.
     Messages(MessageRequest),
 }
@@ -222,6 +224,7 @@ impl View {
                 self.on_account_done(then);
             }
             (RequestPurpose::Owner, _) => self.account_state.is_owner = true,
+            (RequestPurpose::Push, _) => self.on_push_response(ticket, None),
             (RequestPurpose::Pins, Answer::Page(page)) => self.show_pins(conv, &page.lines),
             (RequestPurpose::Messages(purpose), answer) => {
                 self.on_message_response(ticket, conv, purpose, Ok(&answer));
@@ -291,6 +294,7 @@ impl View {
                 return;
             }
             RequestPurpose::Background => return,
+            RequestPurpose::Push => return self.on_push_response(ticket, Some(failure)),
             RequestPurpose::Messages(purpose) => {
                 return self.on_message_response(ticket, conv, purpose, Err(failure));
             }

@@ -129,6 +129,9 @@ pub struct View {
     awaited: BTreeSet<RoomId>,
     /// Sorted, because they are searched for every entry drawn or counted.
     pub(crate) settings: Vec<Setting>,
+    /// The rooms in which the user wants to be notified of every message.
+    pub(crate) notify_all: Vec<RoomId>,
+    pub(crate) push: crate::push::Push,
     pub(crate) servers: Vec<ServerReachability>,
     pub(crate) connection: ConnectionTracker,
     /// The account at the last attach.
@@ -210,6 +213,8 @@ impl View {
             follow: Ticket::default(),
             awaited: BTreeSet::new(),
             settings: Vec::new(),
+            notify_all: Vec::new(),
+            push: Default::default(),
             servers: Vec::new(),
             connection: ConnectionTracker::default(),
             account: None,
@@ -362,6 +367,7 @@ impl View {
     fn drain(&mut self) {
         self.process_client_outputs();
         self.advance_jump();
+        self.sync_push();
         self.refresh_messages();
         self.advance_uploads();
         self.refresh_tickets();

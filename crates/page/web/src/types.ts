@@ -40,6 +40,8 @@ devices: Array<DeviceSummary>,
 resets: Array<ResetSummary>,
 /** The latest reset link that the user created: one for programs, and one for browsers. */
 reset_links: Array<string>,
+/** Whether the account is known to have no password. */
+is_guest: boolean,
 /** Whether the user owns the cluster. */
 is_owner: boolean,
 /** The latest invitation: one link for programs, and one for each web address. */
@@ -65,7 +67,9 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "open_by_name": string } | "next_unread"
   | { "leave": ConversationId }
   | { "mute": ConversationId }
-  | { "unmute": ConversationId }
+  | { "unmute": ConversationId } | "load_push_key"
+  | { "subscribe_push": [string, string, string] }
+  | { "unsubscribe_push": string }
   | { "mark_read": EntryId } | "load_older" | "load_first_unread"
   | { "retry": EntryId }
   | { "dismiss": EntryId }
@@ -138,6 +142,8 @@ draft_has_password: boolean,
 read_only_reason: string | null,
 /** Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation. */
 is_draft_pending: boolean,
+/** Whether every message in it notifies the user, as set by `/notify all`. */
+notifies_all: boolean,
 };
 
 export type Author = {
@@ -158,6 +164,8 @@ name: string,
 author: string,
 /** The message, without markup. */
 text: string,
+/** The message's time in unix milliseconds. A push for the same message has the same time. */
+time_ms: number,
 };
 
 export type ChatSummary = {
@@ -354,6 +362,16 @@ reason: string, } }
 /** Since when, in unix milliseconds; 0 if unknown. */
 since_ms: number, } };
 
+export type PushState = {
+/** The cluster's VAPID public key in hexadecimal, once [`Action::LoadPushKey`](super::Action::LoadPushKey) has
+ * loaded it. */
+key: string | null,
+/** The account that would be notified. When it changes, end the browser's subscription and make a new one. */
+account: string | null,
+/** Whether the servers have the subscription, or why they refused it or the request for the key. */
+status: RequestStatus,
+};
+
 export type Quote = {
 /** Whether the message is there. If not, `author` is absent and `text` is a placeholder to show as it is. */
 state: MessageStatus,
@@ -474,6 +492,8 @@ active: ActiveConversation | null,
 search: SearchState | null,
 /** The servers' time in unix milliseconds; 0 until a server has responded. */
 clock_ms: number,
+/** This device's push notifications. */
+push: PushState,
 /** The user's unfinished uploads in all conversations, oldest first. */
 uploads: Array<Upload>,
 /** The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size. */

@@ -47,6 +47,11 @@ impl View {
             Action::Leave(conv) => self.leave(conv),
             Action::Mute(conv) => self.mute(conv, Switch::On),
             Action::Unmute(conv) => self.mute(conv, Switch::Off),
+            Action::LoadPushKey => self.load_push_key(),
+            Action::SubscribePush(endpoint, p256dh, auth) => {
+                self.subscribe_push(&endpoint, &p256dh, &auth);
+            }
+            Action::UnsubscribePush(endpoint) => self.unsubscribe_push(&endpoint),
             Action::MarkRead(id) => {
                 self.mark_shown(id);
                 self.load_newer(id);
@@ -347,7 +352,7 @@ impl View {
 
     /// The conversation with this name. With `@`, it is the direct conversation with that user, if
     /// listed.
-    fn conversation_named(&self, name: &str) -> ConversationId {
+    pub(crate) fn conversation_named(&self, name: &str) -> ConversationId {
         let Some(nick) = name.strip_prefix('@') else { return self.room_named(name) };
         let is_his = |(conv, c): &(&ConversationId, &Conversation)| {
             matches!(conv, ConversationId::Person(_))

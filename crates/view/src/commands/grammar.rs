@@ -316,7 +316,7 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             _ => ParsedInput::SwitchTo(room(command, first)?),
         },
         "edit" | "delete-message" | "reply" | "react" | "unreact" | "thread" | "permalink"
-        | "search" | "goto" | "upload" | "save" | "cancel" => ParsedInput::Message(
+        | "search" | "goto" | "notify" | "upload" | "save" | "cancel" => ParsedInput::Message(
             messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
         ),
         "clear" => ParsedInput::Clear,

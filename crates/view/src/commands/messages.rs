@@ -3,7 +3,7 @@
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::strings::name::fold;
 
-use crate::commands::grammar::split;
+use crate::commands::grammar::{optional_target, split};
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::view::View;
@@ -49,6 +49,13 @@ pub enum MessageCommand {
     Search(String),
     /// Open a link, or the search hit with this number. Without either, return to the newest messages.
     Goto(String),
+    /// Choose which messages of a room notify the user.
+    Notify {
+        /// Whether all do, or only mentions. `None` shows the current choice.
+        all: Option<bool>,
+        /// The room, or the active one.
+        room: Option<String>,
+    },
     /// Send a file. The front end handles this, with these arguments.
     Upload(String),
     /// Save a file. The front end handles this, with these arguments.
@@ -78,6 +85,14 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
         "permalink" => MessageCommand::Permalink { words: all },
         "search" => MessageCommand::Search(all),
         "goto" => MessageCommand::Goto(all),
+        "notify" => {
+            let (all, room) = match first {
+                "all" | "mentions" => (Some(first == "all"), split(more).0),
+                _ if more.is_empty() => (None, first),
+                _ => return None,
+            };
+            MessageCommand::Notify { all, room: optional_target(command, room).ok()? }
+        }
         "upload" => MessageCommand::Upload(all),
         "save" => MessageCommand::Save(all),
         "cancel" => MessageCommand::Cancel,
@@ -162,6 +177,10 @@ impl View {
                 None => return Err("Usage: /search WORDS [in:ROOM] [from:NICK]"),
             },
             MessageCommand::Search(query) => self.start_search(&query),
+            MessageCommand::Notify { all, room } => {
+                let room = room.map_or(conv, |name| self.conversation_named(&name));
+                self.set_notification_level(room, all)?;
+            }
             MessageCommand::Goto(place) if place.is_empty() => self.jump_to_latest(conv),
             MessageCommand::Goto(place) => match place.parse::<usize>() {
                 Ok(number) => {

@@ -107,8 +107,7 @@ pub struct AccountState {
     #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
     pub reset_links: Vec<Secret>,
     /// Whether the account is known to have no password.
-    #[serde(skip)]
-    pub(crate) is_guest: bool,
+    pub is_guest: bool,
     /// Whether the user has sent a message in this session.
     #[serde(skip)]
     pub(crate) has_posted: bool,

@@ -1,5 +1,6 @@
 //! What a front end sends to the view.
 
+use chatty_core::types::secret::Secret;
 use serde::Deserialize;
 
 use super::{
@@ -35,6 +36,17 @@ pub enum Action {
     Mute(ConversationId),
     /// Unmutes a conversation.
     Unmute(ConversationId),
+    /// Loads [`PushState::key`](super::PushState::key) as soon as a server responds.
+    LoadPushKey,
+    /// Asks for pushes to a browser's subscription: its endpoint, then its `p256dh` and `auth` keys in hexadecimal.
+    /// The view sends it again whenever the servers may have lost it.
+    SubscribePush(
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+    ),
+    /// Stops pushes to this endpoint.
+    UnsubscribePush(#[cfg_attr(feature = "ts", ts(type = "string"))] Secret),
     /// Reports the lowest entry that has been on screen.
     MarkRead(EntryId),
     /// Fetches a page of older entries.

@@ -103,6 +103,8 @@ pub struct ActiveConversation {
     pub read_only_reason: Option<String>,
     /// Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation.
     pub is_draft_pending: bool,
+    /// Whether every message in it notifies the user, as set by `/notify all`.
+    pub notifies_all: bool,
 }
 
 /// What precedes the entries in the viewport.

@@ -5,8 +5,8 @@ use chatty_core::types::problem::Problem;
 use serde::Serialize;
 
 use super::{
-    ActiveConversation, ChatSummary, ConversationId, ConversationSummary, SearchState, Upload,
-    UploadCheck,
+    ActiveConversation, ChatSummary, ConversationId, ConversationSummary, PushState, SearchState,
+    Upload, UploadCheck,
 };
 
 /// Everything that a front end draws.
@@ -34,6 +34,8 @@ pub struct Snapshot {
     pub search: Option<SearchState>,
     /// The servers' time in unix milliseconds; 0 until a server has responded.
     pub clock_ms: u64,
+    /// This device's push notifications.
+    pub push: PushState,
     /// The user's unfinished uploads in all conversations, oldest first.
     pub uploads: Vec<Upload>,
     /// The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size.
@@ -98,7 +100,7 @@ impl From<Problem> for ServerProblem {
     }
 }
 
-/// A mention or direct message that the user is not looking at.
+/// A message that notifies the user, such as a mention, and that they are not looking at.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 // Browsers have a global `Notification`.
 #[cfg_attr(feature = "ts", derive(ts_rs::TS), ts(rename = "ChatNotification"))]
@@ -112,4 +114,6 @@ pub struct Notification {
     pub author: String,
     /// The message, without markup.
     pub text: String,
+    /// The message's time in unix milliseconds. A push for the same message has the same time.
+    pub time_ms: u64,
 }

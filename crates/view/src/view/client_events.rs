@@ -94,6 +94,8 @@ impl View {
         self.account_state =
             AccountState { status: self.account_state.status.clone(), ..AccountState::default() };
         self.settings.clear();
+        self.notify_all.clear();
+        self.push.reset_for_new_account();
         self.requests.clear();
         self.saying.clear();
         self.orphaned.clear();
@@ -128,7 +130,7 @@ impl View {
                 self.conversations.get_mut(&ConversationId::Room(pinned.room))
         {
             conversation.pins = pinned.lines;
-        } else if !self.on_message_fact(fact) {
+        } else if !self.on_push_fact(fact) && !self.on_message_fact(fact) {
             self.on_account_update(fact);
         }
         self.changed = true;
@@ -202,8 +204,8 @@ impl View {
         {
             conversation.counts.add(key, calls);
         }
-        if calls {
-            self.notify(conv, key, nick, text);
+        if calls || self.notifies_all(conv) {
+            self.notify(conv, key, line.event.wall_ms, nick, text);
         }
     }
 

@@ -78,6 +78,7 @@ impl View {
             let is_news = is_known && (is_later || !is_first);
             let Some(newest) = told.newest.filter(|_| is_news) else { continue };
             let calls = match (self.is_silenced(conv), conv) {
+                (false, _) if self.notifies_all(conv) => is_later || has_more,
                 (false, _) => has_more || self.has_highlight(&newest.text),
                 (true, ConversationId::Room(_)) => has_more,
                 (true, ConversationId::Person(_)) => false,
@@ -86,7 +87,7 @@ impl View {
                 self.conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
             let is_heard = newest.account != self.me() && !self.is_ignored(newest.account);
             if calls && !is_open && told.unread > 0 && is_heard {
-                self.notify(conv, newest.key, newest.nick, newest.text);
+                self.notify(conv, newest.key, newest.time_ms, newest.nick, newest.text);
             }
         }
         if !gone.is_empty() {

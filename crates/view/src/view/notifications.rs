@@ -11,7 +11,14 @@ use crate::text::{MentionMatcher, mentions_me, spans};
 
 impl View {
     /// Notifies the user of a message once, unless they are looking at it.
-    pub(super) fn notify(&mut self, conv: ConversationId, key: Key, who: String, text: String) {
+    pub(super) fn notify(
+        &mut self,
+        conv: ConversationId,
+        key: Key,
+        time_ms: u64,
+        who: String,
+        text: String,
+    ) {
         if self.is_seen(conv) {
             return;
         }
@@ -26,12 +33,19 @@ impl View {
             name,
             author: who,
             text: crate::markup::plain(&text),
+            time_ms,
         }));
     }
 
     pub(crate) fn is_muted(&self, conv: ConversationId) -> bool {
         let room = room_of(conv, self.me());
         self.settings.binary_search(&Setting::Muted(room)).is_ok()
+    }
+
+    /// Whether every message in a room notifies the user. Muting overrides that setting.
+    pub(crate) fn notifies_all(&self, conv: ConversationId) -> bool {
+        matches!(conv, ConversationId::Room(room) if self.notify_all.contains(&room))
+            && !self.is_muted(conv)
     }
 
     /// Whether a conversation is muted or with an ignored user.

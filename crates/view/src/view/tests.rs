@@ -9,6 +9,7 @@ mod irc_compat;
 mod invitations_and_chat_name;
 mod conversation_list;
 mod messages;
+mod push;
 mod reading;
 mod sending;
 mod topics;

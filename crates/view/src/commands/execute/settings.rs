@@ -1,6 +1,7 @@
-//! Notification settings, shared by all of a user's devices: muted conversations, ignored users and
-//! highlight words.
+//! Notification settings, shared by all of a user's devices: muted conversations, rooms in which every
+//! message notifies, ignored users and highlight words.
 
+use chatty_core::chat::features::account::push::SetNotifyAll;
 use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
@@ -49,6 +50,36 @@ impl View {
         };
         let told_in = self.active.unwrap_or(conv);
         self.set(told_in, Setting::Muted(room_of(conv, self.me())), switch, text);
+    }
+
+    /// Sets whether all messages in a room notify the user, and unmutes it. Without a level, shows the current one.
+    pub(crate) fn set_notification_level(
+        &mut self,
+        conv: ConversationId,
+        all: Option<bool>,
+    ) -> Result<(), &'static str> {
+        let name = &self.conversations.get(&conv).ok_or(UNLISTED)?.name;
+        let ConversationId::Room(room) = conv else {
+            return Err("Every direct message notifies you, unless you /mute the conversation.");
+        };
+        let what = match all {
+            None if self.is_muted(conv) => "mentions of your name, because it is muted",
+            _ if all.unwrap_or(self.notifies_all(conv)) => "all messages",
+            _ => "mentions and highlight words",
+        };
+        let text = format!("In {name}, you are notified of {what}.");
+        let shown_in = self.active.unwrap_or(conv);
+        let Some(all) = all else {
+            self.show_note(shown_in, EntryKind::Info, text);
+            return Ok(());
+        };
+        if self.is_muted(conv) {
+            let unmute = ChangeSetting { what: Setting::Muted(room), to: Switch::Off };
+            self.request_feature(shown_in, RequestPurpose::Nothing, &unmute);
+        }
+        let request = SetNotifyAll::new(room, if all { Switch::On } else { Switch::Off });
+        self.request_feature(shown_in, RequestPurpose::Done(text), &request);
+        Ok(())
     }
 
     pub(crate) fn ignore(&mut self, conv: ConversationId, person: &Participant, switch: Switch) {

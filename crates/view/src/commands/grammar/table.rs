@@ -127,6 +127,13 @@ pub const COMMANDS: &[Command] = &[
         "/save ~/Pictures",
         &[("download", "save")],
     ),
+    row(
+        MESSAGES,
+        "/notify [all|mentions] [ROOM]",
+        "choose what notifies you",
+        "/notify all tea",
+        &[],
+    ),
     row(OPS, "/pin [TEXT], /unpin [TEXT]", "pin the last message with TEXT", "/pin at five", &[]),
     row(
         OPS,

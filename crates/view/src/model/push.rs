@@ -1,0 +1,21 @@
+//! Web Push, as far as a front end needs to know about it.
+
+use chatty_core::id::AccountId;
+use serde::Serialize;
+
+use super::RequestStatus;
+
+/// The state of this device's push notifications.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct PushState {
+    /// The cluster's VAPID public key in hexadecimal, once [`Action::LoadPushKey`](super::Action::LoadPushKey) has
+    /// loaded it.
+    pub key: Option<String>,
+    /// The account that would be notified. When it changes, end the browser's subscription and make a new one.
+    #[cfg_attr(feature = "ts", ts(type = "string | null"))]
+    pub account: Option<AccountId>,
+    /// Whether the servers have the subscription, or why they refused it or the request for the key.
+    pub status: RequestStatus,
+}
