@@ -5,7 +5,8 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, u
 import type { Action, ActiveConversation, Snapshot } from "../types";
 import { useBack } from "./input/back-button";
 import { Composer } from "./composer/composer";
-import { notify, shouldOfferNotifications, showMentionCount } from "./notifications";
+import { showMentionCount } from "./notifications";
+import { useNotifications } from "./use-notifications";
 import { MemberPanel } from "./layout/member-list";
 import { ConversationHeader } from "./layout/conversation-header";
 import {
@@ -59,7 +60,6 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   /** Whether the search is shown. While it is hidden, the session keeps its results. */
   const [isSearching, setSearching] = useState(false);
   const [open, setOpen] = useState<DialogState | null>(null);
-  const [hasOffer, setOffer] = useState(false);
   const hasSidebar = useMedia("(min-width: 641px)");
   const isWide = useMedia("(min-width: 1001px)");
   const hasKeys = useMedia("(hover: hover)");
@@ -163,12 +163,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen("chat_name");
   }, [isNewOwner, isOwner]);
-  useEffect(() => {
-    return session.onNotification((one) => {
-      notify(one, (conversationId) => act({ open: conversationId }));
-      if (shouldOfferNotifications()) setOffer(true);
-    });
-  }, [session]);
+  const hasOffer = useNotifications(session, snapshot, go);
   // A slash command can start a search or open a thread, too.
   useLayoutEffect(() => {
     if (snapshot.search) setSearching(true);
@@ -276,7 +271,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
           <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
         )}
-        {hasOffer && <NotificationBanner onDone={() => setOffer(false)} />}
+        {hasOffer && (
+          <NotificationBanner session={session} explain={() => setOpen("home_screen")} onDone={draw} />
+        )}
         {conversation && (
           <Timeline
             handle={timeline}

@@ -114,6 +114,13 @@ export const localSettings = {
   set hasDisabledNotifications(hasDisabledNotifications: boolean) {
     write("quiet", hasDisabledNotifications ? "yes" : "");
   },
+  /** The account and the cluster's key for which this browser's push subscription was made. */
+  get pushOwner() {
+    return read("push_owner");
+  },
+  set pushOwner(owner: string) {
+    write("push_owner", owner);
+  },
   /** Whether the offer to notify was answered. */
   get wasAskedToNotify() {
     return read("asked") === "yes";

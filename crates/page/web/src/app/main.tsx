@@ -12,6 +12,7 @@ import { areGuestsDisallowed } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { onLogout, localSettings } from "./local-settings";
+import { endPush } from "./push";
 import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
 import { type ChatSession, conversationKey } from "./chat-session";
@@ -136,6 +137,7 @@ function renderApp(session: Session, link: Link | null): void {
 
 /** Logs out and deletes the account's data from this browser. */
 async function leave(session: Session): Promise<void> {
+  await endPush(session);
   await session.forget();
   localSettings.name = "";
   localSettings.passwordSnoozedAt = 0;

@@ -1,7 +1,8 @@
 // Notifications for mentions and direct messages: tab title, favicon, system notification and sound.
 
-import type { NotificationData } from "../service-worker/notification-data";
+import { show_notification } from "../service-worker/notification-data";
 import type { ChatNotification, ConversationId } from "../types";
+import { needsHomeScreen } from "./util/home-screen";
 import { linkTo, linkToPerson } from "./util/links";
 import { formatCount } from "./util/unread-counts";
 import { localSettings } from "./local-settings";
@@ -31,7 +32,8 @@ export const mayNotify = () =>
 
 /** Whether the user has never been asked about notifications. */
 export const shouldOfferNotifications = () =>
-  "Notification" in window && Notification.permission === "default" && !localSettings.wasAskedToNotify;
+  !localSettings.wasAskedToNotify &&
+  (needsHomeScreen() || ("Notification" in window && Notification.permission === "default"));
 
 /** Requests permission to notify. Call it only after a click: browsers penalize unprompted requests. */
 export async function askToNotify(): Promise<boolean> {
@@ -53,24 +55,41 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
   const options = {
     body: message.text.slice(0, BODY_LENGTH_MAX),
     tag: conversationKey(message.conversation),
-    // Otherwise it would silently replace an earlier notification with the same tag.
-    renotify: true,
     icon: "/icon-192.png",
   };
+  // The service worker forwards a click to a tab, or opens a new one.
+  const showInWorker = async () => {
+    const link =
+      "room" in message.conversation ? linkTo(message.name) : linkToPerson(message.conversation.person);
+    const data = { go: message.conversation, link, time_ms: message.time_ms };
+    await show_notification(await navigator.serviceWorker.ready, title, { ...options, data });
+  };
+  // A push for the same message may follow, and the service worker only sees its own notifications.
+  if ("serviceWorker" in navigator && navigator.serviceWorker.controller) {
+    void showInWorker();
+    return;
+  }
   try {
-    const notification = new Notification(title, options);
+    // Without `renotify`, it would silently replace an earlier notification with the same tag.
+    const alerting = { ...options, renotify: true };
+    const notification = new Notification(title, alerting);
     notification.onclick = () => {
       window.focus();
       notification.close();
       go(message.conversation);
     };
   } catch {
-    // On Android only the service worker can notify. It forwards a click to the session, or opens a new tab.
-    const link =
-      "room" in message.conversation ? linkTo(message.name) : linkToPerson(message.conversation.person);
-    const data: NotificationData = { go: message.conversation, link };
-    void navigator.serviceWorker.ready.then((worker) => worker.showNotification(title, { ...options, data }));
+    // On Android only the service worker can notify.
+    void showInWorker();
   }
+}
+
+/** Removes the notification of a conversation that the user is looking at. */
+export function clearNotifications(conversationId: ConversationId): void {
+  if (!mayNotify() || !("serviceWorker" in navigator)) return;
+  void navigator.serviceWorker.ready
+    .then((worker) => worker.getNotifications({ tag: conversationKey(conversationId) }))
+    .then((shown) => shown.forEach((notification) => notification.close()));
 }
 
 let audio: AudioContext | undefined;

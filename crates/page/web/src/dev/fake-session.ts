@@ -73,6 +73,7 @@ export class FakeSession implements ChatSession {
   role: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
   guests = true;
+  push: Snapshot["push"] = { key: null, account: "account-bosun", status: "idle" };
   /** The accounts that can't post. */
   readOnly = ["account-radio"];
   /** The names of rooms that the user was just added to. */
@@ -88,6 +89,7 @@ export class FakeSession implements ChatSession {
     devices: [],
     resets: [],
     reset_links: [],
+    is_guest: true,
     is_owner: false,
     links: [],
     created_invitation: null,
@@ -165,6 +167,7 @@ export class FakeSession implements ChatSession {
       active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
       search: this.messages.search(),
       clock_ms: NOW,
+      push: this.push,
     });
   }
 
@@ -220,7 +223,7 @@ export class FakeSession implements ChatSession {
       place.unread += 1;
       place.mentions += Number(mentions);
       for (const then of mentions ? this.#notificationListeners : [])
-        then({ conversation: conversationId, name: place.name, author: nick, text });
+        then({ conversation: conversationId, name: place.name, author: nick, text, time_ms: NOW });
     }
     this.changed();
   }
@@ -352,7 +355,8 @@ export class FakeSession implements ChatSession {
         const [name, password] = request.register;
         accountState.status =
           password.length < 8 ? { failed: "a password must have at least 8 characters" } : "done";
-        if (accountState.status === "done") accountState.devices = devices(name);
+        if (accountState.status === "done")
+          Object.assign(accountState, { devices: devices(name), is_guest: false });
       } else if ("create_room" in request) {
         const { name } = request.create_room;
         const isTaken = directory().some((room) => room.name === name);
@@ -462,6 +466,7 @@ function activeConversationOf(place: FakeConversation, viewport: Viewport, role:
     read_only_reason: readOnlyReason,
     draft_has_password: false,
     is_draft_pending: false,
+    notifies_all: false,
     rules: [place.isPrivate ? "invited" : "open", "listed", "all"],
   };
 }

@@ -27,6 +27,9 @@ switch (asked.get("scene")) {
   case "enter":
     render(<LoginScreen link={{ room: "deck" }} signIn={open} />, document.body);
     break;
+  case "welcome":
+    render(<LoginScreen link={null} signIn={open} />, document.body);
+    break;
   case "shut":
     render(<LoginScreen link={linkOf(location.hash)} isInviteOnly signIn={open} />, document.body);
     break;

@@ -1,11 +1,13 @@
 /**
- * The service worker. It caches the app so that it opens while its server is down, and handles notification clicks.
+ * The service worker. It caches the app so that it opens while its server is down, and handles pushes and
+ * clicks on notifications.
  *
  * Each build has its own cache, so a page and its files always match. The previous build is kept for tabs that still
  * run it.
  */
 
 import type { NotificationData } from "./notification-data.js";
+import { open_target, renew_subscription, show_push } from "./push.js";
 
 /** The build's ID and files, defined by `build.js`. */
 declare const BUILD: string;
@@ -119,20 +121,15 @@ async function serve_on_demand(event: FetchEvent): Promise<Response> {
   return answer;
 }
 
-/** On Android only the worker can show notifications. */
-self.addEventListener("notificationclick", (event) => {
-  event.notification.close();
-  event.waitUntil(answer(event.notification.data as NotificationData));
+self.addEventListener("push", (event) => {
+  event.waitUntil(show_push(event.data));
 });
 
-/** Opens the notification's conversation in an existing tab, or else in a new one. */
-async function answer({ go, link }: NotificationData): Promise<void> {
-  const open = await self.clients.matchAll({ type: "window", includeUncontrolled: true });
-  const page = open.find(({ url }) => new URL(url).pathname === "/");
-  if (page === undefined) {
-    await self.clients.openWindow(link);
-    return;
-  }
-  page.postMessage({ go });
-  await page.focus();
-}
+self.addEventListener("pushsubscriptionchange", (event) => {
+  event.waitUntil(renew_subscription());
+});
+
+self.addEventListener("notificationclick", (event) => {
+  event.notification.close();
+  event.waitUntil(open_target(event.notification.data as NotificationData));
+});

@@ -4,7 +4,6 @@ import init from "../../machine/chatty_page.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
 import type { StorageEnv } from "./storage.js";
-import type { ConversationId } from "../types.js";
 
 /** Receives the tab's lifecycle events. */
 export interface PageListener {
@@ -16,8 +15,6 @@ export interface PageListener {
   woke(): void;
   /** The tab is about to be closed or frozen. */
   ends(): void;
-  /** The user clicked a notification for this conversation. */
-  notification_clicked(conversation: ConversationId): void;
 }
 
 /** The environment of one browser tab. */
@@ -100,13 +97,6 @@ export async function browser(): Promise<BrowserEnv> {
           watch.ends();
         });
       }
-      // Undefined where there are no service workers. See `service-worker/register.ts`.
-      (navigator.serviceWorker as ServiceWorkerContainer | undefined)?.addEventListener(
-        "message",
-        ({ data }: MessageEvent<{ go: ConversationId }>) => {
-          watch.notification_clicked(data.go);
-        },
-      );
     },
     restart() {
       const before = Number(sessionStorage.getItem("chatty anew"));

@@ -216,9 +216,6 @@ export class Session {
       ends: () => {
         this.#save();
       },
-      notification_clicked: (conversation) => {
-        this.act({ open: conversation });
-      },
     });
   }
 

@@ -4,6 +4,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { SignIn } from "../../session/session";
 import type { Link } from "../util/links";
+import { isInstalled, isIos } from "../util/home-screen";
 import { ClusterLogo } from "../components/cluster-logo";
 
 /** Joining failed because an account has that name. The form then offers to log in. */
@@ -25,6 +26,9 @@ interface Props {
   signIn: (signInOptions: SignIn) => Promise<void>;
 }
 
+/** On iOS the installed app has its own storage, so its first user probably has an account in the browser. */
+const isOnHomeScreen = () => isIos() && isInstalled();
+
 /** Replaces spaces, which nicknames can't contain. */
 const nameOf = (typed: string) => typed.trim().replace(/\s+/g, "-");
 
@@ -32,7 +36,7 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
   const allowsGuests = !isInviteOnly;
   const [typed, setTyped] = useState(known);
   const [password, setPassword] = useState("");
-  const [isKnown, setKnown] = useState(known !== "" || !allowsGuests);
+  const [isKnown, setKnown] = useState(known !== "" || !allowsGuests || isOnHomeScreen());
   const [isLoading, setLoading] = useState(false);
   const [errorText, setErrorText] = useState(reason);
   const name = nameOf(typed);
@@ -120,6 +124,13 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
 
 function Welcome({ link }: { link: Link | null }) {
   if (link && "message" in link) return <>Join or log in to see this message.</>;
+  if (!link && isOnHomeScreen())
+    return (
+      <>
+        This app doesn't share your browser's login. If you are a guest there, first set a password there
+        under <b>My account</b>.
+      </>
+    );
   if (!link || !("room" in link)) return <>Chat that does not go down.</>;
   return (
     <>

@@ -6,6 +6,7 @@ import { AccountDialog, type PasswordIntent } from "./account";
 import { BrowseRoomsDialog } from "./browse-rooms";
 import { UserCard, RoomCard } from "./user-and-room-cards";
 import { ChatNameDialog } from "./chat-name";
+import { HomeScreenDialog } from "./home-screen";
 import { NewGroupDialog } from "./new-group";
 import { InviteDialog } from "./invite";
 import { QuickSwitcher } from "./quick-switcher";
@@ -23,6 +24,7 @@ export type DialogState =
   | "group"
   | "owner"
   | "chat_name"
+  | "home_screen"
   /** `invite` preselects the active room; `invite_all` doesn't. */
   | "invite"
   | "invite_all"
@@ -73,6 +75,8 @@ export function ActiveDialog(props: Props) {
       />
     );
   if (open === "keys") return <ShortcutsDialog onClose={onClose} />;
+  if (open === "home_screen")
+    return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
   if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
   if (open === "owner")
     return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen("invite_all")} />;
@@ -107,6 +111,7 @@ export function ActiveDialog(props: Props) {
       <ProfileMenu
         {...card}
         session={session}
+        push={snapshot.push}
         me={me}
         isAway={mine !== undefined && mine.presence !== "online"}
         open={setOpen}

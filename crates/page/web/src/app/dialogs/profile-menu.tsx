@@ -1,7 +1,9 @@
 // The profile menu: nickname, away status, notification settings and theme.
 
 import { useEffect, useState } from "preact/hooks";
-import { askToNotify, canNotify, mayNotify, playSound } from "../notifications";
+import type { PushState } from "../../types";
+import { playSound } from "../notifications";
+import { NotificationSetting } from "./notification-setting";
 import { type CardProps, Switch, closeAndRun } from "./user-and-room-cards";
 import { type Theme, localSettings } from "../local-settings";
 import { Dialog } from "../components/dialog";
@@ -17,16 +19,17 @@ interface ProfileMenuProps extends CardProps {
   session: ChatSession;
   me: string;
   isAway: boolean;
+  push: PushState;
   /** Replaces this menu with another dialog. */
-  open: (what: "keys" | "owner" | { what: "account" }) => void;
+  open: (what: "keys" | "owner" | "home_screen" | { what: "account" }) => void;
 }
 
 /** The user's own card, with this device's preferences. */
-export function ProfileMenu({ beside, onClose, command, session, me, isAway, open }: ProfileMenuProps) {
+export function ProfileMenu(props: ProfileMenuProps) {
+  const { beside, onClose, command, session, me, isAway, push, open } = props;
   const [nick, setNick] = useState(me);
   const [theme, setTheme] = useState(localSettings.theme);
   const [hasSound, setSound] = useState(localSettings.hasSound);
-  const [isNotifying, setNotifying] = useState(mayNotify());
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const runs = closeAndRun(onClose, command);
   return (
@@ -58,16 +61,7 @@ export function ProfileMenu({ beside, onClose, command, session, me, isAway, ope
         {session.accountState().is_owner && (
           <button onClick={() => open("owner")}>Manage people and rooms</button>
         )}
-        <Switch
-          isOn={isNotifying}
-          isOff={!canNotify()}
-          name="Notify me of mentions and direct messages"
-          toggle={() => {
-            localSettings.hasDisabledNotifications = isNotifying;
-            if (isNotifying) setNotifying(false);
-            else void askToNotify().then(setNotifying);
-          }}
-        />
+        <NotificationSetting {...{ session, push }} explainHomeScreen={() => open("home_screen")} />
         <Switch
           isOn={hasSound}
           name="Play a sound"

@@ -199,6 +199,13 @@ export function RoomCard(props: RoomProps) {
         {isRoom && <button onClick={runs("/pins")}>Pinned messages</button>}
         {isModerator && <button onClick={invite}>Invite to this room</button>}
         {isRoom && !isModerator && !conversation.is_private && <CopyLink room={conversation.name} />}
+        {isRoom && (
+          <Switch
+            name="Notify me of all messages"
+            isOn={conversation.notifies_all}
+            toggle={runs(conversation.notifies_all ? "/notify mentions" : "/notify all")}
+          />
+        )}
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
         {conversation.is_private ? (
           <ConfirmButton title={`Leave ${conversation.name}?`} action="Leave room" onConfirm={leave}>

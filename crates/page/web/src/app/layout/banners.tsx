@@ -2,7 +2,10 @@
 
 import type { ConnectionState } from "../../types";
 import { askToNotify } from "../notifications";
+import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
+import { syncPush } from "../push";
+import { needsHomeScreen } from "../util/home-screen";
 import { formatDuration } from "../util/time-format";
 
 /** How long an outage lasts before the banner appears. Most failovers are faster. */
@@ -54,14 +57,36 @@ export function ConnectionBanner({
   );
 }
 
-/** Shown after the first mention or direct message, when its purpose is clear. */
-export function NotificationBanner({ onDone }: { onDone: () => void }) {
+interface NotificationBannerProps {
+  session: ChatSession;
+  /** Shows how to add the app to the Home Screen. */
+  explain: () => void;
+  onDone: () => void;
+}
+
+/** Shown when its purpose is clear, such as after the first mention or direct message. */
+export function NotificationBanner({ session, explain, onDone }: NotificationBannerProps) {
+  const enable = async () => {
+    await askToNotify().finally(onDone);
+    await syncPush(session);
+  };
   return (
     <div class="notice" role="status">
-      <p>Do you want notifications for mentions and direct messages?</p>
-      <button class="strong" onClick={() => void askToNotify().finally(onDone)}>
-        Enable notifications
-      </button>
+      {needsHomeScreen() ? (
+        <>
+          <p>To get notifications, add chatty to your Home Screen.</p>
+          <button class="strong" onClick={explain}>
+            Show me how
+          </button>
+        </>
+      ) : (
+        <>
+          <p>Do you want notifications for mentions and direct messages?</p>
+          <button class="strong" onClick={() => void enable()}>
+            Enable notifications
+          </button>
+        </>
+      )}
       <button
         class="quiet"
         onClick={() => {

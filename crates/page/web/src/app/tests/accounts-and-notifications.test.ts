@@ -1,6 +1,7 @@
 // Accounts, passwords, owner actions, direct messages and notifications.
 
 import { expect, test } from "vitest";
+import { NOW } from "../../dev/conversation-fixtures";
 import { sentActions, composer, rendered, heading, receive, site } from "./helpers";
 
 declare global {
@@ -184,14 +185,17 @@ test("a service worker notification links to the sender's account", async () => 
           throw new TypeError("Illegal constructor");
         };
         window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
-        const worker = { showNotification: (_: string, { data }: NotificationOptions) => tell(data) };
+        const worker = {
+          getNotifications: () => Promise.resolve([]),
+          showNotification: (_: string, { data }: NotificationOptions) => tell(data),
+        };
         Object.defineProperty(navigator, "serviceWorker", { value: { ready: Promise.resolve(worker) } });
         document.hasFocus = () => false;
         window.fake.receive("cook", "soup?", { person: "account-cook" });
       }),
   );
   const link = `${chatty.address}/#person/account-cook`;
-  expect(called).toEqual({ go: { person: "account-cook" }, link });
+  expect(called).toEqual({ go: { person: "account-cook" }, link, time_ms: NOW });
 });
 
 test("sounds don't pile up while audio is suspended", async () => {

@@ -2,28 +2,12 @@ import { readFileSync } from "node:fs";
 
 import { beforeAll, expect, test, vi } from "vitest";
 
-const [PAGE, LIVE] = ["https://chat.example/", "https://chat.example/live"];
-const called = { go: { room: "7" }, link: `${PAGE}#tea` };
+const PAGE = "https://chat.example/";
 
 /** A cache key: a path or a request. */
 type Asked = string | { url: string };
 type Listener = (event: object) => void;
 const listeners = new Map<string, Listener>();
-/** The URLs of the open tabs. `done` records what the worker does with them. */
-let open: string[] = [];
-let done: unknown[] = [];
-
-const clients = {
-  matchAll: () =>
-    Promise.resolve(
-      open.map((url) => ({
-        url,
-        postMessage: (message: unknown) => done.push([url, message]),
-        focus: () => Promise.resolve(done.push(`focus ${url}`)),
-      })),
-    ),
-  openWindow: (url: string) => Promise.resolve(done.push(`open ${url}`)),
-};
 
 /** The fake caches: each build's files, by cache name. */
 const builds = new Map<string, Map<string, Response>>();
@@ -57,23 +41,11 @@ beforeAll(async () => {
   );
   const addEventListener = (name: string, then: Listener) => void listeners.set(name, then);
   const skipWaiting = () => Promise.resolve();
-  vi.stubGlobal("self", { addEventListener, clients, skipWaiting, location: new URL(PAGE) });
+  vi.stubGlobal("self", { addEventListener, skipWaiting, location: new URL(PAGE) });
   // Imported dynamically, because the tests don't have the worker's types.
   const worker = "../worker.ts";
   await import(/* @vite-ignore */ worker);
 });
-
-/** Clicks a notification while these tabs are open. */
-async function tap(pages: string[]): Promise<unknown[]> {
-  [open, done] = [pages, []];
-  let answered: Promise<unknown> | undefined;
-  listeners.get("notificationclick")?.({
-    notification: { data: called, close: () => done.push("close") },
-    waitUntil: (until: Promise<unknown>) => (answered = until),
-  });
-  await answered;
-  return done;
-}
 
 /** Sends a fetch event and waits for all its work. Returns undefined if the worker doesn't handle it. */
 async function ask(path: string, mode = "navigate"): Promise<Response | undefined> {
@@ -146,11 +118,6 @@ test("the emoji data is cached only after it has been used", async () => {
 test("installation fails if the page belongs to another build", async () => {
   await install('<script src="/index-11111111.js"></script>');
   await expect(install('<script src="/index-22222222.js"></script>')).rejects.toThrow("another build");
-});
-
-test("a click on a notification opens its conversation in an existing or new tab", async () => {
-  expect(await tap([LIVE, PAGE])).toEqual(["close", [PAGE, { go: called.go }], `focus ${PAGE}`]);
-  expect(await tap([LIVE])).toEqual(["close", `open ${called.link}`]);
 });
 
 test("the icons have the sizes that the manifest declares", () => {

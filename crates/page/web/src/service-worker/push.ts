@@ -1,0 +1,61 @@
+/** The service worker's handlers for Web Push and for clicks on notifications. */
+
+import { type NotificationData, type NotificationTarget, show_notification } from "./notification-data.js";
+
+declare const self: ServiceWorkerGlobalScope;
+
+/** What a server pushes. See `docs/protocol.md`. */
+interface Payload {
+  title: string;
+  body: string;
+  /** The conversation's key: `#ROOM` or `@ACCOUNT`. */
+  tag: string;
+  /** The message's URL fragment. */
+  link: string;
+  time_ms: number;
+}
+
+/** The app's open tabs, most recently focused first. */
+async function tabs(): Promise<WindowClient[]> {
+  const all = await self.clients.matchAll({ type: "window", includeUncontrolled: true });
+  return all.filter(({ url }) => new URL(url).pathname === "/");
+}
+
+/** Shows a notification that only opens the app. */
+function show_generic(body: string): Promise<void> {
+  return self.registration.showNotification("chatty", { body, tag: "chatty", data: { link: "/" } });
+}
+
+/** Shows a pushed message, or a generic notification if the payload is unreadable. */
+export async function show_push(push: PushMessageData | null): Promise<void> {
+  try {
+    const { title, body, tag, link, time_ms } = push?.json() as Payload;
+    // A tab that runs the previous build can only open conversations.
+    const go = tag.startsWith("#") ? { room: tag.slice(1) } : { person: tag.slice(1) };
+    const data = { go, message: link, link: `/#${link}`, time_ms };
+    const silent = (await tabs()).some((tab) => tab.focused);
+    // No icon: the browser would wait for its download, and this origin's server may be down.
+    await show_notification(self.registration, title, { body, tag, data, silent });
+  } catch {
+    await show_generic("You have a new message.");
+  }
+}
+
+/** Opens the notification's message or conversation in an existing tab, or else in a new one. */
+export async function open_target({ link, ...target }: NotificationData): Promise<void> {
+  const [tab] = await tabs();
+  if (tab === undefined) {
+    await self.clients.openWindow(link);
+    return;
+  }
+  if (target.go) tab.postMessage(target satisfies NotificationTarget);
+  await tab.focus();
+}
+
+/** Handles the end of a subscription. Only a tab has a session with which to send a new one to the servers. */
+export async function renew_subscription(): Promise<void> {
+  const [tab] = await tabs();
+  if (tab) tab.postMessage("renew_push");
+  else if (Notification.permission === "granted")
+    await show_generic("Open chatty to keep receiving notifications.");
+}

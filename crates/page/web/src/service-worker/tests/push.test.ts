@@ -1,0 +1,126 @@
+import { beforeAll, beforeEach, expect, test, vi } from "vitest";
+
+const [PAGE, LIVE] = ["https://chat.example/", "https://chat.example/live"];
+
+interface Shown {
+  title: string;
+  body: string;
+  tag: string;
+  data: unknown;
+  renotify?: boolean;
+  silent?: boolean | null;
+}
+const listeners = new Map<string, (event: object) => void>();
+/** The URLs of the open tabs. `done` records what the worker does with them. */
+let open: string[];
+let done: unknown[];
+let isFocused: boolean;
+/** Every notification that was shown. */
+let shown: Shown[];
+
+const clients = {
+  matchAll: () =>
+    Promise.resolve(
+      open.map((url) => ({
+        url,
+        focused: isFocused,
+        postMessage: (message: unknown) => done.push([url, message]),
+        focus: () => Promise.resolve(done.push(`focus ${url}`)),
+      })),
+    ),
+  openWindow: (url: string) => Promise.resolve(done.push(`open ${url}`)),
+};
+const registration = {
+  getNotifications: ({ tag }: Shown) => Promise.resolve(shown.filter((one) => one.tag === tag).slice(-1)),
+  showNotification: (title: string, options: Shown) => Promise.resolve(shown.push({ ...options, title })),
+};
+
+beforeAll(async () => {
+  const addEventListener = (name: string, then: (event: object) => void) => void listeners.set(name, then);
+  vi.stubGlobal("self", { addEventListener, clients, registration });
+  // Imported dynamically, because the tests don't have the worker's types.
+  const worker = "../worker.ts";
+  await import(/* @vite-ignore */ worker);
+});
+
+beforeEach(() => {
+  [open, done, isFocused, shown] = [[], [], false, []];
+  vi.stubGlobal("Notification", { permission: "granted" });
+});
+
+/** Dispatches an event, and waits for the work that it asks the browser to wait for. */
+async function dispatch(name: string, event: object = {}): Promise<void> {
+  const work: Promise<unknown>[] = [];
+  listeners.get(name)?.({ ...event, waitUntil: (until: Promise<unknown>) => work.push(until) });
+  expect(work).toHaveLength(1);
+  await Promise.all(work);
+}
+
+const pushText = (text: string) => dispatch("push", { data: { json: (): unknown => JSON.parse(text) } });
+const push = (body: string, time_ms: number, tag = "#7") =>
+  pushText(JSON.stringify({ title: "cook in tea", body, tag, link: `message/${body}`, time_ms }));
+const alerts = () => shown.map(({ body, renotify, silent }) => [body, renotify === true && !silent]);
+
+/** Clicks a notification while these tabs are open. */
+async function click(tabs: string[], data = shown.at(-1)?.data): Promise<unknown[]> {
+  [open, done] = [tabs, []];
+  await dispatch("notificationclick", { notification: { data, close: () => done.push("close") } });
+  return done;
+}
+
+test("a click on a push opens its message in an existing or new tab", async () => {
+  await push("soup", 1);
+  expect(shown).toMatchObject([{ title: "cook in tea", body: "soup", tag: "#7" }]);
+  const target = { go: { room: "7" }, message: "message/soup" };
+  expect(await click([LIVE, PAGE])).toEqual(["close", [PAGE, target], `focus ${PAGE}`]);
+  expect(await click([LIVE])).toEqual(["close", "open /#message/soup"]);
+  await push("tea", 1, "@8");
+  expect(await click([PAGE])).toContainEqual([PAGE, { go: { person: "8" }, message: "message/tea" }]);
+});
+
+test("a click on a tab's notification opens its conversation in an existing or new tab", async () => {
+  const data = { go: { room: "7" }, link: `${PAGE}#tea` };
+  expect(await click([LIVE, PAGE], data)).toEqual(["close", [PAGE, { go: data.go }], `focus ${PAGE}`]);
+  expect(await click([LIVE], data)).toEqual(["close", `open ${data.link}`]);
+});
+
+test("every push shows something, but only a conversation's newest message alerts", async () => {
+  await push("first", 1);
+  await push("first", 1);
+  await push("third", 3);
+  await push("second", 2);
+  expect(await click([])).toContain("open /#message/third");
+  await push("elsewhere", 2, "#9");
+  expect(alerts()).toEqual([
+    ["first", true],
+    ["first", false],
+    ["third", true],
+    ["third", false],
+    ["elsewhere", true],
+  ]);
+});
+
+test("a push is silent while the user looks at the app", async () => {
+  [open, isFocused] = [[PAGE], true];
+  await push("soup", 1);
+  expect(alerts()).toEqual([["soup", false]]);
+});
+
+test("an unreadable push shows a notification that opens the app", async () => {
+  for (const text of ["", "null", "{}"]) await pushText(text);
+  await dispatch("push", { data: null });
+  expect(shown.map(({ body }) => body)).toEqual(Array(4).fill("You have a new message."));
+  expect(await click([])).toEqual(["close", "open /"]);
+  expect(await click([PAGE])).toEqual(["close", `focus ${PAGE}`]);
+});
+
+test("an open tab renews an ended subscription, or else the user is asked to open one", async () => {
+  open = [PAGE];
+  await dispatch("pushsubscriptionchange");
+  expect([done, shown]).toEqual([[[PAGE, "renew_push"]], []]);
+  open = [];
+  await dispatch("pushsubscriptionchange");
+  vi.stubGlobal("Notification", { permission: "denied" });
+  await dispatch("pushsubscriptionchange");
+  expect(shown).toMatchObject([{ body: "Open chatty to keep receiving notifications." }]);
+});
