@@ -1,6 +1,6 @@
 /** The service worker's handlers for Web Push and for clicks on notifications. */
 
-import { type NotificationData, type NotificationTarget, show_notification } from "./notification-data.js";
+import { type NotificationData, show_notification } from "./notification-data.js";
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -42,13 +42,13 @@ export async function show_push(push: PushMessageData | null): Promise<void> {
 }
 
 /** Opens the notification's message or conversation in an existing tab, or else in a new one. */
-export async function open_target({ link, ...target }: NotificationData): Promise<void> {
+export async function open_target({ go, message, link }: NotificationData): Promise<void> {
   const [tab] = await tabs();
   if (tab === undefined) {
     await self.clients.openWindow(link);
     return;
   }
-  if (target.go) tab.postMessage(target satisfies NotificationTarget);
+  if (go) tab.postMessage({ go, message });
   await tab.focus();
 }
 
