@@ -79,6 +79,16 @@ const deeds = {
     const saved = await Promise.race([shown, download]);
     return saved && [saved.suggestedFilename(), statSync(await saved.path()).size];
   },
+  /** Clicks a button that opens the file picker, and chooses a file. */
+  async choose_file(tab, button, path) {
+    const [picker] = await Promise.all([tabs[tab].waitForEvent("filechooser"), deeds.clicks(tab, button)]);
+    await picker.setFiles(path);
+  },
+  /** Clicks a button that downloads a file, and returns where it was saved. */
+  async download(tab, button) {
+    const [saved] = await Promise.all([tabs[tab].waitForEvent("download"), deeds.clicks(tab, button)]);
+    return saved.path();
+  },
   reloads: (tab) => tabs[tab].reload().then(() => null),
   closes: (tab) => tabs[tab].close().then(() => null),
   types: (tab, text) => tabs[tab].keyboard.type(text),

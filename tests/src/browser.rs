@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 use std::io::{BufRead as _, BufReader, Write as _};
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
@@ -219,6 +220,18 @@ impl Page<'_> {
     #[track_caller]
     pub fn follow_link(&self, address: &str) -> Option<(String, u64)> {
         serde_json::from_value(self.command("follow_link", &[address])).expect("a name and a size")
+    }
+
+    /// Clicks a button that opens the file picker, and chooses a file.
+    #[track_caller]
+    pub fn choose_file(&self, button: &str, file: &Path) {
+        self.command("choose_file", &[button, file.to_str().expect("a readable path")]);
+    }
+
+    /// Clicks a button that downloads a file, and returns where it was saved.
+    #[track_caller]
+    pub fn download(&self, button: &str) -> PathBuf {
+        self.command("download", &[button]).as_str().expect("a path").into()
     }
 
     /// Loads the page again.

@@ -84,23 +84,49 @@ const common = {
   write: false,
 };
 
-/** Builds one HTML page with its script and style sheet. */
+/**
+ * esbuild moves the modules that a deferred script shares with the app into a third script, and those compress 2 KB worse
+ * apart. If the deferred one imports the whole app, the app stays in one piece.
+ */
+const keep_app_whole = {
+  name: "keep-app-whole",
+  setup(build) {
+    build.onLoad({ filter: /app.files.files\.tsx$/ }, ({ path }) => ({
+      contents: `import "../main";\n${readFileSync(path, "utf8")}`,
+      loader: "tsx",
+    }));
+  },
+};
+
+/** Builds one HTML page with its scripts and style sheet. The app imports `files.js` after it has started. */
 async function build_page(name, machine, emoji) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles } = await build({
     ...common,
     entryPoints: [main],
     outdir: to,
+    splitting: true,
+    chunkNames: "[name]",
+    plugins: [keep_app_whole],
     jsx: "automatic",
     jsxImportSource: "preact",
     define: { MACHINE: JSON.stringify(machine), EMOJI: JSON.stringify(emoji) },
   });
-  const tags = outputFiles.map(({ path, contents }) => {
-    const file = write(hashed(basename(path).replace("main", name), contents), contents);
-    return file.endsWith(".css")
-      ? `<link rel="stylesheet" href="${file}" />`
-      : `<script type="module" src="${file}"></script>`;
-  });
+  const outputs = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
+  // Where there is a `chunk.js`, it is the app, and `main.js` only imports it.
+  const {
+    "main.css": style,
+    "main.js": entry,
+    "chunk.js": script = entry,
+    "files.js": deferred = "",
+  } = outputs;
+  // The two scripts name each other, so they share a hash.
+  const [own, other] = [`${name}.js`, "files.js"].map((file) => hashed(file, script + deferred));
+  if (deferred) write(other, deferred.replaceAll('"./chunk.js"', `"./${own}"`));
+  const tags = [
+    `<script type="module" src="${write(own, script.replaceAll('"./files.js"', `"./${other}"`))}"></script>`,
+    `<link rel="stylesheet" href="${write(hashed(`${name}.css`, style), style)}" />`,
+  ];
   if (name === "index") {
     tags.unshift(`<link rel="preload" href="${machine}" as="fetch" type="application/wasm" crossorigin />`);
   }
@@ -134,7 +160,7 @@ async function build_worker(emoji) {
   write("worker.js", outputFiles[0].contents);
 }
 
-/** The size budget after brotli. `/live` and the emoji data don't count, because they are fetched on demand. */
+/** The size budget after brotli. `/live`, the emoji data and `files.js` don't count: the app starts without them. */
 const BYTES_MAX = 400_000;
 /** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
 const MACHINE = {
@@ -153,7 +179,7 @@ function compress() {
       write(`${file}.gz`, gz);
     }
     console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
-    if (file.startsWith("live") || file.startsWith("emoji")) continue;
+    if (/^(live|emoji|files)/.test(file)) continue;
     sizes.br += br.length;
     sizes.gz += gz.length;
   }

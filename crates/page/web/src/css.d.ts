@@ -1,1 +1,5 @@
-declare module "*.css";
+declare module "*.css" {
+  /** The style sheet, if it is imported with the type `text`. */
+  const text: string;
+  export default text;
+}

@@ -36,6 +36,7 @@ import { SearchPanel } from "./search/search-panel";
 import { ThreadComposer } from "./thread/thread-composer";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
+import { FilesContext, useFiles } from "./files/slot";
 import type { ChatSession } from "./chat-session";
 
 interface Props {
@@ -79,6 +80,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
   const selected = open !== null && typeof open === "object" && "entry" in open ? open.entry : null;
+  const files = useFiles(session, connectionState === "connected");
   const outage = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 
@@ -226,6 +228,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       redraw={draw}
       onSent={() => timeline.current?.toEnd()}
       onKeys={() => setOpen("keys")}
+      onAttach={(source) => files?.pick(source, false)}
       onPassword={(intent) => setOpen({ what: "account", intent })}
       onEmptyEdit={(entry) => setOpen({ what: "delete_message", entry, beside: new DOMRect() })}
     />
@@ -250,7 +253,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     />
   );
 
-  return (
+  const app = (
     <div class="app" onClick={followLink}>
       {hasSidebar && rooms}
       <main inert={isCovered}>
@@ -320,9 +323,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
               handle={threadField}
               {...{ conversation, session, actions, parent }}
               clearParent={clearThreadParent}
+              onAttach={(source) => files?.pick(source, true)}
             />
           </div>
         </ThreadPanel>
+      )}
+      {files && conversation && (
+        <files.Layer {...{ conversation, threadField, act }} onSent={() => timeline.current?.toEnd()} />
       )}
       <p class="toast" role="status">
         {toast}
@@ -337,4 +344,5 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         )}
     </div>
   );
+  return <FilesContext.Provider value={files}>{app}</FilesContext.Provider>;
 }

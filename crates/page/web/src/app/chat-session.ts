@@ -11,6 +11,14 @@ export interface ChatSession {
   complete(before: string): string[];
   /** Whether one of this chat's servers has this web address. */
   hasOrigin(origin: string): boolean;
+  /** The servers' web addresses, starting with the connected one. */
+  origins(): string[];
+  /** Hashes one piece of a file that has this size. */
+  hashPiece(size: number, index: number, piece: Uint8Array): Uint8Array;
+  /** A file's hash, from the joined hashes of its pieces. */
+  hashFile(hashes: Uint8Array): string;
+  /** Calls back when the user submits `/upload`. */
+  onPickFile(then: () => void): () => void;
   /** Downloads one of the web app's JSON files from any server. */
   fetchJson(path: string): Promise<unknown>;
   onChange(then: () => void): () => void;

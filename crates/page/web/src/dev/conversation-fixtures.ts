@@ -68,6 +68,7 @@ export function entry(
     can_delete: isMessage && nick === "bosun",
     can_react: isMessage,
     can_reply: isMessage,
+    file: null,
   };
 }
 

@@ -30,6 +30,7 @@ import {
   spansOf,
 } from "./conversation-fixtures";
 import { users, rooms, devices, directory } from "./account-fixtures";
+import { FakeFiles, checksum } from "./fake-files";
 import { FakeMessages, rootOf, threadOf } from "./fake-messages";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
@@ -84,6 +85,10 @@ export class FakeSession implements ChatSession {
     open: (conversation) => this.#go(conversation),
     send: (text, quote) => this.#send(spansOf(text), "message", quote),
   });
+  readonly files = new FakeFiles({ put: (entry) => this.put(entry), remove: (id) => this.#take(id) });
+  /** The addresses of the servers for files. */
+  fileOrigins = [location.origin];
+  #onPickFile: (() => void) | undefined;
   #accountState: AccountState = {
     status: "idle",
     devices: [],
@@ -117,6 +122,7 @@ export class FakeSession implements ChatSession {
     this.sentActions.push(act);
     const conversation = this.#active;
     if (act === "submit" || act === "submit_confirmed") this.#submit();
+    else if (this.files.act(act)) this.changed();
     else if (act === "load_older") this.#older();
     else if (act === "load_first_unread") this.#toFirstUnread();
     else if (act === "quit") this.connectionState = { closed: "" };
@@ -167,6 +173,8 @@ export class FakeSession implements ChatSession {
       active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
       search: this.messages.search(),
       clock_ms: NOW,
+      uploads: this.files.uploads(),
+      upload_checks: this.files.checks,
       push: this.push,
     });
   }
@@ -194,6 +202,23 @@ export class FakeSession implements ChatSession {
 
   hasOrigin(origin: string): boolean {
     return origin === location.origin;
+  }
+
+  origins(): string[] {
+    return this.fileOrigins;
+  }
+
+  hashPiece(_size: number, _index: number, piece: Uint8Array): Uint8Array {
+    return new Uint8Array(Uint32Array.of(checksum(piece)).buffer);
+  }
+
+  hashFile(hashes: Uint8Array): string {
+    return checksum(hashes).toString(16);
+  }
+
+  onPickFile(then: () => void): () => void {
+    this.#onPickFile = then;
+    return () => (this.#onPickFile = undefined);
   }
 
   async fetchJson(path: string): Promise<unknown> {
@@ -325,6 +350,7 @@ export class FakeSession implements ChatSession {
     if (word === undefined) this.#send(spansOf(draft));
     else if (word === "me") this.#send(spansOf(rest), "emote");
     else if (word === "notice") this.#send(spansOf(rest), "notice");
+    else if (word === "upload") this.#onPickFile?.();
     else if (word === "nick") this.me = rest;
     else if (word === "topic" && rest) conversation.topic = rest;
     else if (word === "quit") this.connectionState = { closed: "" };

@@ -1,4 +1,5 @@
-// The development entry point: the app with a fake session. `?scene=` selects the initial state.
+// The development entry point: the app with a fake session. `?scene=` selects the initial state, and each
+// `?files=` names a server for files.
 
 import "../app/app.css";
 import { render } from "preact";
@@ -16,6 +17,7 @@ const fake = new FakeSession({
   history: Number(asked.get("history") ?? 0),
   delay: Number(asked.get("delay") ?? 40),
 });
+if (asked.has("files")) fake.fileOrigins = asked.getAll("files");
 Object.assign(window, { fake });
 
 const open = () => {

@@ -13,7 +13,8 @@ import { emojiData } from "../../emoji-data.js";
 
 const WEB = fileURLToPath(new URL("../..", import.meta.url));
 const POLICY =
-  "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self'; connect-src 'self' http://127.0.0.1:*; " +
+  "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self' http://127.0.0.1:*; " +
+  "img-src 'self' blob: http://127.0.0.1:*; media-src 'self' blob: http://127.0.0.1:*; " +
   "manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 const TYPES: Record<string, string> = {
   ".html": "text/html",

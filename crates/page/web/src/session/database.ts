@@ -1,20 +1,24 @@
-/** The app's IndexedDB store. Safari closes connections of its own accord, so this one can be reopened. */
+/** An IndexedDB store. Safari closes connections of its own accord, so this one can be reopened. */
 
 const STORE = "kept";
+/** The database of unfinished uploads. It is separate, so that writing a large file doesn't delay the outbox. */
+export const UPLOADS_DATABASE = "chatty uploads";
 
 export class Database {
   readonly #factory: IDBFactory;
+  readonly #name: string;
   #connection: IDBDatabase;
   #reopening: Promise<boolean> | undefined;
 
-  private constructor(factory: IDBFactory, connection: IDBDatabase) {
+  private constructor(factory: IDBFactory, name: string, connection: IDBDatabase) {
     this.#factory = factory;
+    this.#name = name;
     this.#connection = connection;
   }
 
   /** Fails if the browser offers no storage. */
-  static async open(factory: IDBFactory): Promise<Database> {
-    return new Database(factory, await connect(factory));
+  static async open(factory: IDBFactory, name = "chatty"): Promise<Database> {
+    return new Database(factory, name, await connect(factory, name));
   }
 
   /** Replaces the connection after a failure. Resolves to whether that worked. */
@@ -25,7 +29,7 @@ export class Database {
       this.#connection = connection;
       return true;
     };
-    this.#reopening ??= connect(this.#factory)
+    this.#reopening ??= connect(this.#factory, this.#name)
       .then(replace, () => false)
       .finally(() => (this.#reopening = undefined));
     return this.#reopening;
@@ -69,9 +73,9 @@ export class Database {
   }
 }
 
-function connect(factory: IDBFactory): Promise<IDBDatabase> {
+function connect(factory: IDBFactory, name: string): Promise<IDBDatabase> {
   return new Promise((resolve, reject) => {
-    const opening = factory.open("chatty", 1);
+    const opening = factory.open(name, 1);
     opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
     opening.onsuccess = () => {
       resolve(opening.result);

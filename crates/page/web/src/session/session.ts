@@ -4,9 +4,10 @@
  * The UI renders `show()` after each `onChange`, reports user actions with `act()`, and holds no chat state.
  */
 
-import { Machine, type Step } from "../../machine/chatty_page.js";
+import { Machine, type Step, hash_file, hash_piece } from "../../machine/chatty_page.js";
 import { browser, type BrowserEnv } from "./browser-env.js";
 import { Connections } from "./connections.js";
+import { Database, UPLOADS_DATABASE } from "./database.js";
 import { SessionStore } from "./storage.js";
 import type {
   AccountAction,
@@ -56,10 +57,13 @@ export class Session {
   readonly #change_listeners = new Set<() => void>();
   readonly #notification_listeners = new Set<(call: ChatNotification) => void>();
   readonly #login_listeners = new Set<(reason: string, lock: LoginReason) => void>();
+  readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
+  /** The address of the server that was connected to last. */
+  #page = "";
   /** The servers' addresses, while they include one that this tab didn't start with. */
   #new_pages: string[] | undefined;
   /** Whether the next connection is not the first, so that the cluster may have changed. */
@@ -78,6 +82,7 @@ export class Session {
         connected: (conn, page) => {
           if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
           this.#was_connected = true;
+          this.#page = page;
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });
@@ -112,12 +117,15 @@ export class Session {
     await this.#restart();
   }
 
-  /** Ends the session and deletes the stored account. An account without a password is lost. */
+  /** Ends the session and deletes the stored account and its unfinished uploads. An account without a password is lost. */
   async forget(): Promise<void> {
     this.act("quit");
     const kept = this.#store;
     this.#store = undefined;
-    await kept?.forget();
+    if (kept === undefined) return;
+    await kept.forget();
+    const uploads = await Database.open(this.#env.database, UPLOADS_DATABASE);
+    await uploads.transact("readwrite", (store) => store.clear(), "default");
   }
 
   /** Performs a user action. */
@@ -150,6 +158,22 @@ export class Session {
   /** Whether one of this chat's servers has this web address. */
   hasOrigin(origin: string): boolean {
     return (this.#new_pages ?? []).includes(origin) || this.#pages.includes(origin);
+  }
+
+  /** The servers' web addresses, starting with the connected one. */
+  origins(): string[] {
+    return [...new Set([this.#page, ...this.#pages])].filter(Boolean);
+  }
+
+  /** Hashes one piece of a file that has this size. */
+  readonly hashPiece = hash_piece;
+  /** A file's hash, from the joined hashes of its pieces. */
+  readonly hashFile = hash_file;
+
+  /** Calls back when the user submits `/upload`. Returns a function that unsubscribes. */
+  onPickFile(then: () => void): () => void {
+    this.#pick_listeners.add(then);
+    return () => this.#pick_listeners.delete(then);
   }
 
   /** Downloads one of the web app's JSON files. If this tab's own server fails, the others are tried. */
@@ -356,6 +380,9 @@ export class Session {
       }
       case "changed":
         this.#change();
+        break;
+      case "pick_file":
+        for (const then of this.#pick_listeners) then();
         break;
       case "call": {
         const call = JSON.parse(step[1]) as ChatNotification;

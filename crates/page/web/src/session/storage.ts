@@ -6,6 +6,7 @@
  */
 
 import { Database } from "./database.js";
+import { acquire_lock } from "./locks.js";
 
 /** The browser's storage APIs. */
 export interface StorageEnv {
@@ -289,22 +290,4 @@ async function take_slot(locks: LockManager, page: StorageEnv["page"]): Promise<
     }
   }
   throw new Error("too many tabs are open");
-}
-
-/** Acquires a lock until it is released or the tab closes. Returns undefined if the lock isn't available. */
-function acquire_lock(locks: LockManager, name: string, how: LockOptions): Promise<(() => void) | undefined> {
-  return new Promise((resolve) => {
-    const held = locks.request(name, how, (lock) => {
-      if (lock === null) {
-        resolve(undefined);
-        return undefined;
-      }
-      return new Promise<void>((release) => {
-        resolve(release);
-      });
-    });
-    held.catch(() => {
-      resolve(undefined);
-    });
-  });
 }

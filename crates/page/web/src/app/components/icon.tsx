@@ -15,15 +15,19 @@ const PATHS = {
   copy: "M9 9h11v11H9zM5 15H4V4h11v1",
   link: "M9 15l6-6M11 7l2-2a4 4 0 0 1 6 6l-2 2M13 17l-2 2a4 4 0 0 1-6-6l2-2",
   pin: "M9 4h6l-1 6 4 4H6l4-4zM12 14v7",
+  camera: "M4 8h3l2-3h6l2 3h3v11H4zM9 13a3 3 0 1 0 6 0 3 3 0 1 0-6 0",
   trash: "M5 7h14M10 7V4h4v3M7 7l1 13h8l1-13",
 };
 
 export type IconName = keyof typeof PATHS;
 
-export function Icon({ name }: { name: IconName }) {
+export const Icon = ({ name }: { name: IconName }) => <Glyph path={PATHS[name]} />;
+
+/** An icon with any path on a grid of 24 by 24. */
+export function Glyph({ path }: { path: string }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
-      <path d={PATHS[name]} />
+      <path d={path} />
     </svg>
   );
 }

@@ -4,7 +4,7 @@ import { Component, createRef } from "preact";
 import type { Action, ActiveConversation, EntryId } from "../../types";
 import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
 import { SHORTCUTS_COMMANDS } from "../input/shortcuts";
-import { editedEntry } from "../messages/message-actions";
+import { editedEntry, threadEntries } from "../messages/message-actions";
 import { EditBar, ReadOnlyNote, ReplyBar } from "./composer-bars";
 import { InputHistory } from "./input-history";
 import { MessageField } from "./message-field";
@@ -33,6 +33,7 @@ interface Props {
   onPassword: (intent: PasswordIntent) => void;
   /** Called when the user saves an edit that has no text left. */
   onEmptyEdit: (entry: EntryId) => void;
+  onAttach: (source: "files" | "camera") => void;
 }
 
 export class Composer extends Component<Props> {
@@ -127,6 +128,12 @@ export class Composer extends Component<Props> {
     if (active && last && editedEntry(active) === null) this.#switchMode({ start_edit: last.id });
   };
 
+  /** Whether a message has a file, so that it can do without text. */
+  #hasFile(id: EntryId): boolean {
+    const { conversation } = this.props;
+    return [...conversation.entries, ...threadEntries(conversation)].some((it) => it.id === id && it.file);
+  }
+
   /** Steps through the input history. */
   #recall = (by: -1 | 1) => {
     const field = this.#field.current;
@@ -148,7 +155,7 @@ export class Composer extends Component<Props> {
     }
     const edited = before && editedEntry(before);
     if (edited !== null) {
-      if (submitted.trim()) session.act("submit");
+      if (submitted.trim() || this.#hasFile(edited)) session.act("submit");
       else onEmptyEdit(edited);
       this.#loadDraft(this.#current());
       redraw();
@@ -166,7 +173,7 @@ export class Composer extends Component<Props> {
     onSent();
   };
 
-  override render({ id, conversation, session }: Props) {
+  override render({ id, conversation, session, onAttach }: Props) {
     const { name, draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
     const isEditing = editedEntry(conversation) !== null;
     return (
@@ -183,6 +190,7 @@ export class Composer extends Component<Props> {
         onEditLast={this.#editLast}
         onRecall={this.#recall}
         onBlur={this.flush}
+        onAttach={isEditing || readOnlyReason !== null ? undefined : onAttach}
       >
         {isEditing && <EditBar onCancel={this.cancelMode} />}
         {mode && "reply" in mode && (

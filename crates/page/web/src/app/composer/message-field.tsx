@@ -29,13 +29,15 @@ interface Props {
   submitLabel: string;
   /** Whether to complete slash commands. */
   hasCommands: boolean;
-  onInput: () => void;
+  onInput?: () => void;
   onSubmit: () => void;
   /** Called for Arrow Up in the empty field. */
-  onEditLast: () => void;
+  onEditLast?: () => void;
   /** Called for Ctrl with Arrow Up or Down. */
   onRecall?: (by: -1 | 1) => void;
   onBlur?: () => void;
+  /** Opens the file picker or the camera. Without it, their buttons are hidden. */
+  onAttach?: ((source: "files" | "camera") => void) | undefined;
   /** What to show above the text. */
   children?: ComponentChildren;
 }
@@ -128,7 +130,7 @@ export class MessageField extends Component<Props, State> {
   }
 
   #onInput = () => {
-    this.props.onInput();
+    this.props.onInput?.();
     if (this.#area.current) fit(this.#area.current);
     this.#suggest();
   };
@@ -251,7 +253,7 @@ export class MessageField extends Component<Props, State> {
       onRecall(key === "ArrowUp" ? -1 : 1);
     else if (!this.#isPlain(event)) return false;
     else if (key === "Enter") this.#submit();
-    else if (key === "ArrowUp" && area.value === "") onEditLast();
+    else if (key === "ArrowUp" && area.value === "") onEditLast?.();
     else return key === "Tab" && area.selectionStart === area.selectionEnd && this.#complete();
     return true;
   }
@@ -259,7 +261,7 @@ export class MessageField extends Component<Props, State> {
   #suggestionId = (at: number) => `${this.props.id}-suggestion-${String(at)}`;
 
   override render(
-    { id, session, label, placeholder, submitLabel, onBlur, children }: Props,
+    { id, session, label, placeholder, submitLabel, onBlur, onAttach, children }: Props,
     { suggestions, picker }: State,
   ) {
     return (
@@ -296,6 +298,7 @@ export class MessageField extends Component<Props, State> {
             </ul>
           )}
           {children}
+          {onAttach && <IconButton icon="plus" label="Attach a file" onClick={() => onAttach("files")} />}
           <textarea
             ref={this.#area}
             rows={1}
@@ -322,6 +325,11 @@ export class MessageField extends Component<Props, State> {
               this.#onInput();
             }}
           />
+          {onAttach && (
+            <span class="camera">
+              <IconButton icon="camera" label="Take a photo" onClick={() => onAttach("camera")} />
+            </span>
+          )}
           <IconButton
             icon="emoji"
             label="Insert emoji"

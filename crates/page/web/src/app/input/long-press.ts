@@ -14,14 +14,14 @@ function cancel(): void {
   press = undefined;
 }
 
-/** Event handlers that call `onLongPress` with the pressed element. Links keep the browser's own menu. */
+/** Event handlers that call `onLongPress` with the pressed element. Links and players keep their own gestures. */
 export function longPress(onLongPress: (target: Element) => void) {
   return {
     onPointerDown: ({ pointerType, isPrimary, target, clientX: x, clientY: y }: PointerEvent) => {
       cancel();
       isHeld = false;
       if (pointerType !== "touch" || !isPrimary || !(target instanceof Element)) return;
-      if (target.closest("a[target]")) return;
+      if (target.closest("a[target], audio")) return;
       const timer = setTimeout(() => {
         press = undefined;
         isHeld = true;

@@ -64,7 +64,7 @@ export function MessageDialogs(props: Props) {
             <b>
               <bdi>{entry.author?.nick}</bdi>
             </b>{" "}
-            <bdi>{plainText(entry.text)}</bdi>
+            <bdi>{plainText(entry.text) || entry.file?.name}</bdi>
           </span>
           It is removed for everyone. You can't undo this.
         </Confirm>
@@ -111,7 +111,7 @@ function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { 
             item("thread", "Open thread", actions.openThread)}
           {entry.can_edit && item("edit", "Edit", actions.edit)}
           {entry.reactions.length > 0 && item("people", "View reactions", next("reactions"))}
-          {item("copy", "Copy text", actions.copyText)}
+          {entry.text.length > 0 && item("copy", "Copy text", actions.copyText)}
           {isStored && item("link", "Copy link", actions.copyLink)}
           {canPin && item("pin", "Pin", ({ id }) => actions.act({ pin: id }))}
           {entry.can_delete && item("trash", "Delete…", next("delete_message"))}

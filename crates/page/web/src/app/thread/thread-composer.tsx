@@ -29,9 +29,11 @@ interface Props {
   /** The message to quote. Without one, the reply is to the root. */
   parent: TimelineEntry | undefined;
   clearParent: () => void;
+  onAttach: (source: "files" | "camera") => void;
 }
 
-export function ThreadComposer({ handle, conversation, session, actions, parent, clearParent }: Props) {
+export function ThreadComposer(props: Props) {
+  const { handle, conversation, session, actions, parent, clearParent, onAttach } = props;
   const { read_only_reason: readOnlyReason } = conversation;
   const root = conversation.thread?.root?.link ?? null;
   const [hasText, setHasText] = useState(false);
@@ -74,6 +76,7 @@ export function ThreadComposer({ handle, conversation, session, actions, parent,
       onInput={remember}
       onSubmit={send}
       onEditLast={editLast}
+      onAttach={readOnlyReason === null ? onAttach : undefined}
     >
       {parent && <ReplyBar author={parent.author} text={plainText(parent.text)} onCancel={clearParent} />}
       {readOnlyReason !== null && hasText && <ReadOnlyNote reason={readOnlyReason} />}

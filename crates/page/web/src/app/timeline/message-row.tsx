@@ -3,6 +3,7 @@
 import { Component, createRef } from "preact";
 import type { TimelineEntry, Author, Quote } from "../../types";
 import { ConfirmButton } from "../components/confirm";
+import { AttachmentSlot } from "../files/slot";
 import { longPress } from "../input/long-press";
 import { ActionBar } from "../messages/action-bar";
 import {
@@ -76,7 +77,7 @@ export class MessageRow extends Component<Props, State> {
     { hasPointer, hasKeyboardFocus }: State,
   ) {
     if (!isMessage(entry)) return <Note entry={entry} actions={actions} />;
-    const { kind, author, quote } = entry;
+    const { kind, author, quote, file } = entry;
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
     const layout = isInline ? (kind === "emote" ? "done" : "done told") : isContinuation ? "more" : "said";
@@ -111,6 +112,7 @@ export class MessageRow extends Component<Props, State> {
           {entry.is_edited && <span class="edited"> (edited)</span>}
           <DeliveryStatus entry={entry} actions={actions} />
         </div>
+        {file && <AttachmentSlot entry={entry} file={file} tabIndex={tabIndex} />}
         <Reactions entry={entry} actions={actions} showsReplies={!isInThread} tabIndex={tabIndex} />
         {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}
       </div>
@@ -196,7 +198,7 @@ function Time({ ms }: { ms: number }) {
 
 /** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */
 function DeliveryStatus({
-  entry: { id, delivery: state },
+  entry: { id, delivery: state, file },
   actions,
 }: {
   entry: TimelineEntry;
@@ -204,6 +206,8 @@ function DeliveryStatus({
 }) {
   if (state === "replicated") return null;
   if (state === "sending" || state === "stored") {
+    // The file shows its own progress.
+    if (file) return null;
     return (
       <span key={state} class={`state ${state}`}>
         {state === "sending" ? "sending" : "on one server only"}

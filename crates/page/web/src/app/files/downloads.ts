@@ -1,0 +1,80 @@
+// The running downloads. They continue while their messages are off screen.
+
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { FileSummary } from "../../types";
+import type { ChatSession } from "../chat-session";
+import { download, save } from "./download";
+import { fileUrl, reasonOf, throttled } from "./failover";
+
+/** The browser downloads larger files itself, straight to disk. It can't continue on another server. */
+const BLOB_BYTES_MAX = 500_000_000;
+/** The most failed downloads whose errors are remembered. */
+const FAILED_MAX = 100;
+
+export interface Download {
+  received: number;
+  error: string | null;
+  stop: AbortController;
+}
+
+export class Downloads {
+  readonly #session: ChatSession;
+  /** The downloads by their file's hash. */
+  readonly #all = new Map<string, Download>();
+  readonly #listeners = new Set<() => void>();
+
+  constructor(session: ChatSession) {
+    this.#session = session;
+  }
+
+  get(hash: string): Download | undefined {
+    return this.#all.get(hash);
+  }
+
+  onChange(then: () => void): () => void {
+    this.#listeners.add(then);
+    return () => this.#listeners.delete(then);
+  }
+
+  async start({ hash, name, size, ticket }: FileSummary): Promise<void> {
+    if (ticket === null || this.#all.get(hash)?.error === null) return;
+    const origins = () => this.#session.origins();
+    if (size > BLOB_BYTES_MAX) {
+      open(`${fileUrl(origins()[0] ?? "", ticket)}?download`, "_blank", "noopener");
+      return;
+    }
+    const stop = new AbortController();
+    const update = (received: number, error: string | null = null) => {
+      if (!stop.signal.aborted) this.#set(hash, { received, error, stop });
+    };
+    update(0);
+    try {
+      const transfer = { origins, ticket: () => ticket, signal: stop.signal, onProgress: throttled(update) };
+      save(await download(size, transfer), name);
+      this.#set(hash, undefined);
+    } catch (error) {
+      const failed = [...this.#all].filter(([, { error }]) => error !== null);
+      for (const [old] of failed.slice(0, -FAILED_MAX)) this.#all.delete(old);
+      update(0, reasonOf(error));
+    }
+  }
+
+  /** Stops a download, or dismisses its error. */
+  cancel(hash: string): void {
+    this.#all.get(hash)?.stop.abort();
+    this.#set(hash, undefined);
+  }
+
+  #set(hash: string, download: Download | undefined): void {
+    if (download) this.#all.set(hash, download);
+    else this.#all.delete(hash);
+    for (const then of this.#listeners) then();
+  }
+}
+
+/** A file's download. The component renders again when it changes. */
+export function useDownload(downloads: Downloads, hash: string): Download | undefined {
+  const [, setLatest] = useState(downloads.get(hash));
+  useLayoutEffect(() => downloads.onChange(() => setLatest(downloads.get(hash))), [hash]);
+  return downloads.get(hash);
+}

@@ -1,0 +1,80 @@
+// Transfers that continue on another server when theirs fails. A file's ticket works on all of them.
+
+/** A transfer that makes no progress for this long moves to the next server. */
+export const STALL_MS = 20_000;
+/** The pause after every server has failed. It doubles up to the maximum. */
+const RETRY_MS = 500;
+const RETRY_MAX_MS = 8000;
+const REPORT_MS = 100;
+/** The refusals that waiting doesn't resolve. Another server may still accept the transfer. */
+const PERMANENT = ["forbidden", "deleted", "invalid", "incomplete", "no_space"];
+
+/** What a transfer needs. The servers and the ticket can change while it runs. */
+export interface Transfer {
+  /** The servers' web addresses, best first. */
+  origins: () => string[];
+  ticket: () => string;
+  signal: AbortSignal;
+  /** Called with the number of bytes that have arrived. */
+  onProgress: (bytes: number) => void;
+}
+
+/** A server refused a request, or didn't respond. See `docs/protocol.md` for the codes. */
+export class ServerError extends Error {
+  constructor(
+    readonly code = "unavailable",
+    reason = "the server is unreachable",
+  ) {
+    super(reason);
+  }
+}
+
+/** The error for an unsuccessful response. One that isn't JSON comes from a proxy, or from an older server. */
+export function refusalOf(status: number, body: string): ServerError {
+  try {
+    const { code, reason } = JSON.parse(body) as { code: string; reason: string };
+    return new ServerError(code, reason);
+  } catch {
+    if (status !== 413) return new ServerError();
+    return new ServerError("invalid", "a proxy refused the upload; it must accept requests of 512 KiB");
+  }
+}
+
+export const fileUrl = (origin: string, ticket: string) => `${origin}/files/${encodeURIComponent(ticket)}`;
+
+/**
+ * Runs `attempt` with the file's URL on one server after another, until it succeeds. Fails if none did and one of them
+ * refused permanently, or if `attempt` throws anything but a `ServerError`.
+ */
+export async function onAnyServer<T>(transfer: Transfer, attempt: (url: string) => Promise<T>): Promise<T> {
+  const { origins, ticket, signal } = transfer;
+  for (let delay = RETRY_MS; ; delay = Math.min(2 * delay, RETRY_MAX_MS)) {
+    let refusal: ServerError | undefined;
+    for (const origin of origins()) {
+      try {
+        signal.throwIfAborted();
+        return await attempt(fileUrl(origin, ticket()));
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!(error instanceof ServerError)) throw error;
+        if (PERMANENT.includes(error.code)) refusal ??= error;
+      }
+    }
+    if (refusal) throw refusal;
+    await pause(delay);
+  }
+}
+
+export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export const reasonOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+
+/** Wraps a progress callback so that it is called at most every `REPORT_MS`, because each call renders. */
+export function throttled(onProgress: (bytes: number) => void): (bytes: number) => void {
+  let reportedAt = -Infinity;
+  return (bytes) => {
+    if (performance.now() - reportedAt < REPORT_MS) return;
+    reportedAt = performance.now();
+    onProgress(bytes);
+  };
+}

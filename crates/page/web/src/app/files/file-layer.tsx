@@ -1,0 +1,150 @@
+// Everything about files that lies over the app: the pickers, pasting and dropping, the dialog for sending, and the
+// viewer.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Action, ActiveConversation, EntryId } from "../../types";
+import { type ChatSession, conversationKey } from "../chat-session";
+import type { MessageField } from "../composer/message-field";
+import { editedEntry, threadEntries } from "../messages/message-actions";
+import type { Files } from "./files";
+import { SendDialog } from "./send-dialog";
+import { Viewer, isMedia } from "./viewer";
+
+export interface LayerProps {
+  conversation: ActiveConversation;
+  threadField: { current: MessageField | null };
+  act: (action: Action) => void;
+  /** Called after files were sent to the conversation. */
+  onSent: () => void;
+}
+
+export interface LayerHandle {
+  pick: (source: "files" | "camera", isInThread: boolean) => void;
+  view: (entry: EntryId) => void;
+}
+
+/** The files in the dialog. */
+interface Chosen {
+  list: File[];
+  isInThread: boolean;
+  /** The composer's text, which becomes the caption. */
+  draft: string;
+}
+
+export function FileLayer(props: LayerProps & { files: Files; handle: { current: LayerHandle | null } }) {
+  const { files, handle, conversation, threadField, act, onSent } = props;
+  const [chosen, setChosen] = useState<Chosen | null>(null);
+  const [viewed, setViewed] = useState<EntryId | null>(null);
+  const inputs = { files: useRef<HTMLInputElement>(null), camera: useRef<HTMLInputElement>(null) };
+  const isPickingForThread = useRef(false);
+
+  const pick: LayerHandle["pick"] = (source, isInThread) => {
+    isPickingForThread.current = isInThread;
+    inputs[source].current?.click();
+  };
+  handle.current = { pick, view: setViewed };
+  useLayoutEffect(() => files.session.onPickFile(() => pick("files", false)), []);
+
+  const attach = (list: File[], isInThread: boolean) => {
+    if (list.length === 0) return;
+    const draft = isInThread ? (threadField.current?.text ?? "") : captionOf(files.session);
+    setChosen((chosen) =>
+      chosen ? { ...chosen, list: [...chosen.list, ...list] } : { list, isInThread, draft },
+    );
+  };
+  const onPicked = ({ currentTarget: input }: { currentTarget: HTMLInputElement }) => {
+    attach([...(input.files ?? [])], isPickingForThread.current);
+    // Otherwise the same file can't be chosen again.
+    input.value = "";
+  };
+  const isDragging = usePasteAndDrop((list, target) => {
+    // On a narrow screen the thread covers the conversation.
+    const isInPanel = target?.closest(".panel") ?? document.querySelector("main[inert]");
+    attach(list, conversation.thread !== null && isInPanel !== null);
+  });
+  const afterSending = ({ isInThread, draft }: Chosen) => {
+    if (draft && isInThread) threadField.current?.write({ text: "", at: 0 });
+    else if (draft) act({ set_draft: "" });
+    if (!isInThread) onSent();
+  };
+
+  // A notification or a link can switch conversations while a dialog is open.
+  useLayoutEffect(() => {
+    setChosen(null);
+    setViewed(null);
+  }, [conversationKey(conversation.id)]);
+  const media = [conversation.entries, threadEntries(conversation)]
+    .map((entries) => entries.filter(isMedia))
+    .find((entries) => entries.some(({ id }) => id === viewed));
+  const entry = media?.find(({ id }) => id === viewed);
+  // Its message may have been deleted.
+  useLayoutEffect(() => {
+    if (!entry) setViewed(null);
+  }, [entry === undefined]);
+
+  return (
+    <>
+      <input ref={inputs.files} type="file" multiple hidden onChange={onPicked} />
+      <input
+        ref={inputs.camera}
+        type="file"
+        accept="image/*"
+        capture="environment"
+        hidden
+        onChange={onPicked}
+      />
+      {isDragging && !chosen && <p class="drop-hint">Drop files to send them</p>}
+      {chosen && (
+        <SendDialog
+          {...{ files, conversation, ...chosen }}
+          setList={(list) => setChosen(list.length > 0 ? { ...chosen, list } : null)}
+          onSent={() => afterSending(chosen)}
+        />
+      )}
+      {media && entry && <Viewer files={files} entry={entry} all={media} show={setViewed} />}
+    </>
+  );
+}
+
+/** The composer's text, unless it is an edit or a command. It may be newer than the last render. */
+function captionOf(session: ChatSession): string {
+  const { active } = session.show({ count: 0, last: null });
+  if (!active || editedEntry(active) !== null || active.draft_has_password) return "";
+  return active.draft.startsWith("/") ? "" : active.draft;
+}
+
+/** Calls back with files that are pasted or dropped anywhere. Returns whether files are being dragged over the page. */
+function usePasteAndDrop(onFiles: (list: File[], target: Element | null) => void): boolean {
+  const latest = useRef(onFiles);
+  latest.current = onFiles;
+  /** Every element that the pointer crosses reports entering and leaving. */
+  const [depth, setDepth] = useState(0);
+  useLayoutEffect(() => {
+    const stop = new AbortController();
+    const options = { signal: stop.signal };
+    const take = (event: Event, data: DataTransfer | null) => {
+      if (!data?.files.length) return;
+      // The browser would open a dropped file in place of the app.
+      event.preventDefault();
+      if (document.querySelector("dialog[open]:not(.send-files)")) return;
+      latest.current([...data.files], event.target instanceof Element ? event.target : null);
+    };
+    const onDrag = (event: DragEvent) => {
+      if (!event.dataTransfer?.types.includes("Files")) return;
+      if (event.type === "dragover") event.preventDefault();
+      else if (event.type === "dragenter") setDepth((depth) => depth + 1);
+      else setDepth((depth) => (event.type === "drop" ? 0 : Math.max(0, depth - 1)));
+      if (event.type === "drop") take(event, event.dataTransfer);
+    };
+    const onPaste = (event: ClipboardEvent) => {
+      // Office programs add a picture of the copied text.
+      const isText = ["text/plain", "text/html"].every((type) => event.clipboardData?.types.includes(type));
+      if (!isText) take(event, event.clipboardData);
+    };
+    for (const type of ["dragenter", "dragover", "dragleave", "drop"] as const)
+      document.addEventListener(type, onDrag, options);
+    document.addEventListener("paste", onPaste, options);
+    return () => stop.abort();
+  }, []);
+  return depth > 0;
+}

@@ -1,0 +1,36 @@
+// What the timeline, the viewer and the dialog for sending show of a file: its name, size and icon.
+
+import { Glyph } from "../components/icon";
+
+const PATHS = {
+  file: "M6 3h8l5 5v13H6zM14 3v5h5",
+  download: "M12 4v11M7 11l5 5 5-5M5 20h14",
+  play: "M8 5v14l11-7z",
+  previous: "M15 5l-7 7 7 7",
+  next: "M9 5l7 7-7 7",
+};
+
+export const FileIcon = ({ name }: { name: keyof typeof PATHS }) => <Glyph path={PATHS[name]} />;
+
+/** A file's name. The extension always comes last and is never cut off, whatever the direction of the rest. */
+export function FileName({ name }: { name: string }) {
+  const [, stem = name, extension] = /^(.+)(\.\w{1,12})$/s.exec(name) ?? [];
+  return (
+    <b class="file-name" dir="ltr" title={name}>
+      <bdi>{stem}</bdi>
+      {extension && <span>{extension}</span>}
+    </b>
+  );
+}
+
+/** A size in decimal units, like `format_size` in the core: `1.2 MB`. */
+export function formatSize(bytes: number): string {
+  const units = ["B", "kB", "MB", "GB"];
+  let power = 0;
+  while (power < units.length - 1 && Math.round(bytes / 1000 ** power) >= 1000) power += 1;
+  const amount = bytes / 1000 ** power;
+  return `${String(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${units[power] ?? ""}`;
+}
+
+/** The reasons from servers and transfers are written to follow a colon. */
+export const asSentence = (reason: string) => `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;

@@ -1,0 +1,99 @@
+// How far a file's upload or download has got, with the buttons that go with that.
+
+import type { FileSummary, TimelineEntry } from "../../types";
+import { Icon } from "../components/icon";
+import { useDownload } from "./downloads";
+import { FileIcon, formatSize } from "./file-parts";
+import type { Files } from "./files";
+
+export interface Status {
+  text: string;
+  /** The share that has been transferred, from 0 to 1. */
+  progress?: number;
+  isError?: boolean;
+  retry?: () => void;
+  cancel?: { label: string; run: () => void };
+}
+
+/** The ticket, if a server has the whole file. */
+export const ticketOf = ({ state, ticket }: FileSummary) =>
+  state === "stored" || state === "replicated" ? ticket : null;
+
+/** Returns null if there is nothing to report. */
+export function useStatus(
+  files: Files,
+  { author, delivery }: TimelineEntry,
+  file: FileSummary,
+): Status | null {
+  const { session, downloads } = files;
+  const { upload, state, size } = file;
+  const download = useDownload(downloads, file.hash);
+  const transferring = (verb: string, bytes: number) => ({
+    text: `${verb}, ${formatSize(bytes)} of ${file.size_text}`,
+    progress: bytes / (size || 1),
+  });
+  // The message shows why it wasn't sent.
+  if (typeof delivery === "object") return null;
+  if (download) {
+    const cancel = { label: "Cancel download", run: () => downloads.cancel(file.hash) };
+    if (download.error === null) return { ...transferring("Downloading", download.received), cancel };
+    const retry = () => void downloads.start(file);
+    return { text: `Download failed: ${download.error}`, isError: true, retry, cancel };
+  }
+  if (upload) {
+    const cancel = { label: "Cancel upload", run: () => session.act({ cancel_upload: upload.id }) };
+    const retry = () => session.act({ retry_upload: upload.id });
+    if (upload.error !== null)
+      return { text: `Upload failed: ${upload.error}`, isError: true, retry, cancel };
+    if (state === "stored") return { text: "Copying to other servers", progress: 1, cancel };
+    return { ...transferring("Uploading", upload.sent_bytes), cancel };
+  }
+  if (state === "uploading") return { text: "Uploading…" };
+  if (state === "incomplete")
+    return { text: author?.is_me ? "Not finished. Attach it again." : "Upload not finished" };
+  return state === "stored" && author?.is_me ? { text: "On one server only" } : null;
+}
+
+/** Screen readers don't announce it, because it changes several times a second. */
+export function StatusText({ status: { text, progress, isError } }: { status: Status }) {
+  return (
+    <>
+      <small class={isError ? "warm" : undefined} aria-live={isError ? undefined : "off"}>
+        <bdi>{text}</bdi>
+      </small>
+      {progress !== undefined && <progress value={progress} aria-label="Progress" />}
+    </>
+  );
+}
+
+export function StatusButtons({ status: { retry, cancel } }: { status: Status }) {
+  return (
+    <>
+      {retry && (
+        <button class="link" onClick={retry}>
+          Retry
+        </button>
+      )}
+      {cancel && (
+        <button class="icon-button" aria-label={cancel.label} title={cancel.label} onClick={cancel.run}>
+          <Icon name="close" />
+        </button>
+      )}
+    </>
+  );
+}
+
+export function DownloadButton(props: { files: Files; file: FileSummary; tabIndex?: number }) {
+  const { files, file, tabIndex } = props;
+  return (
+    <button
+      class="icon-button"
+      aria-label={`Download ${file.name}`}
+      title="Download"
+      tabIndex={tabIndex}
+      onClick={() => void files.downloads.start(file)}
+    >
+      <FileIcon name="download" />
+    </button>
+  );
+}

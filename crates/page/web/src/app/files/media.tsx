@@ -1,0 +1,151 @@
+// Images, audio and video that load from another server when theirs fails.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { ChatSession } from "../chat-session";
+import { fileUrl } from "./failover";
+
+/** The pause before an image that no server delivered is tried again. It doubles every time. */
+const IMAGE_RETRY_MS = 3000;
+/** Playback that waits this long without receiving data moves to the next server. */
+const PLAYBACK_STALL_MS = 4000;
+/** After this many seconds of playback, the servers that failed before get another chance. */
+const RECOVERED_S = 5;
+
+interface Props {
+  session: ChatSession;
+  ticket: string;
+}
+
+/**
+ * A file's URL, or null once every server has failed. A renewed ticket doesn't change it, since that would restart
+ * playback.
+ */
+function useFileUrl({ session, ticket }: Props, path = "") {
+  const failed = useMemo(() => new Set<string | null>(), []);
+  const best = () =>
+    session
+      .origins()
+      .map((origin) => fileUrl(origin, ticket) + path)
+      .find((url) => !failed.has(url)) ?? null;
+  const [url, setUrl] = useState(best);
+  return {
+    url,
+    failed,
+    next: () => {
+      failed.add(url);
+      setUrl(best());
+    },
+    restart: () => {
+      failed.clear();
+      setUrl(best());
+    },
+  };
+}
+
+interface ImageProps extends Props {
+  isThumbnail?: boolean;
+  alt: string;
+  /** What to show while no server delivers it. */
+  children?: ComponentChildren;
+}
+
+export function FileImage({ isThumbnail = false, alt, children, ...props }: ImageProps) {
+  const source = useFileUrl(props, isThumbnail ? "/thumbnail" : "");
+  const latest = useRef(source);
+  latest.current = source;
+  const [isLoaded, setLoaded] = useState(false);
+  const delay = useRef(IMAGE_RETRY_MS / 2);
+  useEffect(() => {
+    if (source.url !== null) return undefined;
+    const timer = setTimeout(() => latest.current.restart(), (delay.current *= 2));
+    return () => clearTimeout(timer);
+  }, [source.url]);
+  // A request to a silent server doesn't fail for minutes, but the session leaves that server within seconds.
+  useEffect(() => {
+    if (isLoaded) return undefined;
+    let [origin] = props.session.origins();
+    return props.session.onChange(() => {
+      const [now] = props.session.origins();
+      if (now !== origin) latest.current.restart();
+      origin = now;
+    });
+  }, [isLoaded]);
+  if (source.url === null) return <>{children}</>;
+  return (
+    <img
+      crossorigin="anonymous"
+      loading="lazy"
+      draggable={false}
+      alt={alt}
+      src={source.url}
+      onLoad={() => setLoaded(true)}
+      onError={source.next}
+    />
+  );
+}
+
+/** A video starts at once. Audio loads nothing until the user plays it. */
+export function Player({ kind: Tag, name, ...props }: Props & { kind: "audio" | "video"; name: string }) {
+  const source = useFileUrl(props);
+  const element = useRef<HTMLVideoElement>(null);
+  /** Where to continue on the next server. */
+  const resume = useRef({ time: 0, isPlaying: Tag === "video" });
+  const progressAt = useRef(0);
+  const noteProgress = () => (progressAt.current = performance.now());
+  const failOver = () => {
+    const media = element.current;
+    if (!media) return;
+    const time = media.readyState > media.HAVE_NOTHING ? media.currentTime : resume.current.time;
+    if (Math.abs(time - resume.current.time) > RECOVERED_S) source.failed.clear();
+    resume.current = { time, isPlaying: !media.paused };
+    source.next();
+  };
+  useLayoutEffect(() => {
+    const media = element.current;
+    if (!media) return;
+    noteProgress();
+    if (resume.current.time > 0) media.currentTime = resume.current.time;
+    // The browser may insist on a tap, and failures arrive as `error` events.
+    if (resume.current.isPlaying) media.play().catch(() => undefined);
+  }, [source.url]);
+  useEffect(() => {
+    const timer = setInterval(() => {
+      const media = element.current;
+      const isWaiting = media && !media.paused && media.readyState < media.HAVE_FUTURE_DATA;
+      if (!isWaiting) noteProgress();
+      else if (performance.now() - progressAt.current > PLAYBACK_STALL_MS) failOver();
+    }, PLAYBACK_STALL_MS / 8);
+    return () => clearInterval(timer);
+  }, [source.url, props.ticket]);
+  if (source.url === null) {
+    return (
+      <p class="unplayable" role="status">
+        This can't be played here. Download it, or{" "}
+        <button class="link" onClick={source.restart}>
+          try again
+        </button>
+      </p>
+    );
+  }
+  return (
+    <Tag
+      ref={element}
+      crossorigin="anonymous"
+      controls
+      playsInline
+      preload={Tag === "video" ? "auto" : "none"}
+      aria-label={name}
+      src={source.url}
+      onProgress={noteProgress}
+      onError={failOver}
+    />
+  );
+}
+
+/** An image that this browser made itself, so its URL is harmless in any tab. */
+export function LocalImage({ blob }: { blob: Blob }) {
+  const url = useMemo(() => URL.createObjectURL(blob), [blob]);
+  useEffect(() => () => URL.revokeObjectURL(url), [url]);
+  return <img src={url} alt="" draggable={false} />;
+}

@@ -1,0 +1,173 @@
+// The dialog in which the user reviews the chosen files and adds a caption. Each file becomes a message.
+
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { ActiveConversation } from "../../types";
+import type { ChatSession } from "../chat-session";
+import { Dialog } from "../components/dialog";
+import { IconButton } from "../components/icon";
+import { MessageField } from "../composer/message-field";
+import { reasonOf } from "./failover";
+import { FileIcon, FileName, asSentence, formatSize } from "./file-parts";
+import type { Files } from "./files";
+import { LocalImage } from "./media";
+import { isPhoto } from "./photo";
+import { type Prepared, prepare } from "./prepare";
+
+/** The most files that are sent together. */
+const FILES_MAX = 30;
+
+interface Props {
+  files: Files;
+  conversation: ActiveConversation;
+  list: File[];
+  isInThread: boolean;
+  /** The caption to start with. */
+  draft: string;
+  /** An empty list closes the dialog. */
+  setList: (list: File[]) => void;
+  onSent: () => void;
+}
+
+/** A chosen file. While it is being prepared, it has neither a result nor an error. */
+interface Item {
+  stop: AbortController;
+  isOriginal: boolean;
+  isPhoto?: boolean;
+  prepared?: Prepared;
+  error?: string;
+}
+
+export function SendDialog({ files, conversation, list, isInThread, draft, setList, onSent }: Props) {
+  const { session } = files;
+  const field = useRef<MessageField>(null);
+  const [isOriginal, setOriginal] = useState(false);
+  /** What the user has confirmed. It is sent as soon as it is ready, unless they change it. */
+  const [confirmed, setConfirmed] = useState<{ list: File[]; isOriginal: boolean } | null>(null);
+  const isSending = confirmed?.list === list && confirmed.isOriginal === isOriginal;
+  const shown = list.slice(0, FILES_MAX);
+  const items = usePreparation(session, shown, isOriginal);
+  const hasError = items.some(({ error }) => error !== undefined);
+  const obstacle =
+    conversation.read_only_reason ?? (hasError ? "Remove the files that can't be sent." : null);
+  useLayoutEffect(() => {
+    field.current?.load(draft);
+    // An on-screen keyboard would cover the files.
+    if (matchMedia("(hover: hover)").matches) field.current?.focus();
+  }, []);
+  useLayoutEffect(() => {
+    const ready = items.flatMap(({ prepared }) => prepared ?? []);
+    if (isSending && obstacle !== null) setConfirmed(null);
+    if (!isSending || obstacle !== null || ready.length < items.length) return;
+    for (const [at, prepared] of ready.entries()) {
+      const caption = at === 0 ? (field.current?.text ?? "") : "";
+      files.uploads.send(prepared, { conversation: conversation.id, in_thread: isInThread, caption });
+    }
+    setConfirmed(null);
+    setList([]);
+    onSent();
+  });
+  const { composer_mode: mode } = conversation;
+  const parent = !isInThread && mode && "reply" in mode ? mode.reply.author?.nick : undefined;
+  return (
+    <Dialog name="Send files" variant="middle send-files" onClose={() => setList([])}>
+      <h2>
+        {isInThread ? "Send to the thread" : parent ? "Reply to " : "Send to "}
+        {!isInThread && <bdi>{parent ?? conversation.name}</bdi>}
+      </h2>
+      <ul>
+        {shown.map((file, at) => (
+          <Row
+            key={file}
+            file={file}
+            item={items[at]}
+            remove={() => setList(list.filter((other) => other !== file))}
+          />
+        ))}
+      </ul>
+      {list.length > FILES_MAX && <p class="warm">Only the first {FILES_MAX} files will be sent.</p>}
+      {items.some((item) => item.isPhoto) && (
+        <label class="check">
+          <input type="checkbox" checked={isOriginal} onChange={() => setOriginal(!isOriginal)} />
+          <span>
+            Send the original
+            <small>
+              {isOriginal
+                ? "Photos are unchanged, and may reveal where they were taken."
+                : "Otherwise the location and camera details are removed from photos."}
+            </small>
+          </span>
+        </label>
+      )}
+      {shown.some(({ type }) => type.startsWith("video/")) && (
+        <p>Videos are sent unchanged, and may reveal where they were taken.</p>
+      )}
+      <MessageField
+        handle={field}
+        id="caption"
+        session={session}
+        label="Caption"
+        placeholder="Add a caption"
+        submitLabel={isSending ? "Sending…" : "Send"}
+        hasCommands={false}
+        onSubmit={() => setConfirmed({ list, isOriginal })}
+      />
+      {obstacle !== null && (
+        <p class="warm" role="alert">
+          {obstacle}
+        </p>
+      )}
+    </Dialog>
+  );
+}
+
+function Row({ file, item, remove }: { file: File; item: Item | undefined; remove: () => void }) {
+  const { prepared, error } = item ?? {};
+  const thumbnail = prepared?.source.thumbnail;
+  return (
+    <li class="file-row">
+      <span class="file-thumbnail">
+        {thumbnail ? <LocalImage blob={thumbnail} /> : <FileIcon name="file" />}
+      </span>
+      <div>
+        <FileName name={prepared?.file.name ?? file.name} />
+        {error === undefined ? (
+          <small>{prepared ? formatSize(prepared.file.size) : "Preparing…"}</small>
+        ) : (
+          <small class="warm">{asSentence(error)}</small>
+        )}
+      </div>
+      <IconButton icon="close" label={`Remove ${file.name}`} onClick={remove} />
+    </li>
+  );
+}
+
+/** Prepares the files one after another, because a decoded photo takes a lot of memory. Returns their states. */
+function usePreparation(session: ChatSession, list: File[], isOriginal: boolean): Item[] {
+  const items = useMemo(() => new Map<File, Item>(), []);
+  const queue = useRef(Promise.resolve());
+  const [, redraw] = useState({});
+  useEffect(() => () => items.forEach(({ stop }) => stop.abort()), []);
+  for (const [file, item] of items) {
+    if (list.includes(file)) continue;
+    item.stop.abort();
+    items.delete(file);
+  }
+  return list.map((file) => {
+    const old = items.get(file);
+    if (old && (old.isOriginal === isOriginal || old.isPhoto === false)) return old;
+    old?.stop.abort();
+    const item: Item = { stop: new AbortController(), isOriginal, ...(old?.isPhoto && { isPhoto: true }) };
+    items.set(file, item);
+    queue.current = queue.current.then(async () => {
+      try {
+        item.isPhoto = await isPhoto(file);
+        redraw({});
+        item.prepared = await prepare(session, file, isOriginal, item.stop.signal);
+      } catch (error) {
+        item.error = reasonOf(error);
+      }
+      redraw({});
+    });
+    return item;
+  });
+}

@@ -1,0 +1,115 @@
+// Uploads a file's parts over HTTP, until the file is replicated.
+
+import { STALL_MS, ServerError, type Transfer, onAnyServer, pause, refusalOf } from "./failover";
+
+/** `PIECE_BYTES` in `crates/core/src/types/file.rs`. */
+export const PIECE_BYTES = 512 * 1024;
+/** How many parts are sent at once. More would delay chat messages on a slow link. */
+const PARALLEL = 2;
+/** The pause between two requests for the status. */
+const POLL_MS = 250;
+
+/** The bytes of an attachment. */
+export interface Source {
+  content: Blob;
+  /** The hashes of the content's pieces. */
+  hashes: Blob;
+  thumbnail: Blob | null;
+}
+
+interface Status {
+  missing: string[];
+  state: string;
+}
+
+/** Sends whatever the server lacks, so an upload that was interrupted doesn't start over. */
+export function upload(source: Source, transfer: Transfer): Promise<void> {
+  return onAnyServer(transfer, async (url) => {
+    for (let query = ""; ; query = "?wait") {
+      const { missing, state } = statusOf(await request(`${url}/status${query}`, transfer.signal));
+      if (state === "replicated") return;
+      await sendParts(url, source, missing, transfer);
+      if (query) await pause(POLL_MS);
+    }
+  });
+}
+
+function statusOf(body: string): Status {
+  try {
+    return JSON.parse(body) as Status;
+  } catch {
+    // A captive portal responds to every request with its own page.
+    throw new ServerError();
+  }
+}
+
+async function sendParts(url: string, source: Source, parts: string[], transfer: Transfer): Promise<void> {
+  const isPiece = (part: string) => /^\d+$/.test(part);
+  const pieces = parts.filter(isPiece);
+  let sent = pieces.reduce((left, part) => left - partOf(source, part).size, source.content.size);
+  transfer.onProgress(sent);
+  // A server needs the hashes before it accepts a piece.
+  for (const part of parts.filter((part) => !isPiece(part)))
+    await request(`${url}/${part}`, transfer.signal, await read(partOf(source, part)));
+
+  const stop = new AbortController();
+  const abort = () => stop.abort();
+  const sendPieces = async () => {
+    for (let part = pieces.shift(); part !== undefined; part = pieces.shift()) {
+      let counted = 0;
+      await request(`${url}/${part}`, stop.signal, await read(partOf(source, part)), (bytes) => {
+        transfer.onProgress((sent += bytes - counted));
+        counted = bytes;
+      });
+    }
+  };
+  transfer.signal.throwIfAborted();
+  transfer.signal.addEventListener("abort", abort, { signal: stop.signal });
+  await Promise.all(Array.from({ length: PARALLEL }, sendPieces)).finally(abort);
+}
+
+function partOf({ content, hashes, thumbnail }: Source, part: string): Blob {
+  if (part === "hashes") return hashes;
+  if (part === "thumbnail") return thumbnail ?? new Blob();
+  return content.slice(Number(part) * PIECE_BYTES, (Number(part) + 1) * PIECE_BYTES);
+}
+
+/** Reads part of a file. The browser refuses if the file has changed since the user chose it. */
+export async function read(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
+  try {
+    return new Uint8Array(await blob.arrayBuffer());
+  } catch {
+    throw new Error("the file can't be read; it may be a folder, or have been changed or moved");
+  }
+}
+
+/** Sends a GET, or a PUT if there is a body. Unlike `fetch`, `XMLHttpRequest` reports an upload's progress. */
+function request(
+  url: string,
+  signal: AbortSignal,
+  body?: Uint8Array<ArrayBuffer>,
+  onSent?: (bytes: number) => void,
+): Promise<string> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const xhr = new XMLHttpRequest();
+    const abort = () => xhr.abort();
+    let timer = setTimeout(abort, STALL_MS);
+    signal.addEventListener("abort", abort);
+    if (body) {
+      xhr.upload.onprogress = ({ loaded }) => {
+        clearTimeout(timer);
+        timer = setTimeout(abort, STALL_MS);
+        onSent?.(loaded);
+      };
+    }
+    xhr.onloadend = () => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", abort);
+      if (xhr.status >= 200 && xhr.status < 300) resolve(xhr.responseText);
+      else reject(refusalOf(xhr.status, xhr.responseText));
+    };
+    xhr.open(body ? "PUT" : "GET", url);
+    xhr.send(body);
+  });
+}

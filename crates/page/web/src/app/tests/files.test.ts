@@ -1,0 +1,418 @@
+// Attachments: choosing and stripping files, transfers whose servers fail, previews and the viewer.
+
+import { randomBytes } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import axe from "axe-core";
+import type { Page } from "playwright-core";
+import { afterAll, beforeEach, expect, test } from "vitest";
+import { FakeFileServers } from "../../dev/fake-file-servers";
+import { fileSummary } from "../../dev/fake-files";
+import type { FileSummary } from "../../types";
+import { formatSize } from "../files/file-parts";
+import { PIECE_BYTES } from "../files/upload";
+import { PHONE, button, clickAction, composer, message, sentActions, site, timeline } from "./helpers";
+
+const chatty = await site();
+const servers = await FakeFileServers.start();
+beforeEach(() => servers.reset());
+afterAll(() => {
+  servers.close();
+  // The browser logs the failures that the tests cause.
+  const others = chatty.complaints.filter((text) => !text.startsWith("Failed to load resource"));
+  chatty.complaints.splice(0, Infinity, ...others);
+});
+
+/** The place that `jpeg` puts in a photo's metadata. */
+const LOCATION = "54.3233N 10.1228E";
+const POLL = { timeout: 20_000 };
+
+/** Each page gets its own storage, so that no test resumes another's upload. */
+async function open(options = {}, scene = ""): Promise<Page> {
+  const query = servers.origins.map((origin) => `files=${origin}`).join("&");
+  const page = await chatty.open(`/?scene=${scene}&${query}`, { acceptDownloads: true, ...options });
+  await picker(page).waitFor({ state: "attached" });
+  return page;
+}
+
+const picker = (page: Page) => page.locator("input[type=file][multiple]");
+const dialog = (page: Page) => page.getByRole("dialog", { name: "Send files" });
+const file = (name: string, bytes: Buffer, mimeType = "") => ({ name, buffer: bytes, mimeType });
+const sentFiles = async (page: Page) =>
+  (await sentActions(page)).flatMap((it) =>
+    typeof it === "object" && "send_file" in it ? it.send_file : [],
+  );
+const receiveFile = (page: Page, summary: FileSummary) =>
+  page.evaluate((summary) => window.fake.files.receive("cook", "", summary), summary);
+const putParts = () => servers.served.filter(({ method }) => method === "PUT").map(({ part }) => part);
+
+async function send(page: Page, ...files: ReturnType<typeof file>[]): Promise<void> {
+  await picker(page).setInputFiles(files);
+  await button(dialog(page), "Send").click();
+  await dialog(page).getByRole("alert").or(page.locator("body:not(:has(dialog))")).waitFor();
+}
+
+/** A photo of 1200 by 800 pixels with a location, which its EXIF orientation turns to 800 by 1200. */
+async function jpeg(page: Page): Promise<Buffer> {
+  const url = await page.evaluate(() => {
+    const canvas = Object.assign(document.createElement("canvas"), { width: 1200, height: 800 });
+    return canvas.toDataURL("image/jpeg");
+  });
+  const plain = Buffer.from(url.split(",")[1] ?? "", "base64");
+  const orientation = Buffer.from("4d4d002a00000008000101120003000000010006000000000000", "hex");
+  const exif = Buffer.concat([Buffer.from("Exif\0\0"), orientation, Buffer.from(LOCATION)]);
+  return Buffer.concat([
+    plain.subarray(0, 2),
+    Buffer.of(0xff, 0xe1, 0, exif.length + 2),
+    exif,
+    plain.subarray(2),
+  ]);
+}
+
+/** Silence, as 8-bit samples at 48 kHz. */
+function wav(seconds: number): Buffer {
+  const head = Buffer.from("RIFF....WAVEfmt \x10\0\0\0\x01\0\x01\0........\x01\0\x08\0data....", "latin1");
+  const length = seconds * 48_000;
+  for (const [value, at] of [
+    [length + 36, 4],
+    [48_000, 24],
+    [48_000, 28],
+    [length, 40],
+  ] as const)
+    head.writeUInt32LE(value, at);
+  return Buffer.concat([head, Buffer.alloc(length, 128)]);
+}
+
+async function receivePhotos(page: Page, ...names: string[]): Promise<void> {
+  const bytes = await jpeg(page);
+  for (const name of names) {
+    servers.store(name, bytes);
+    await receiveFile(
+      page,
+      fileSummary({ name, size: bytes.length, dimensions: [800, 1200], thumbnail: [1, ""] }),
+    );
+  }
+}
+
+const loaded = (page: Page, selector: string) =>
+  page.waitForFunction(
+    (selector) => document.querySelector<HTMLImageElement>(selector)?.naturalWidth,
+    selector,
+  );
+
+test("sizes are written as in the core", () => {
+  const sizes = [0, 999, 1000, 1249, 9949, 9950, 999_499, 999_500, 100_000_000, 2 ** 33];
+  expect(sizes.map(formatSize).join()).toBe("0 B,999 B,1 kB,1.2 kB,9.9 kB,10 kB,999 kB,1 MB,100 MB,8.6 GB");
+});
+
+test("several files are sent in order, and the draft becomes the first one's caption", async () => {
+  const page = await open();
+  await composer(page).fill("the log");
+  const choosing = page.waitForEvent("filechooser");
+  await button(page, "Attach a file").click();
+  const bytes = randomBytes(PIECE_BYTES + 5);
+  await (
+    await choosing
+  ).setFiles([file("a.pdf", bytes), file("wrong.txt", bytes), file("empty.txt", Buffer.of())]);
+  await button(page, "Remove wrong.txt").click();
+  await dialog(page).getByLabel("Caption").press("Enter");
+  await button(page, "Download a.pdf").waitFor();
+  await button(page, "Download empty.txt").waitFor();
+  expect((await sentFiles(page)).map(({ file, caption }) => [file.name, caption])).toEqual([
+    ["a.pdf", "the log"],
+    ["empty.txt", ""],
+  ]);
+  expect(servers.content("a.pdf").equals(bytes)).toBe(true);
+  expect(await composer(page).inputValue()).toBe("");
+});
+
+test("a photo is sent upright and without its location, unless the user chooses the original", async () => {
+  const page = await open();
+  const photo = await jpeg(page);
+  await send(page, file("deck.jpg", photo));
+  await picker(page).setInputFiles(file("original.jpg", photo));
+  await dialog(page).getByLabel("Send the original").check();
+  await button(dialog(page), "Send").click();
+  await button(page, "View original.jpg").and(page.locator(":enabled")).waitFor();
+  await button(page, "View deck.jpg").click();
+  await loaded(page, ".viewer img");
+  expect(await page.locator(".viewer img").evaluate((it: HTMLImageElement) => it.naturalWidth)).toBe(800);
+  expect(servers.content("deck.jpg").toString("latin1")).not.toMatch(new RegExp(`Exif|${LOCATION}`));
+  expect(servers.content("original.jpg").equals(photo)).toBe(true);
+  for (const { file } of await sentFiles(page))
+    expect(file).toMatchObject({ dimensions: [800, 1200], thumbnail: expect.any(Array) as unknown });
+});
+
+test("a photo that can't be stripped is sent only as the original, and a GIF stays as it is", async () => {
+  const page = await open();
+  const heic = Buffer.from(`\0\0\0\x18ftypheic${LOCATION}`);
+  const gif = Buffer.from("R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7", "base64");
+  await send(page, file("dot.gif", gif));
+  await send(page, file("deck.heic", heic));
+  await dialog(page).getByText("This browser can't remove the photo's location").waitFor();
+  expect((await sentFiles(page)).map(({ file }) => file.name)).toEqual(["dot.gif"]);
+  await dialog(page).getByLabel("Send the original").check();
+  await button(dialog(page), "Send").click();
+  await expect.poll(() => servers.content("deck.heic"), POLL).toEqual(heic);
+  await expect.poll(() => servers.content("dot.gif"), POLL).toEqual(gif);
+});
+
+test("a file over the limit is refused before anything is sent", async () => {
+  const page = await open();
+  await send(page, file("film.bin", Buffer.alloc(6_000_000)));
+  await dialog(page).getByText("The file is 6 MB, but the limit is 5 MB.").waitFor();
+  expect([await sentFiles(page), servers.served]).toEqual([[], []]);
+});
+
+test("files can be pasted, dropped, chosen with /upload, and sent to a thread", async () => {
+  const page = await open({}, "discussion");
+  const give = (how: "paste" | "drop", selector: string, types: string[] = []) =>
+    page.locator(selector).evaluate(
+      (target, [how, types]) => {
+        const data = new DataTransfer();
+        data.items.add(new File(["soup"], `${[how, ...types].join()}.txt`));
+        for (const type of types) data.setData(type, "soup");
+        const options = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+        target.dispatchEvent(
+          how === "paste" ? new ClipboardEvent(how, options) : new DragEvent(how, options),
+        );
+      },
+      [how, types] as const,
+    );
+  await give("paste", "main textarea", ["text/plain", "text/html"]);
+  await give("paste", "main textarea");
+  await give("drop", ".send-files");
+  await button(dialog(page), "Send").click();
+  await dialog(page).waitFor({ state: "detached" });
+
+  const choosing = page.waitForEvent("filechooser");
+  await composer(page).fill("/upload");
+  await composer(page).press("Enter");
+  await (await choosing).setFiles(file("command.txt", Buffer.of(1)));
+  await button(dialog(page), "Send").click();
+  await dialog(page).waitFor({ state: "detached" });
+
+  await button(page, "2 replies").click();
+  await give("drop", ".thread");
+  await button(dialog(page), "Send").click();
+  await dialog(page).waitFor({ state: "detached" });
+  expect((await sentFiles(page)).map(({ file, in_thread }) => [file.name, in_thread])).toEqual([
+    ["paste.txt", false],
+    ["drop.txt", false],
+    ["command.txt", false],
+    ["drop.txt", true],
+  ]);
+});
+
+test("an upload continues on another server, and after a reload, without sending a piece twice", async () => {
+  const page = await open();
+  const bytes = randomBytes(6 * PIECE_BYTES);
+  servers.fault = ({ server, part }) =>
+    Number(part) >= 4 ? "hang" : server === 0 && Number(part) >= 2 && "drop";
+  await send(page, file("log.pdf", bytes));
+  await expect.poll(() => putParts().sort(), POLL).toEqual(["0", "1", "2", "3", "hashes"]);
+  await page.getByText(/^Uploading, .* of 3.1 MB$/).waitFor();
+  page.on("dialog", (question) => void question.accept());
+  servers.fault = () => false;
+  await page.reload();
+  await button(page, "Download log.pdf").waitFor();
+  expect(putParts().sort()).toEqual(["0", "1", "2", "3", "4", "5", "hashes"]);
+  expect(servers.content("log.pdf").equals(bytes)).toBe(true);
+  const stored = () =>
+    page.evaluate(async () => {
+      const done = <T>(request: IDBRequest<T>) =>
+        new Promise<T>((then) => (request.onsuccess = () => then(request.result)));
+      const database = await done(indexedDB.open("chatty uploads"));
+      return done(database.transaction("kept").objectStore("kept").count());
+    });
+  await expect.poll(stored, POLL).toBe(0);
+});
+
+test("a refused upload says why and can be retried, and cancelling removes the message", async () => {
+  const page = await open();
+  servers.fault = () => ({ code: "no_space", reason: "the disk is nearly full" });
+  await send(page, file("log.pdf", Buffer.of(1)));
+  await page.getByText("Upload failed: the disk is nearly full").waitFor();
+  servers.fault = ({ server }) => server === 0 && { code: "no_space", reason: "" };
+  await button(page, "Retry").click();
+  await button(page, "Download log.pdf").waitFor();
+
+  const failed = page.waitForEvent("requestfailed", (request) => request.method() === "PUT");
+  const started = new Promise(
+    (done) => (servers.fault = ({ method }) => method === "PUT" && (done(null), "hang")),
+  );
+  await send(page, file("slow.pdf", Buffer.of(2)));
+  await started;
+  await button(page, "Cancel upload").click();
+  await failed;
+  await timeline(page).getByTitle("slow.pdf").waitFor({ state: "detached" });
+});
+
+test("a download continues on another server where it stopped", async () => {
+  const page = await open();
+  const bytes = randomBytes(4_000_000);
+  servers.store("page.html", bytes);
+  servers.fault = ({ server }) => server === 0 && "stall";
+  await receiveFile(page, fileSummary({ name: "page.html", size: bytes.length }));
+  const saving = page.waitForEvent("download");
+  await button(page, "Download page.html").click();
+  await page.waitForFunction(() => document.querySelector("progress")?.value);
+  servers.disconnect();
+  const saved = await saving;
+  expect(saved.suggestedFilename()).toBe("page.html");
+  expect((await buffer(await saved.createReadStream())).equals(bytes)).toBe(true);
+  expect(servers.served.map(({ server, offset }) => [server, offset > 0])).toEqual([[1, true]]);
+
+  servers.fault = () => ({ code: "forbidden", reason: "you no longer have access" });
+  await button(page, "Download page.html").click();
+  await page.getByText("Download failed: you no longer have access").waitFor();
+});
+
+test("a thumbnail has its size before it arrives, and comes from the next server if one is silent", async () => {
+  const page = await open();
+  servers.fault = ({ server }) => server === 0 && "hang";
+  await receivePhotos(page, "deck.jpg");
+  const before = await page.locator(".preview").boundingBox();
+  expect([Math.round(before?.width ?? 0), Math.round(before?.height ?? 0)]).toEqual([213, 320]);
+  await page.evaluate(() => {
+    window.fake.fileOrigins.reverse();
+    window.fake.changed();
+  });
+  await loaded(page, ".preview img");
+  expect(await page.locator(".preview").boundingBox()).toEqual(before);
+});
+
+test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or a deletion", async () => {
+  const page = await open();
+  servers.fault = ({ server }) => server === 0 && "drop";
+  await receivePhotos(page, "one.jpg", "two.jpg");
+  const viewer = (name: string) => page.getByRole("dialog", { name });
+  await button(page, "View two.jpg").click();
+  await page.keyboard.press("ArrowLeft");
+  await viewer("one.jpg").waitFor();
+  await loaded(page, ".viewer img");
+  await page.locator(".viewer img").click();
+  await expect.poll(async () => (await page.locator(".viewer img").boundingBox())?.height, POLL).toBe(1200);
+  await page.keyboard.press("Escape");
+  await viewer("one.jpg").waitFor({ state: "detached" });
+
+  await button(page, "View one.jpg").click();
+  await viewer("one.jpg").waitFor();
+  await page.goBack();
+  await viewer("one.jpg").waitFor({ state: "detached" });
+
+  await button(page, "View two.jpg").click();
+  await viewer("two.jpg").waitFor();
+  await page.evaluate(() => {
+    window.fake.place({ room: "room-deck" })?.entries.pop();
+    window.fake.changed();
+  });
+  await viewer("two.jpg").waitFor({ state: "detached" });
+});
+
+test("a phone offers the camera, and swipes through the viewer", async () => {
+  const page = await open(PHONE);
+  const choosing = page.waitForEvent("filechooser");
+  await button(page, "Take a photo").tap();
+  expect(await (await choosing).element().getAttribute("capture")).toBe("environment");
+  await receivePhotos(page, "one.jpg", "two.jpg");
+  await button(page, "View two.jpg").tap();
+  const swipe = (right: number, down: number) =>
+    page.locator(".viewer-stage").evaluate(
+      (target, { right, down }) => {
+        const at = (clientX: number, clientY: number) => [
+          new Touch({ identifier: 0, target, clientX, clientY }),
+        ];
+        target.dispatchEvent(new TouchEvent("touchstart", { touches: at(100, 100) }));
+        target.dispatchEvent(new TouchEvent("touchend", { changedTouches: at(100 + right, 100 + down) }));
+      },
+      { right, down },
+    );
+  await swipe(150, 10);
+  await page.getByRole("dialog", { name: "one.jpg" }).waitFor();
+  await swipe(10, 150);
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+});
+
+test("audio seeks, and continues at the same position on another server", async () => {
+  const page = await open();
+  const bytes = wav(600);
+  servers.store("bell.wav", bytes);
+  servers.fault = ({ server, offset }) => server === 0 && (offset > 0 ? "hang" : "stall");
+  await receiveFile(page, fileSummary({ name: "bell.wav", size: bytes.length }));
+  const audio = page.locator("audio");
+  await audio.click({ position: { x: 24, y: 19 } });
+  const time = () => audio.evaluate((audio: HTMLAudioElement) => audio.currentTime);
+  await expect.poll(time, POLL).toBeGreaterThan(0);
+  await audio.evaluate((audio: HTMLAudioElement) => (audio.currentTime = 500));
+  await expect.poll(time, POLL).toBeGreaterThan(500.1);
+  expect(await audio.getAttribute("src")).toContain(servers.origins[1]);
+});
+
+test("a video gets a thumbnail, and plays in the viewer", async () => {
+  const page = await open();
+  await send(page, file("waves.webm", await readFile("src/dev/waves.webm"), "video/webm"));
+  await button(page, "Play waves.webm").click();
+  const time = () => page.locator("video").evaluate((video: HTMLVideoElement) => video.currentTime);
+  await expect.poll(time, POLL).toBeGreaterThan(0);
+  expect((await sentFiles(page))[0]?.file).toMatchObject({
+    dimensions: [64, 48],
+    thumbnail: expect.any(Array) as unknown,
+  });
+});
+
+test("a file shows when it is unfinished, and its extension stays last and visible", async () => {
+  const page = await open();
+  await receiveFile(page, {
+    ...fileSummary({ name: `${"תמונה ".repeat(30)}.jpg.exe`, size: 9 }),
+    state: "incomplete",
+  });
+  const card = page.locator(".file-card");
+  await card.getByText("Upload not finished").waitFor();
+  expect(await card.getByRole("button").count()).toBe(0);
+  const [box, stem, extension] = await Promise.all(
+    [card, card.locator(".file-name bdi"), card.getByText(".exe")].map((it) => it.boundingBox()),
+  );
+  if (!box || !stem || !extension) throw new Error("the name is not shown");
+  expect(stem.x + stem.width).toBeLessThanOrEqual(extension.x + 1);
+  expect(extension.x + extension.width).toBeLessThan(box.x + box.width);
+});
+
+test("removing a file's caption doesn't offer to delete the message", async () => {
+  const page = await open();
+  await composer(page).fill("the log");
+  await send(page, file("log.pdf", Buffer.of(1)));
+  await button(page, "Download log.pdf").waitFor();
+  await clickAction(message(page, "the log"), "Edit");
+  await page.getByLabel("Edit message").fill("");
+  await page.keyboard.press("Enter");
+  expect(await sentActions(page)).toContain("submit");
+});
+
+test.each(["light", "dark"])(
+  "files, their dialog and the viewer pass axe in the %s theme",
+  async (colorScheme) => {
+    const page = await open({ colorScheme });
+    await page.evaluate(axe.source);
+    const violations = () =>
+      page.evaluate(async () => {
+        const { violations } = await (window as unknown as { axe: typeof axe }).axe.run(document, {
+          resultTypes: ["violations"],
+        });
+        return violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html.slice(0, 120))]);
+      });
+    await receivePhotos(page, "one.jpg", "two.jpg");
+    await receiveFile(page, fileSummary({ name: "log.pdf", size: 9 }));
+    servers.fault = ({ method }) => method === "PUT" && "hang";
+    await send(page, file("deck.jpg", await jpeg(page)));
+    await button(page, "Cancel upload").waitFor();
+    expect(await violations()).toEqual([]);
+    await picker(page).setInputFiles(file("deck.jpg", await jpeg(page)));
+    await dialog(page).locator("img").waitFor();
+    expect(await violations()).toEqual([]);
+    await page.keyboard.press("Escape");
+    await button(page, "View two.jpg").click();
+    await loaded(page, ".viewer img");
+    expect(await violations()).toEqual([]);
+  },
+);
