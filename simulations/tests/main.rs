@@ -10,6 +10,7 @@ mod data_loss;
 mod maelstrom;
 mod membership;
 mod planted_fault;
+mod push;
 mod ring;
 mod roster_model;
 mod scale;

@@ -10,6 +10,7 @@ mod moderation;
 mod rooms_and_nicks;
 mod admin;
 mod pins;
+mod push;
 mod removals;
 mod messages;
 mod annotations;

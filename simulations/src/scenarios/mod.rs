@@ -14,6 +14,7 @@ mod invitations;
 pub mod membership;
 mod names;
 mod privacy;
+pub mod push;
 mod password_reset;
 mod rooms;
 mod context;

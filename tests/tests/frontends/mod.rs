@@ -4,4 +4,5 @@ mod browser;
 mod plain;
 mod terminal;
 mod web_onboarding;
+mod web_push;
 mod web_unit_tests;

@@ -101,7 +101,9 @@ mod tests {
 
     #[test]
     fn key_depends_only_on_the_token_key() {
-        assert_eq!(vapid(1).public_key(), vapid(1).public_key());
+        // A different key would invalidate the subscriptions of every cluster.
+        let expected = "BCIMshVnQ4L74UjuVhqt3-o_J49wZ3EpP9VAY2IImKylzU6FWk8MMvnxx5CpFLX2tQB81-rhBW4_UVyRG5OoLO8";
+        assert_eq!(URL_SAFE_NO_PAD.encode(vapid(1).public_key()), expected);
         assert_ne!(vapid(1).public_key(), vapid(2).public_key());
     }
 

@@ -49,7 +49,7 @@ const MESSAGES_MAX: usize = 10_000;
 /// The maximum number of pushes that are scheduled or being sent.
 const TASKS_MAX: usize = 100_000;
 /// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
-const IN_FLIGHT_MAX: usize = 128;
+pub(crate) const IN_FLIGHT_MAX: usize = 128;
 /// The maximum number of pushes decided in one tick.
 const TASKS_PER_TICK: usize = 128;
 /// The maximum number of keys kept for a message that several servers accepted.

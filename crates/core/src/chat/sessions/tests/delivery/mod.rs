@@ -6,5 +6,6 @@ pub(crate) mod fanout;
 pub(crate) mod follow;
 pub(crate) mod lists;
 pub(crate) mod notification_settings;
+mod push;
 pub(crate) mod subscriptions;
 pub(crate) mod withheld;

@@ -1,0 +1,36 @@
+//! Web Push subscriptions, for clients that receive pushes themselves.
+
+use chatty_core::chat::features::account::push::{
+    GetPushKey, PushKey, SubscribePush, UnsubscribePush,
+};
+use chatty_core::client::Failure;
+use chatty_core::types::push::Subscription;
+
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// The cluster's VAPID public key, which a push service needs to create a subscription.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn push_key(&self) -> Result<Vec<u8>, Failure> {
+        let updates: Vec<PushKey> = self.query_updates(GetPushKey::default()).await?;
+        updates.into_iter().next_back().map(|update| update.key).ok_or_else(unexpected_answer)
+    }
+
+    /// Sends this account's notifications to a subscription until the device is logged out.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn subscribe_push(&self, subscription: Subscription) -> Result<(), Failure> {
+        self.ask_feature(SubscribePush::new(subscription)).await.map(drop)
+    }
+
+    /// Ends the subscription with this endpoint.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn unsubscribe_push(&self, endpoint: &str) -> Result<(), Failure> {
+        self.ask_feature(UnsubscribePush::new(endpoint.to_owned())).await.map(drop)
+    }
+}

@@ -1,0 +1,144 @@
+//! Subscriptions, and the limits on pushes. The simulator's scripts cover who is notified and by
+//! which server.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::push::{
+    GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush,
+    UnsubscribePush, subscriptions,
+};
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::{Feature, Tell as _, account_updates};
+use crate::chat::push::{FIRST_DELAY, IN_FLIGHT_MAX};
+use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::push::{Authority, Push, PushOutcome, PushSettings, Subscription};
+use crate::wire::session::{Item, Mode, Target};
+
+fn enabled() -> World {
+    let mut world = with_disk(Limits::default(), 1);
+    let hosts = vec![Authority::parse("push.example").unwrap()];
+    world.replica.enable_push(PushSettings::new(vec![4, 2], hosts));
+    world
+}
+
+fn endpoint(n: usize) -> String {
+    format!("https://push.example/{n}")
+}
+
+fn subscribe(n: usize) -> SubscribePush {
+    SubscribePush::new(Subscription::new(endpoint(n), vec![4; 65], vec![0; 16]))
+}
+
+/// Sends a request, with time for the rate limit, and returns the responses.
+fn request(world: &mut World, session: SessionId, feature: &impl Feature) -> Vec<Arc<Item>> {
+    world.pass_ms(1000);
+    world.take(session);
+    let id = world.request();
+    world.ask(session, asked(id.0, feature));
+    world.take(session)
+}
+
+/// The reason for which a request is refused, or an empty string.
+fn refusal(world: &mut World, session: SessionId, feature: &impl Feature) -> String {
+    let items = request(world, session, feature);
+    match items.last().map(|item| &**item) {
+        Some(Item::Refused(refused)) => refused.reason.clone(),
+        Some(Item::Done(_)) => String::new(),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn endpoints(world: &World, account: AccountId) -> BTreeSet<String> {
+    subscriptions(&world.replica.chat.rooms, account).map(|(_, it)| it.endpoint).collect()
+}
+
+#[test]
+fn key_and_subscriptions_need_push_and_valid_input() {
+    let mut world = enabled();
+    let (ann, _) = world.guest("ann");
+    let key = Item::Fact(PushKey::new(vec![4, 2]).to_fact());
+    assert_eq!(*request(&mut world, ann, &GetPushKey {})[0], key);
+    let (mut unlisted, mut short) = (subscribe(1), subscribe(1));
+    unlisted.subscription.endpoint = "https://other.example/1".into();
+    short.subscription.auth.pop();
+    assert!(refusal(&mut world, ann, &unlisted).contains("other.example is not allowed"));
+    assert!(refusal(&mut world, ann, &short).contains("auth must have 16 bytes"));
+    world.replica.chat.pushes.settings = None;
+    assert!(refusal(&mut world, ann, &GetPushKey {}).contains("turned off"));
+    assert!(refusal(&mut world, ann, &subscribe(1)).contains("turned off"));
+}
+
+#[test]
+fn subscribing_is_idempotent_and_replaces_ended_then_oldest_subscriptions() {
+    let mut world = enabled();
+    let (ann, welcome) = world.guest("ann");
+    (0..SUBSCRIPTIONS_MAX).for_each(|n| assert_eq!(refusal(&mut world, ann, &subscribe(n)), ""));
+    let written = world.written.len();
+    assert_eq!(refusal(&mut world, ann, &subscribe(0)), "");
+    assert_eq!(refusal(&mut world, ann, &UnsubscribePush::new(endpoint(99))), "");
+    assert_eq!(world.written.len(), written);
+
+    request(&mut world, ann, &UnsubscribePush::new(endpoint(5)));
+    let mut expected: BTreeSet<String> = (0..=SUBSCRIPTIONS_MAX).map(endpoint).collect();
+    expected.remove(&endpoint(5));
+    request(&mut world, ann, &subscribe(SUBSCRIPTIONS_MAX));
+    assert_eq!(endpoints(&world, welcome.account), expected);
+    request(&mut world, ann, &subscribe(99));
+    expected.remove(&endpoint(0));
+    expected.insert(endpoint(99));
+    assert_eq!(endpoints(&world, welcome.account), expected);
+}
+
+#[test]
+fn notify_all_rooms_are_listed_and_erased_with_the_account_like_subscriptions() {
+    let mut world = enabled();
+    let (ann, welcome) = world.guest("ann");
+    let (account, room) = (welcome.account, RoomId::public("tea"));
+    world.open(ann, "tea", Mode::Join);
+    let listed = |world: &World| {
+        account_updates(&world.replica.chat, account).iter().find_map(NotifyAllRooms::read)
+    };
+    assert_eq!(listed(&world), None);
+    for (to, rooms) in [(Switch::On, vec![room]), (Switch::Off, Vec::new())] {
+        request(&mut world, ann, &SetNotifyAll::new(room, to));
+        assert_eq!(listed(&world), Some(NotifyAllRooms::new(rooms)));
+    }
+    request(&mut world, ann, &subscribe(1));
+    let stored = |world: &World| {
+        let rooms = Rooms::load(&world.disk.as_ref().unwrap().load());
+        [PUSH_SUBSCRIPTION, NOTIFY_ALL]
+            .map(|kind| rooms.features(kind, RoomId::own(account)).count())
+    };
+    assert_eq!(stored(&world), [1, 1]);
+    request(&mut world, ann, &DeleteAccount::new(account, false));
+    assert_eq!(stored(&world), [0, 0]);
+}
+
+#[test]
+fn nothing_is_scheduled_without_a_subscription_and_sending_is_bounded() {
+    let mut world = enabled();
+    let [(ann, _), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
+    let before = world.replica.chat.pushes.clone();
+    world.say(ann, Target::Nick("bob".into()), 1, "hello");
+    assert_eq!(world.replica.chat.pushes, before);
+
+    (0..SUBSCRIPTIONS_MAX).for_each(|n| _ = request(&mut world, bob, &subscribe(n)));
+    for n in 0..=IN_FLIGHT_MAX / SUBSCRIPTIONS_MAX {
+        world.say(ann, Target::Nick("bob".into()), 100 + n as u128, "hello");
+    }
+    for expected in [IN_FLIGHT_MAX, SUBSCRIPTIONS_MAX] {
+        (0..2).for_each(|_| world.advance(FIRST_DELAY));
+        let pushes: Vec<Push> = std::iter::from_fn(|| world.replica.poll_push()).collect();
+        assert_eq!((pushes.len(), world.replica.chat.pushes.next_deadline()), (expected, None));
+        for push in pushes {
+            let now = world.now;
+            world.replica.on_push_sent(now, push.id, PushOutcome::Accepted);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Scripts on push notifications. Each has a world of its own, in which Ann writes and Bob has
+//! subscribed, and asserts exactly which pushes a simulated push service accepts.
+
+mod delivery;
+mod recipients;
+mod steps;
+
+use chatty_core::rng::Rng;
+
+use super::context::ScenarioContext;
+use super::{ScenarioResult, ScenarioStop};
+use crate::faults::Swarm;
+use crate::schedule::{Redraws, Schedule};
+use crate::world::{Failure, World};
+use steps::PushScenario;
+
+type Play = fn(&mut PushScenario<'_>) -> ScenarioResult;
+
+/// A scripted case.
+#[derive(Clone, Copy)]
+pub struct Script {
+    /// Its name on the command line.
+    pub name: &'static str,
+    configure: fn(&mut Swarm),
+    play: Play,
+}
+
+/// All scripts.
+pub const SCRIPTS: &[Script] = &[
+    script("each-once", recipients::each_kind_is_pushed_once),
+    script("settings", recipients::settings_suppress_pushes),
+    script("read-elsewhere", recipients::a_read_message_is_not_pushed),
+    script("deleted", recipients::deletions_and_edits_apply),
+    script("expired", recipients::an_expired_message_is_not_pushed)
+        .with(|swarm| swarm.retention.messages = 2),
+    script("removed", recipients::a_removed_user_gets_nothing),
+    script("message-before-ban", recipients::a_message_overtakes_a_ban),
+    script("logged-out", recipients::a_subscription_ends_with_its_login),
+    script("first-killed", delivery::the_first_server_is_killed),
+    script("first-offline", delivery::the_first_server_has_no_internet),
+    script("outage", delivery::the_push_service_is_down),
+    script("retry-after", delivery::the_push_service_asks_to_wait),
+    script("gone", delivery::the_push_service_forgets_a_subscription),
+    script("resent", delivery::two_servers_accept_one_message),
+    script("restart", delivery::a_restarted_server_repeats_nothing),
+    script("subscribed-later", delivery::a_restarted_server_pushes_no_backlog),
+    script("behind", delivery::a_server_that_is_behind_waits)
+        .with(|swarm| swarm.limits.attach_lag = 3),
+    script("too-old", delivery::a_message_arrives_an_hour_late),
+];
+
+const fn script(name: &'static str, play: Play) -> Script {
+    Script { name, configure: |_| {}, play }
+}
+
+impl Script {
+    const fn with(self, configure: fn(&mut Swarm)) -> Self {
+        Self { configure, ..self }
+    }
+
+    /// Runs the script, with delays and a ranking that depend on the seed.
+    ///
+    /// # Errors
+    /// What the script expected and did not happen, or a violated invariant.
+    pub fn run(&self, seed: u64) -> Result<(), Failure> {
+        let mut swarm = Swarm { delay_micros: (2000, 1000), ..Swarm::calm(3, 1) };
+        (self.configure)(&mut swarm);
+        let mut world = World::of(&Schedule {
+            swarm,
+            seed,
+            entries: Vec::new(),
+            redraws: Redraws::Never,
+            planted_fault: None,
+            scenarios: Vec::new(),
+        });
+        world.wait_for_clients()?;
+        let stage = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
+        match PushScenario::new(stage).and_then(|mut scenario| (self.play)(&mut scenario)) {
+            Ok(()) => Ok(()),
+            Err(ScenarioStop::Violation(failure)) => Err(failure),
+            Err(ScenarioStop::Inconclusive) => {
+                Err(world.failure("a visitor's request was not served".into()))
+            }
+        }
+    }
+}

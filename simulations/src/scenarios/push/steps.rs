@@ -1,0 +1,156 @@
+//! The users and the push service of a script.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::Feature;
+use chatty_core::chat::features::account::push::SubscribePush;
+use chatty_core::chat::push::rank_score;
+use chatty_core::event::Identity;
+use chatty_core::id::RoomId;
+use chatty_core::session::{Item, Target};
+use chatty_core::time::Key;
+use chatty_core::types::push::{Authority, Push, PushOutcome, PushSettings, Subscription};
+
+use crate::scenarios::context::ScenarioContext;
+use crate::scenarios::privacy::attach;
+use crate::scenarios::visitors::{Guest, Visitor};
+use crate::scenarios::{ScenarioResult, ScenarioStop};
+
+const SERVICE: &str = "push.example";
+/// How long the push service takes to respond.
+const RESPONSE_TIME: Duration = Duration::from_millis(100);
+/// Enough seconds for every server's turn and the first server's retry.
+const ALL_TURNS: u64 = 40;
+
+/// A request that the push service has received.
+pub(super) struct Attempt {
+    pub(super) server: usize,
+    pub(super) push: Push,
+    outcome: PushOutcome,
+}
+
+/// A world in which Ann and Bob are members of a private room, and Bob has subscribed.
+pub(super) struct PushScenario<'a> {
+    pub(super) stage: ScenarioContext<'a>,
+    /// The servers, as ranked for Bob.
+    pub(super) ranked: [usize; 3],
+    /// The room's founder, who is connected to the last server.
+    pub(super) ann: Guest,
+    /// The subscriber, who is connected to the second server.
+    pub(super) bob: Guest,
+    pub(super) room: RoomId,
+    pub(super) room_name: String,
+    /// What the push service answers to each server.
+    pub(super) responses: [PushOutcome; 3],
+    pub(super) attempts: Vec<Attempt>,
+}
+
+impl<'a> PushScenario<'a> {
+    pub(super) fn new(mut stage: ScenarioContext<'a>) -> ScenarioResult<Self> {
+        let mut ranked = [0, 1, 2];
+        let (room, room_name, [mut ann, mut bob, _]) = stage.private_room(ranked)?;
+        ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, stage.server_name(*n))));
+        ann.id = attach(&mut stage, ranked[2], &ann.token)?;
+        bob.id = attach(&mut stage, ranked[1], &bob.token)?;
+        let (responses, attempts) = ([PushOutcome::Accepted; 3], Vec::new());
+        let mut scenario = Self { stage, ranked, ann, bob, room, room_name, responses, attempts };
+        ranked.into_iter().for_each(|n| scenario.enable_push(n));
+        scenario.subscribe(scenario.bob.id, "phone")?;
+        Ok(scenario)
+    }
+
+    fn enable_push(&mut self, n: usize) {
+        let settings = PushSettings::new(Vec::new(), Vec::from_iter(Authority::parse(SERVICE)));
+        if let Some(replica) = &mut self.stage.world.servers[n].replica {
+            replica.enable_push(settings);
+        }
+    }
+
+    pub(super) fn restart(&mut self, n: usize) {
+        self.stage.start(n);
+        self.enable_push(n);
+    }
+
+    /// Makes a change and waits until all running servers have it.
+    pub(super) fn change(&mut self, who: Visitor, feature: &impl Feature) -> ScenarioResult {
+        self.stage.perform(who, feature)?;
+        let mut running = self.ranked.to_vec();
+        running.retain(|n| self.stage.world.servers[*n].is_alive());
+        self.stage.wait_for_sync(&running)
+    }
+
+    pub(super) fn subscribe(&mut self, who: Visitor, device: &str) -> ScenarioResult {
+        let endpoint = format!("https://{SERVICE}/{device}");
+        self.change(who, &SubscribePush::new(Subscription::new(endpoint, vec![4; 65], vec![0; 16])))
+    }
+
+    fn send(&mut self, from: &Guest, to: &Target, text: &str) -> ScenarioResult<(Identity, Key)> {
+        let mid = self.stage.mid();
+        match self.stage.send_message(from.id, to, text, mid)? {
+            Item::Sent(sent) => {
+                Ok((Identity { room: sent.room, account: from.account, mid }, sent.key))
+            }
+            _ => Err(ScenarioStop::Inconclusive),
+        }
+    }
+
+    /// Sends a message to the room.
+    pub(super) fn post_as(&mut self, from: &Guest, text: &str) -> ScenarioResult<(Identity, Key)> {
+        self.send(from, &Target::Room(self.room_name.clone()), text)
+    }
+
+    /// Ann sends a message to the room.
+    pub(super) fn post(&mut self, text: &str) -> ScenarioResult<(Identity, Key)> {
+        self.post_as(&self.ann.clone(), text)
+    }
+
+    /// Ann mentions Bob in the room.
+    pub(super) fn mention(&mut self, text: &str) -> ScenarioResult<(Identity, Key)> {
+        self.post(&format!("@{} {text}", self.bob.nick))
+    }
+
+    /// Ann sends Bob a direct message.
+    pub(super) fn direct(&mut self, text: &str) -> ScenarioResult<(Identity, Key)> {
+        self.send(&self.ann.clone(), &Target::Account(self.bob.account), text)
+    }
+
+    /// Runs the world and the push service.
+    pub(super) fn run(&mut self, seconds: u64) -> ScenarioResult {
+        let end = self.stage.world.time + Duration::from_secs(seconds);
+        while self.stage.world.time < end {
+            self.stage.advance(RESPONSE_TIME)?;
+            for (server, outcome) in self.responses.into_iter().enumerate() {
+                let now = self.stage.world.now_of(server);
+                while let Some(replica) = &mut self.stage.world.servers[server].replica
+                    && let Some(push) = replica.poll_push()
+                {
+                    replica.on_push_sent(now, push.id, outcome);
+                    self.stage.world.tick_soon(server);
+                    self.attempts.push(Attempt { server, push, outcome });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives every server its turn. Then requires that the pushes accepted since the last call have
+    /// these last words, in any order, and returns them.
+    pub(super) fn expect(&mut self, words: &[&str]) -> ScenarioResult<Vec<Attempt>> {
+        self.run(ALL_TURNS)?;
+        let mut accepted = std::mem::take(&mut self.attempts);
+        accepted.retain(|attempt| attempt.outcome == PushOutcome::Accepted);
+        let mut found: Vec<&str> =
+            accepted.iter().filter_map(|attempt| attempt.push.text.rsplit(' ').next()).collect();
+        let mut words = words.to_vec();
+        found.sort_unstable();
+        words.sort_unstable();
+        self.stage.require(&format!("the pushes are {words:?}, not {found:?}"), found == words)?;
+        Ok(accepted)
+    }
+
+    /// Requires exactly one push, from this server.
+    pub(super) fn expect_from(&mut self, server: usize, word: &str) -> ScenarioResult {
+        let is_from_it = self.expect(&[word])?.iter().all(|attempt| attempt.server == server);
+        self.stage.require(&format!("{} sends it", self.stage.server_name(server)), is_from_it)
+    }
+}
