@@ -1,6 +1,7 @@
 //! The interactive front ends: the terminal client and the web app.
 
 mod browser;
+mod file_urls;
 mod plain;
 mod terminal;
 mod web_onboarding;
