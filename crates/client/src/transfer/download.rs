@@ -80,7 +80,8 @@ impl Download<'_> {
         Ok(piece)
     }
 
-    async fn open(&self, first_piece: u32) -> Result<PieceStream, Interruption> {
+    /// Takes `&mut self` so that the future is `Send`: a connection is not `Sync`.
+    async fn open(&mut self, first_piece: u32) -> Result<PieceStream, Interruption> {
         let mut connection = self.failover.connect().await?;
         connection.run(|stream| stream.open(self.ticket)).await?;
         connection.run(|stream| stream.request_part(Part::Hashes)).await?;
