@@ -142,6 +142,32 @@ const deeds = {
     socket.bind(53, "127.0.0.1").unref();
     await once(socket, "listening");
   },
+  /** Allows notifications, and replaces the push service with one that hands out this subscription. */
+  async allows_push(who, subscription) {
+    const profile = await profile_of(who);
+    await profile.addInitScript(stub_push_manager, subscription);
+    await profile.grantPermissions(["notifications"]);
+  },
+  /** Delivers a decrypted push to the user's service worker. */
+  async delivers_push(who, data) {
+    const profile = await profile_of(who);
+    // DevTools needs a tab, but not one of the app.
+    const blank = await profile.newPage();
+    const session = await profile.newCDPSession(blank);
+    const registered = new Promise((done) =>
+      session.on("ServiceWorker.workerRegistrationUpdated", ({ registrations: [one] }) => one && done(one)),
+    );
+    await session.send("ServiceWorker.enable");
+    const { registrationId, scopeURL } = await Promise.race([registered, late()]);
+    const { origin } = new URL(scopeURL);
+    await session.send("ServiceWorker.deliverPushMessage", { origin, registrationId, data });
+  },
+  notifications: (who) =>
+    worker_of(who).evaluate(async () =>
+      (await registration.getNotifications()).map(({ title, body, renotify }) => ({ title, body, renotify })),
+    ),
+  /** Clicks the user's notification. Returns the address of the window that this would open, if any. */
+  clicks_notification: (who) => worker_of(who).evaluate(click_notification),
   /** Returns the browser's process ids. */
   async processes() {
     const session = await browser.newBrowserCDPSession();
@@ -149,6 +175,39 @@ const deeds = {
     return processInfo.map(({ id }) => id);
   },
 };
+
+const worker_of = (who) => people.get(who).serviceWorkers().at(-1);
+
+/** Runs in a page. Without it, the browser would contact its maker's push service. */
+function stub_push_manager({ endpoint, ...keys }) {
+  if (!("PushManager" in window)) return;
+  const subscription = {
+    endpoint,
+    getKey: (name) => new Uint8Array(keys[name]).buffer,
+    unsubscribe: async () => localStorage.removeItem("subscribed"),
+  };
+  PushManager.prototype.getSubscription = async () => (localStorage.subscribed ? subscription : null);
+  PushManager.prototype.subscribe = async ({ applicationServerKey, userVisibleOnly }) => {
+    const curve = { name: "ECDSA", namedCurve: "P-256" };
+    await crypto.subtle.importKey("raw", applicationServerKey, curve, false, ["verify"]);
+    if (!userVisibleOnly) throw new Error("browsers refuse invisible pushes");
+    localStorage.subscribed = "yes";
+    return subscription;
+  };
+}
+
+/** Runs in a service worker. DevTools can't click, and a synthetic event may not open or focus a window. */
+async function click_notification() {
+  const [notification] = await registration.getNotifications();
+  let [opened, handled] = [null, null];
+  clients.openWindow = async (url) => void (opened = new URL(url, location).href);
+  WindowClient.prototype.focus = async () => {};
+  const event = new NotificationEvent("notificationclick", { notification });
+  event.waitUntil = (work) => (handled = work);
+  dispatchEvent(event);
+  await handled;
+  return opened;
+}
 
 /** Rejects when an expression times out. The timer does not keep the driver running. */
 async function late() {

@@ -73,6 +73,31 @@ impl Browser {
         self.command(&json!(["site"])).as_str().expect("an address").to_owned()
     }
 
+    /// Allows notifications in a profile, and gives its pages this subscription instead of a real one. It has an
+    /// `endpoint`, and the bytes of `p256dh` and `auth`.
+    #[track_caller]
+    pub fn allow_push(&self, who: &str, subscription: &Value) {
+        self.command(&json!(["allows_push", who, subscription]));
+    }
+
+    /// Delivers a decrypted push to a profile's service worker.
+    #[track_caller]
+    pub fn deliver_push(&self, who: &str, payload: &Value) {
+        self.command(&json!(["delivers_push", who, payload.to_string()]));
+    }
+
+    /// The `title`, `body` and `renotify` of each notification that a profile's service worker shows.
+    #[track_caller]
+    pub fn notifications(&self, who: &str) -> Vec<Value> {
+        serde_json::from_value(self.command(&json!(["notifications", who]))).expect("a list")
+    }
+
+    /// Clicks a profile's notification. Returns the address to open, unless an open tab handles it.
+    #[track_caller]
+    pub fn click_notification(&self, who: &str) -> Option<String> {
+        self.command(&json!(["clicks_notification", who])).as_str().map(str::to_owned)
+    }
+
     /// Freezes all browser processes, as when a laptop is closed.
     #[track_caller]
     pub fn freeze(&self) {
