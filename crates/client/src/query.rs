@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::{BufMut as _, BytesMut};
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::chat::features::admin::health::{GetHealth, HealthReport};
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::id::RequestId;
@@ -26,9 +27,24 @@ const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
 /// # Errors
 /// A description of why there is no answer.
 pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<Status, String> {
-    let mut whole: Option<Status> = None;
+    status_with_files(cluster, addr, limit).await.map(|(status, _)| status)
+}
+
+/// Like [`status`], and also counts the server's files if its messages have any.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn status_with_files(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+) -> Result<(Status, Option<FileStatus>), String> {
+    let (mut whole, mut files): (Option<Status>, _) = (None, None);
     let request = Request::Status(Plain { request: RequestId(1) });
     ask(cluster, addr, limit, &[request], |item| {
+        if let Item::Fact(fact) = &item {
+            files = FileStatus::read(fact).or(files);
+        }
         let Item::Status(mut part) = item else { return None };
         let more = part.more;
         if let Some(before) = whole.take() {
@@ -38,7 +54,7 @@ pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<St
             whole = Some(part);
             return None;
         }
-        Some(part)
+        Some((part, files))
     })
     .await
 }
@@ -61,7 +77,8 @@ pub async fn health(
 
 /// Makes the server at host:port reread and verify everything on its disk. Until it finishes,
 /// `progress` is called periodically with the number of events read, and then with the same number
-/// while the events are looked up in their rooms. `limit` is the timeout for each progress report.
+/// while the events are looked up in their rooms and the files are read. `limit` is the timeout for
+/// each progress report.
 ///
 /// # Errors
 /// A description of why there is no answer.

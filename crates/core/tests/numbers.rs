@@ -121,6 +121,7 @@ const UPDATES: Numbers = &[
     ("timeline::files::FileTickets", 34),
     ("account::push::PushKey", 35),
     ("account::push::NotifyAllRooms", 36),
+    ("admin::file_status::FileStatus", 38),
 ];
 
 /// The values stored on disk.

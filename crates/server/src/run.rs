@@ -291,8 +291,12 @@ impl RunningServer {
             doors.clone(),
         ));
         let purges = PurgeBoard::new(config.name.clone(), links.announcements());
-        let local =
-            LocalPurge { inbox: doors.clone(), store: store.purger(), search: search.clone() };
+        let local = LocalPurge {
+            inbox: doors.clone(),
+            store: store.purger(),
+            search: search.clone(),
+            files: files.clone(),
+        };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
         let counts = monitor.push_counts();
         let pushes =
@@ -302,7 +306,7 @@ impl RunningServer {
         let driver = Driver::start(
             replica,
             clock,
-            Disk::start(store, search, &doors)?,
+            (Disk::start(store, search, &doors)?, files.clone()),
             links,
             (doors.clone(), inbox),
             (pulse, monitor.probe()),

@@ -25,7 +25,7 @@ use crate::wire::frame::FileClaims;
 
 /// The maximum number of files in a cluster. On every server, each takes about 300 bytes of memory
 /// and 30 more for each peer.
-pub(crate) const FILES_MAX: usize = 250_000;
+pub const FILES_MAX: usize = 250_000;
 /// How often an upload in progress is announced.
 const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
 /// An upload counts as in progress for this long after a piece arrived. A piece takes a minute at
@@ -250,6 +250,13 @@ impl FileLedger {
     /// Whether the message is in a timeline on this disk, and has a file.
     pub fn is_live(&self, message: &Identity) -> bool {
         self.live.contains_key(&FileKey::of(message))
+    }
+
+    /// The next live file that is whole on this disk, or the first.
+    pub(crate) fn next_whole(&self, after: Option<&Identity>) -> Option<Identity> {
+        let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(FileKey::of(after)));
+        let mut whole = self.own.whole.range((from, Bound::Unbounded));
+        whole.find_map(|key| self.live.get(key)).map(|(message, _)| *message)
     }
 
     /// Takes the files whose messages were deleted or have expired since the last call.

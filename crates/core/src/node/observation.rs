@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Node;
 use super::clock::Fence;
+use super::files::FileTotals;
 use crate::types::disk_health::Standing;
 use crate::types::id::Slot;
 use crate::types::roster::{Roster, Stage};
@@ -58,6 +59,10 @@ pub struct Observation {
     pub certificate_ends_ms: Option<u64>,
     /// Whether it stores events that only a newer version can apply.
     pub is_outdated: bool,
+    /// The files whose messages it has.
+    pub files: FileTotals,
+    /// The limit for the total size of those files.
+    pub file_bytes_limit: u64,
 }
 
 /// Another member, as this server sees it.
@@ -103,6 +108,8 @@ impl Node {
             is_date_unconfirmed: self.time.is_date_unconfirmed(now.time),
             certificate_ends_ms: self.certificate_ends_ms,
             is_outdated: self.version.is_behind,
+            files: broadcast.files.totals(),
+            file_bytes_limit: self.config.limits.cluster_file_bytes,
         }
     }
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use crate::bugs::bug;
 use crate::store::{ChainVerifier, RoomChecksum, View, entry_hash};
-use crate::types::event::CHAIN_START;
+use crate::types::event::{CHAIN_START, Identity};
 use crate::types::id::{Log, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
@@ -32,6 +32,9 @@ pub enum ScrubPosition {
     /// Before this keyspace and table of the database engine. A store that has such files continues
     /// with them after the last timeline.
     Table(u64, u64),
+    /// In a message's file, after this many of its parts. Files are outside the database, so the driver
+    /// performs these steps. Damage does not end the scrub, because the file is simply fetched again.
+    File(Identity, usize),
 }
 
 /// The position of a scrub within a timeline.
@@ -110,7 +113,7 @@ pub fn step<V: View>(
             log_step(view, (*log, *from, *chain), within, rooms)
         }
         ScrubPosition::Room(at) => room_step(view, *at, rooms),
-        ScrubPosition::Table(..) => Ok(ScrubStep::default()),
+        ScrubPosition::Table(..) | ScrubPosition::File(..) => Ok(ScrubStep::default()),
     }
 }
 

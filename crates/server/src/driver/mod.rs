@@ -19,11 +19,14 @@ use chatty_core::id::{Origin, SessionId, Slot};
 use chatty_core::io::{Input, Output, Severity, Standing};
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
+use chatty_core::store::Query;
+use chatty_core::store::scrub::ScrubPosition;
 use chatty_core::time::{Now, Time};
 use chatty_core::wire::frame::Frame as CoreFrame;
 
 use tokio::sync::watch;
 
+use crate::files::Files;
 use crate::links::{DuplicateChecks, Links};
 use crate::monitoring::Probe;
 use crate::push::PushSender;
@@ -83,6 +86,7 @@ pub(crate) struct Driver {
     replica: Replica,
     clock: Clock,
     disk: Disk,
+    attachments: Files,
     passwords: PasswordWorker,
     pushes: PushSender,
     links: Links,
@@ -151,7 +155,7 @@ impl Driver {
     pub(crate) fn start(
         replica: Replica,
         clock: Clock,
-        disk: Disk,
+        (disk, attachments): (Disk, Files),
         (links, cluster, files): (Links, watch::Sender<ClusterState>, watch::Sender<u64>),
         (doors, inbox): (InboxSender, Inbox),
         (pulse, probe): (Heartbeat, Probe),
@@ -162,6 +166,7 @@ impl Driver {
             replica,
             clock,
             disk,
+            attachments,
             passwords,
             pushes,
             links,
@@ -469,6 +474,9 @@ impl Driver {
                 if self.disk.write(token, batch).is_err() {
                     self.fail("the disk writer thread exited");
                 }
+            }
+            Output::Read(token, Query::Scrub { at: ScrubPosition::File(message, from), .. }) => {
+                self.attachments.scrub(token, message, from);
             }
             Output::Read(token, query) => {
                 if self.disk.read(token, query).is_err() {

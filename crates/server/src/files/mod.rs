@@ -7,11 +7,13 @@
 //! - `stored_file`: verified reads and writes of one file
 //! - `transfer`: what a ticket's holder can do
 //! - `fetcher`: fetching what this server lacks
+//! - `scrub`: checking the stored files
 //! - `cleanup`: deleting the files of deleted and expired messages
 
 mod cleanup;
 mod fetcher;
 pub(crate) mod folder;
+mod scrub;
 mod stored_file;
 mod transfer;
 
@@ -47,10 +49,15 @@ const OPEN_FILES_MAX: usize = 64;
 /// How many readers' requests for missing files wait for the fetcher. Readers repeat them.
 const DEMANDS_MAX: usize = 256;
 
+/// The free bytes below which no files are stored: twice the database's reserve, so that chat goes on.
+pub(crate) const fn reserve_for_files(disk_reserve: u64) -> u64 {
+    disk_reserve.saturating_mul(2)
+}
+
 /// What the file service needs from the rest of the server.
 pub(crate) struct FileServices {
     pub(crate) folder: FileFolder,
-    /// The bytes that the database keeps free. Files stop at twice that, so that chat goes on.
+    /// The bytes that the database keeps free.
     pub(crate) disk_reserve: u64,
     pub(crate) token_key: TokenKey,
     pub(crate) store: FjallReader,
@@ -192,22 +199,11 @@ impl Files {
         .await
     }
 
-    /// Reads all of a file from the disk and checks it. Returns whether it was whole and turned out to
-    /// be damaged, in which case it is now being repaired.
-    #[allow(dead_code)]
-    pub(crate) async fn scrub(&self, message: Identity) -> Result<bool, OpenError> {
-        self.blocking(move |files| match (files.stored(message), files.look_up(&message)?) {
-            (file, FileLookup::Live(_, attachment)) => Ok(file.scrub(&attachment.into())?),
-            _ => Ok(false),
-        })
-        .await
-    }
-
     /// How many more bytes of files fit on the disk. It blocks.
     fn space(&self) -> u64 {
         let FileServices { folder, disk_reserve, .. } = &self.0.services;
         folder
             .free_bytes()
-            .map_or(u64::MAX, |free| free.saturating_sub(disk_reserve.saturating_mul(2)))
+            .map_or(u64::MAX, |free| free.saturating_sub(reserve_for_files(*disk_reserve)))
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use chatty_core::event::Identity;
@@ -97,33 +98,41 @@ impl StoredFile {
         if state.attachment.as_ref() == Some(attachment) {
             return Ok(());
         }
-        self.examine(&mut state, attachment, false)
+        self.examine(&mut state, attachment)
     }
 
-    /// Reads everything from the disk again. Returns whether a whole file turned out to be damaged.
-    pub(super) fn scrub(&self, attachment: &Arc<Attachment>) -> io::Result<bool> {
-        let mut state = lock(&self.state);
-        let was_whole = self.context.folder.path(&self.message, Completeness::Whole).exists();
-        self.examine(&mut state, attachment, true)?;
-        Ok(was_whole && !state.is_whole)
-    }
-
-    fn examine(
+    /// Reads a range of a whole file's parts from the disk, and returns whether they are intact. Damaged
+    /// ones become missing.
+    pub(super) fn scrub(
         &self,
-        state: &mut State,
         attachment: &Arc<Attachment>,
-        all: bool,
-    ) -> io::Result<()> {
-        let (file, completeness) = self.context.folder.open(&self.message)?.unzip();
-        if let Some(file) = file.as_ref().filter(|_| all) {
-            // If this fails, the check reads the kernel's cache instead of the disk.
-            let _ = fadvise(file, 0, None, Advice::DontNeed);
+        parts: Range<usize>,
+    ) -> io::Result<bool> {
+        let mut state = lock(&self.state);
+        let mut is_intact = true;
+        // The open file may have been deleted or replaced in the folder.
+        if parts.start == 0 || state.attachment.as_ref() != Some(attachment) {
+            self.examine(&mut state, attachment)?;
+            is_intact = state.is_whole;
+            if let Some(file) = &state.file {
+                // If this fails, the check reads the kernel's cache instead of the disk.
+                let _ = fadvise(file, 0, None, Advice::DontNeed);
+            }
         }
+        drop(state);
+        for part in attachment.parts().take(parts.end).skip(parts.start) {
+            is_intact &= self.read(attachment, part)?.is_some();
+        }
+        Ok(is_intact || lock(&self.state).is_deleted)
+    }
+
+    fn examine(&self, state: &mut State, attachment: &Arc<Attachment>) -> io::Result<()> {
+        let (file, completeness) = self.context.folder.open(&self.message)?.unzip();
         let hashes = file.as_ref().and_then(|file| read_part(file, attachment, Part::Hashes).ok());
         state.hashes = hashes.and_then(|it| PieceHashes::verified(attachment, &it)).map(Arc::new);
         (state.file, state.is_whole) =
             (file.map(Arc::new), completeness == Some(Completeness::Whole));
-        let is_trusted = state.is_whole && state.hashes.is_some() && !all;
+        let is_trusted = state.is_whole && state.hashes.is_some();
         let missing = if is_trusted { BTreeSet::new() } else { find_missing(state, attachment) };
         let is_complete = missing.is_empty();
         self.missing.send_replace(missing);

@@ -8,7 +8,9 @@ use std::time::Duration;
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
 use chatty_core::node::clock::Fence;
+use chatty_core::node::files::FILES_MAX;
 use chatty_core::node::observation::Observation;
+use chatty_core::types::file::{PIECE_BYTES, format_size};
 use chatty_core::types::roster::Stage;
 use chatty_core::types::server::LinkState;
 use chatty_core::types::strings::calendar::{civil, utc_minute};
@@ -16,6 +18,7 @@ use chatty_core::wire::frame::SERVER_MINOR;
 
 use super::code::Code;
 use super::host::Host;
+use crate::files::reserve_for_files;
 use crate::search::UNINDEXED_MAX;
 use crate::system::wall_clock::unix_ms;
 
@@ -55,6 +58,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.links();
     search.disk(host);
     search.data();
+    search.files(host);
     search.clock();
     search.certificates(host);
     search.roster();
@@ -138,6 +142,46 @@ impl Search<'_> {
                 self.how_to_replace()
             );
             self.add(Code::DiskFailing, format!("The disk of {me} fails to write."), action);
+        }
+    }
+
+    fn files(&mut self, host: &Host) {
+        let (server, me) = (self.server, self.me);
+        let (files, limit) = (server.files, server.file_bytes_limit);
+        if let Some(disk) = host.disk.filter(|_| files.files > 0 && !server.is_disk_full) {
+            let reserve = reserve_for_files(disk.reserve);
+            if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
+                let summary = format!("The disk of {me} is too full to store more files.");
+                let action = format!(
+                    "Free some space on the data volume of {me}, or enlarge it. Files need more than {} MiB free.",
+                    reserve >> 20
+                );
+                self.add(Code::NoSpaceForFiles, summary, action);
+            }
+        }
+        if files.to_fetch > 0 {
+            let summary = format!("{me} lacks files that other servers have.");
+            let action = format!(
+                "If `chatty status` shows no progress, read the log of {me}. It may be out of space, or its network \
+                 may be too slow."
+            );
+            self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
+        }
+        let is_near = |used: u64, limit: u64| used > limit - limit / 10;
+        if is_near(files.files as u64, FILES_MAX as u64) {
+            let summary =
+                format!("{me} has over 90% of the {FILES_MAX} files that a cluster can hold.");
+            self.add(
+                Code::FileLimitNear,
+                summary,
+                "Delete files, or shorten the rooms' retention.",
+            );
+        } else if limit > 0 && is_near(files.bytes, limit) {
+            let limit = format_size(limit);
+            let summary =
+                format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
+            let action = "Delete files, shorten the rooms' retention, or raise `cluster_files_size` on all servers.";
+            self.add(Code::FileLimitNear, summary, action);
         }
     }
 

@@ -57,6 +57,7 @@ pub(super) fn encode(
     metrics.health(scrape, problems);
     metrics.cluster(&scrape.server);
     metrics.traffic(scrape, measured);
+    metrics.files(&scrape.server);
     metrics.resources(&scrape.server, host);
     let mut text = String::new();
     prometheus_text::encode(&mut text, &metrics.0)?;
@@ -132,6 +133,17 @@ impl Metrics {
         self.0.register("replication_seconds", help, replication);
         self.0.register("disk_write_seconds", "Time to write and fsync a batch", disk_write);
         self.0.register("pushes", "Attempts to send a push notification", pushes);
+    }
+
+    fn files(&mut self, server: &Observation) {
+        let files = server.files;
+        self.gauge("files", "Attachments of the messages on this disk", files.files as u64);
+        self.gauge("files_bytes", "Size of those attachments", files.bytes);
+        self.gauge("files_limit_bytes", "Limit for that size", server.file_bytes_limit);
+        let help = "Attachments that peers hold and this disk lacks";
+        self.gauge("files_to_fetch", help, files.to_fetch as u64);
+        let help = "Attachments that neither this server nor a linked one holds whole";
+        self.gauge("files_incomplete", help, files.incomplete as u64);
     }
 
     fn resources(&mut self, server: &Observation, host: &Host) {

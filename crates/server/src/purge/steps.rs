@@ -9,6 +9,7 @@ use chatty_core::store::StoreError;
 use chatty_core::time::Now;
 
 use super::protocol::Outcome;
+use crate::files::Files;
 use crate::runtime::inbox::{InboxEvent, InboxSender};
 use crate::search::SearchIndex;
 use crate::store::purge::{PurgeError, PurgeSummary, Purger};
@@ -27,6 +28,7 @@ pub(crate) struct LocalPurge {
     pub(crate) inbox: InboxSender,
     pub(crate) store: Purger,
     pub(crate) search: SearchIndex,
+    pub(crate) files: Files,
 }
 
 impl LocalPurge {
@@ -48,11 +50,12 @@ impl LocalPurge {
         ))
     }
 
-    /// Erases what is deleted, and rewrites the files.
+    /// Erases what is deleted, with its attachments, and rewrites the database.
     pub(super) async fn purge(&self) -> Outcome {
         let began = Instant::now();
         self.on_disk(|store| store.check_space()).await?;
         let is_all_erased = self.erase().await?;
+        let deleted = self.files.delete_removed().await;
         let search = self.search.clone();
         let rewrite = move |store: &Purger| {
             let copy = store.begin()?;
@@ -75,6 +78,9 @@ impl LocalPurge {
                  again when they are reachable"
                     .to_owned(),
             );
+        }
+        if let Err(error) = deleted {
+            problems.push(format!("The attachment of a deleted message remains, because {error}"));
         }
         for damaged in self.on_disk(|store| Ok(store.unrecovered())).await? {
             problems.push(format!(

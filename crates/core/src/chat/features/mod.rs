@@ -241,6 +241,7 @@ told! {
     34 => timeline::files::FileTickets,
     35 => account::push::PushKey,
     36 => account::push::NotifyAllRooms,
+    38 => admin::file_status::FileStatus,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

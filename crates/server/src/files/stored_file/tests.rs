@@ -113,11 +113,24 @@ fn scrub_finds_damage_that_nobody_read() {
     let fixture = Fixture::new();
     let file = fixture.open();
     fixture.write(&file, 0..5);
-    assert!(!file.scrub(&fixture.attachment).unwrap());
+    assert!(file.scrub(&fixture.attachment, 0..16).unwrap());
     fixture.flip(PIECE_BYTES as u64);
-    assert!(file.scrub(&fixture.attachment).unwrap());
+    assert!(file.scrub(&fixture.attachment, 0..3).unwrap());
+    assert!(!file.scrub(&fixture.attachment, 3..6).unwrap());
     assert_eq!(missing(&file), [Part::Piece(1)]);
     fixture.assert_is(Completeness::Partial);
+}
+
+#[test]
+fn scrub_finds_that_an_open_file_has_vanished_unless_its_message_was_deleted() {
+    let fixture = Fixture::new();
+    let file = fixture.open();
+    fixture.write(&file, 0..5);
+    fixture.context.folder.remove(&MESSAGE).unwrap();
+    assert!(!file.scrub(&fixture.attachment, 0..16).unwrap());
+    assert_eq!((missing(&file).len(), *lock(&fixture.is_whole)), (5, false));
+    file.delete().unwrap();
+    assert!(file.scrub(&fixture.attachment, 0..16).unwrap());
 }
 
 #[test]

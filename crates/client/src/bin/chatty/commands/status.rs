@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use chatty_client::{Cluster, sanitize};
+use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::io::Standing;
 use chatty_core::session::{LinkReport, ServerReport};
+use chatty_core::types::file::format_size;
+use serde::Serialize;
 use tokio::task::JoinHandle;
 
 use crate::Trouble;
@@ -28,13 +31,29 @@ const CERTIFICATE_URGENT_DAYS: i64 = 7;
 /// A certificate with this many days left ends in the year 9999, which stands for no expiry.
 const NEVER_EXPIRES_DAYS: i64 = 1_000_000;
 
+/// What is printed for one server.
+#[derive(Serialize)]
+struct ServerObject {
+    #[serde(flatten)]
+    server: ServerReport,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    files: Option<FileStatus>,
+}
+
+impl ServerObject {
+    fn format(&self, paint: Paint) -> String {
+        let files = self.files.map(|files| format_files(paint, &files));
+        format_server(paint, &self.server) + &files.unwrap_or_default()
+    }
+}
+
 /// A description of each server, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
     let mut texts = Vec::new();
     for one in query_all(cluster) {
         // A failed task has no report.
         if let Ok(object) = one.await {
-            texts.push(format_server(Paint::None, &object));
+            texts.push(object.format(Paint::None));
         }
     }
     texts
@@ -47,7 +66,7 @@ pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, Strin
     named.chain(seeds)
 }
 
-fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerReport>> {
+fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerObject>> {
     let all = named_addresses(cluster);
     all.map(|(name, addr)| tokio::spawn(query(cluster.clone(), name, addr))).collect()
 }
@@ -69,8 +88,8 @@ pub async fn run(
     let mut all = Vec::new();
     for one in query_all(cluster) {
         let object = one.await?;
-        out.print(&object, |paint| format_server(paint, &object))?;
-        all.push(object);
+        out.print(&object, |paint| object.format(paint))?;
+        all.push(object.server);
     }
     if all.iter().all(|server| server.state == DOWN) {
         // The given servers may all have been replaced.
@@ -81,8 +100,8 @@ pub async fn run(
         }
         for one in replacements {
             let object = one.await?;
-            out.print(&object, |paint| format_server(paint, &object))?;
-            all.push(object);
+            out.print(&object, |paint| object.format(paint))?;
+            all.push(object.server);
         }
     }
     if all.iter().all(|server| server.state == DOWN) {
@@ -113,10 +132,25 @@ fn problems(all: &[ServerReport]) -> Vec<String> {
     missing
 }
 
-async fn query(cluster: Cluster, server: String, address: String) -> ServerReport {
-    let answer = chatty_client::query::status(&cluster, &address, TIMEOUT).await;
+async fn query(cluster: Cluster, server: String, address: String) -> ServerObject {
+    let answer = chatty_client::query::status_with_files(&cluster, &address, TIMEOUT).await;
+    let files = answer.as_ref().ok().and_then(|(_, files)| *files);
+    let answer = answer.map(|(status, _)| status);
     let server = answer.as_ref().map_or(server, |status| status.server.to_string());
-    ServerReport::of(server, address, answer, now_ms())
+    ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files }
+}
+
+/// A line such as `12 files (34 MB), 2 still to fetch`.
+fn format_files(paint: Paint, files: &FileStatus) -> String {
+    let count = printer::count(files.count, "file", "files");
+    let mut text = format!("\n  {count} ({})", format_size(files.bytes));
+    if files.to_fetch > 0 {
+        text += &paint.text("33", &format!(", {} still to fetch", files.to_fetch));
+    }
+    if files.incomplete > 0 {
+        text += &format!(", {} not complete on any reachable server", files.incomplete);
+    }
+    text
 }
 
 fn format_server(paint: Paint, object: &ServerReport) -> String {
@@ -243,6 +277,18 @@ mod tests {
             format_server(Paint::None, &one),
             "s1       127.0.0.1:1            ready  up 5 s, 2 clients, 2 rooms, 9 events, 0 behind\n  \
              linked to s2 (0.40 ms), s3 (0.40 ms)"
+        );
+    }
+
+    #[test]
+    fn missing_files_are_counted_only_if_there_are_any() {
+        let mut files = FileStatus::default();
+        (files.count, files.bytes) = (12, 34_000_000);
+        assert_eq!(format_files(Paint::None, &files), "\n  12 files (34 MB)");
+        (files.to_fetch, files.incomplete) = (2, 1);
+        assert_eq!(
+            format_files(Paint::None, &files),
+            "\n  12 files (34 MB), 2 still to fetch, 1 not complete on any reachable server"
         );
     }
 

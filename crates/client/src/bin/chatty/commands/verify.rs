@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_client::{Cluster, sanitize};
+use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::session::Status;
 use serde::Serialize;
 
@@ -28,6 +29,8 @@ struct DiskObject<'a> {
     sound: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    files: Option<FileStatus>,
 }
 
 #[derive(Serialize)]
@@ -50,6 +53,8 @@ struct Verdict {
     unreachable: BTreeMap<String, String>,
     /// Servers that answered but whose disks are not healthy.
     damaged: Vec<String>,
+    /// The files of each server that has any.
+    files: BTreeMap<String, FileStatus>,
 }
 
 impl Verdict {
@@ -91,9 +96,10 @@ pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
             Err(why) => (0, Some(why.as_str())),
         };
         let sound = reason.is_none();
-        let object = DiskObject { kind: "disk", server: &name, events, sound, reason };
+        let files = verdict.files.get(&name).copied();
+        let object = DiskObject { kind: "disk", server: &name, events, sound, reason, files };
         to.print(&object, |_| match reason {
-            None => format!("{name}: {events} events read, all intact"),
+            None => format!("{name}: {}", describe_intact(events, files)),
             Some(why) => format!("{name}: {}", sanitize::one_line(why)),
         })?;
         if !sound && !verdict.unreachable.contains_key(&name) {
@@ -101,6 +107,25 @@ pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
         }
     }
     verdict.describe(targets(cluster).len()).map_or(Ok(()), |why| Err(Trouble::Say(why)))
+}
+
+fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
+    let Some(files) = files else { return format!("{events} events read, all intact") };
+    let count = |files| printer::count(files, "file", "files");
+    let read = format!("{events} events and {} read, all intact", count(files.whole()));
+    match files.incomplete {
+        0 => read,
+        some => format!("{read}; {} not complete on any reachable server", count(some)),
+    }
+}
+
+/// Names the servers that lack files which others have.
+fn missing_files(files: &BTreeMap<String, FileStatus>) -> Option<String> {
+    let lacks = |(name, files): (&String, &FileStatus)| {
+        format!("{name} has yet to fetch {}", printer::count(files.to_fetch, "file", "files"))
+    };
+    let all: Vec<String> = files.iter().filter(|(_, it)| it.to_fetch > 0).map(lacks).collect();
+    (!all.is_empty()).then(|| all.join(", "))
 }
 
 /// The progress that was reported for a server that is still reading.
@@ -111,13 +136,13 @@ struct ScanProgress {
 }
 
 impl ScanProgress {
-    /// Reports each new event count once, then that the rooms are being checked.
+    /// Reports each new event count once, then that the rooms and files are being checked.
     fn report(&mut self, name: &str, events: u64) {
         if events > self.events {
             self.events = events;
             printer::note(&format!("{name}: {events} events read"));
         } else if !std::mem::replace(&mut self.rooms, true) {
-            printer::note(&format!("{name}: checking them against their rooms"));
+            printer::note(&format!("{name}: checking the rooms and files"));
         }
     }
 }
@@ -139,13 +164,17 @@ async fn agreement(cluster: &Cluster, to: Printer) -> Result<Verdict, Trouble> {
     let mut until = None;
     loop {
         let mut all = Vec::new();
+        verdict.files.clear();
         for (name, addr) in targets(cluster) {
             if verdict.unreachable.contains_key(&name) {
                 continue;
             }
-            let asked = chatty_client::query::status(cluster, &addr, TIMEOUT);
+            let asked = chatty_client::query::status_with_files(cluster, &addr, TIMEOUT);
             match waiting::with_notice(&format!("{name} does not answer yet"), asked).await {
-                Ok(status) => all.push(status),
+                Ok((status, files)) => {
+                    all.push(status);
+                    verdict.files.extend(files.map(|files| (name, files)));
+                }
                 Err(why) => {
                     verdict.unreachable.insert(name, why);
                 }
@@ -153,7 +182,7 @@ async fn agreement(cluster: &Cluster, to: Printer) -> Result<Verdict, Trouble> {
         }
         let now = tokio::time::Instant::now();
         let until = *until.get_or_insert(now + AGREEMENT_TIMEOUT);
-        verdict.difference = first_difference(&all);
+        verdict.difference = first_difference(&all).or_else(|| missing_files(&verdict.files));
         if verdict.difference.is_some() && now < until {
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
@@ -330,6 +359,7 @@ mod tests {
             difference: Some("room lobby differs".into()),
             unreachable: silent(&["s2"]),
             damaged: vec!["s3".into()],
+            ..Verdict::default()
         };
         assert_eq!(
             words(both).unwrap(),

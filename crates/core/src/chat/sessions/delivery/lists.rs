@@ -5,6 +5,9 @@
 
 use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
+use crate::chat::features::Tell as _;
+use crate::chat::features::admin::file_status::FileStatus;
+use crate::chat::sessions::Phase;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
 use crate::node::Node;
@@ -92,6 +95,10 @@ impl Chat {
             uptime_s: now.time.since(node.started).as_secs(),
             certificate_ends_ms: node.certificate_ends_ms,
         };
+        let is_new = self.sessions.all.get(&id).is_some_and(|it| matches!(it.phase, Phase::New));
+        if is_new && let Some(files) = FileStatus::of(&node.broadcast.files) {
+            self.answer(node, id, Item::Fact(files.to_fact()));
+        }
         for (rooms, more) in split_into_chunks(self.room_digests()) {
             self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
         }

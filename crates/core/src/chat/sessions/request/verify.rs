@@ -3,6 +3,8 @@
 //! One verification runs at a time, with one read outstanding, alongside normal work. Damage is
 //! reported to the client and to the driver, which removes it.
 //!
+//! Attachments come last. The driver fetches a damaged one again while the server keeps running.
+//!
 //! A room that does not match its summary is counted again if entries were added or removed in the
 //! part already read, because those are in only one of the two totals.
 
@@ -16,8 +18,10 @@ use crate::chat::access;
 use crate::chat::sessions::Sessions;
 use crate::io::{Output, Severity};
 use crate::node::Node;
+use crate::node::files::FileLedger;
 use crate::store::scrub::{self, ChecksumMismatch, RoomPosition, ScrubPosition, ScrubStep};
 use crate::store::{Batch, Committed, Outcome, Query, Rows};
+use crate::types::event::Identity;
 use crate::types::id::{ReadToken, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
@@ -63,6 +67,9 @@ pub(crate) struct Verifying {
     within: Arc<Vector>,
     rooms: Arc<[RoomId]>,
     counting: Option<Counting>,
+    /// The file being read, and whether it has turned out to be damaged.
+    file: Option<(Identity, bool)>,
+    damaged_files: usize,
     events: u64,
     reported_at: Time,
 }
@@ -121,6 +128,30 @@ impl Verifying {
         (piece.next, Ok(piece.damage))
     }
 
+    /// If this step was in a file, counts its damage instead of ending the verification.
+    fn count_file_damage(&mut self, step: &mut ScrubStep) {
+        if let Some((_, is_damaged)) = &mut self.file
+            && step.damage.take().is_some()
+        {
+            self.damaged_files += usize::from(!std::mem::replace(is_damaged, true));
+        }
+    }
+
+    fn next_file(&mut self, ledger: &FileLedger) -> Option<ScrubPosition> {
+        let message = ledger.next_whole(self.file.as_ref().map(|(message, _)| message))?;
+        self.file = Some((message, false));
+        Some(ScrubPosition::File(message, 0))
+    }
+
+    fn describe_file_damage(&self) -> Option<String> {
+        let files = match self.damaged_files {
+            0 => return None,
+            1 => "1 file is".to_owned(),
+            count => format!("{count} files are"),
+        };
+        Some(format!("{files} damaged, and will be fetched from any server that has a good copy"))
+    }
+
     fn begin(&mut self, at: Option<&ScrubPosition>) {
         if let Some(ScrubPosition::Room(at)) = at {
             self.count(at.room, 0);
@@ -171,6 +202,8 @@ impl Chat {
             within,
             rooms,
             counting: None,
+            file: None,
+            damaged_files: 0,
             events: 0,
             reported_at: now.time,
         };
@@ -200,7 +233,11 @@ impl Chat {
         let (session, request) = (task.session, task.request);
         let gone = !self.sessions.all.contains_key(&session);
         let piece = match rows {
-            Rows::Scrubbed(piece) => piece.clone(),
+            Rows::Scrubbed(piece) => {
+                let mut piece = piece.clone();
+                task.count_file_damage(&mut piece);
+                piece
+            }
             // If this is damage, the driver already knows. It may also be a full disk.
             Rows::Failed(why) => ScrubStep { damage: Some(why.clone()), ..ScrubStep::default() },
             _ => ScrubStep {
@@ -211,6 +248,8 @@ impl Chat {
         task.events = task.events.saturating_add(piece.events);
         let events = task.events;
         let (next, found) = task.take(piece);
+        let next = next.or_else(|| task.next_file(&node.broadcast.files));
+        let file_damage = task.describe_file_damage();
         let damage = found.unwrap_or_else(|miscount| {
             let why = format!("{}: it changed too often to be counted", miscount.why);
             node.emit(Output::Log(Severity::Warn, why));
@@ -231,7 +270,7 @@ impl Chat {
             return true;
         }
         self.sessions.reads.verifying = None;
-        let told = damage.as_deref().map(|why| self.redact_damage(why));
+        let told = damage.as_deref().map(|why| self.redact_damage(why)).or(file_damage);
         let verified = Verified { request, events, done: true, damage: told };
         self.deliver_answer(node, vec![session], Item::Verified(verified));
         if let (Some(why), Rows::Scrubbed(_)) = (damage, rows) {
