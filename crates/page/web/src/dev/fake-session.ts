@@ -87,7 +87,7 @@ export class FakeSession implements ChatSession {
   });
   readonly files = new FakeFiles({ put: (entry) => this.put(entry), remove: (id) => this.#take(id) });
   /** The addresses of the servers for files. */
-  fileOrigins = [location.origin];
+  fileOrigins: string[] = [];
   #onPickFile: (() => void) | undefined;
   #accountState: AccountState = {
     status: "idle",

@@ -17,7 +17,7 @@ const fake = new FakeSession({
   history: Number(asked.get("history") ?? 0),
   delay: Number(asked.get("delay") ?? 40),
 });
-if (asked.has("files")) fake.fileOrigins = asked.getAll("files");
+fake.fileOrigins = asked.getAll("files");
 Object.assign(window, { fake });
 
 const open = () => {

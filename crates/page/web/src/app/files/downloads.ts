@@ -44,15 +44,24 @@ export class Downloads {
       return;
     }
     const stop = new AbortController();
-    const update = (received: number, error: string | null = null) => {
-      if (!stop.signal.aborted) this.#set(hash, { received, error, stop });
-    };
+    const { signal } = stop;
+    const update = (received: number, error: string | null = null) =>
+      this.#set(hash, { received, error, stop });
     update(0);
     try {
-      const transfer = { origins, ticket: () => ticket, signal: stop.signal, onProgress: throttled(update) };
-      save(await download(size, transfer), name);
-      this.#set(hash, undefined);
+      save(
+        await download(size, {
+          origins,
+          ticket: () => ticket,
+          signal,
+          onProgress: throttled(signal, update),
+        }),
+        name,
+      );
+      this.cancel(hash);
     } catch (error) {
+      if (signal.aborted) return;
+      stop.abort();
       const failed = [...this.#all].filter(([, { error }]) => error !== null);
       for (const [old] of failed.slice(0, -FAILED_MAX)) this.#all.delete(old);
       update(0, reasonOf(error));

@@ -69,12 +69,15 @@ export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve
 
 export const reasonOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
-/** Wraps a progress callback so that it is called at most every `REPORT_MS`, because each call renders. */
-export function throttled(onProgress: (bytes: number) => void): (bytes: number) => void {
-  let reportedAt = -Infinity;
+/** Limits a progress callback to one call in `REPORT_MS`, because each call renders. It stays silent after `signal`. */
+export function throttled(signal: AbortSignal, onProgress: (bytes: number) => void): (bytes: number) => void {
+  let latest: number | undefined;
+  const report = () => {
+    if (!signal.aborted && latest !== undefined) onProgress(latest);
+    latest = undefined;
+  };
   return (bytes) => {
-    if (performance.now() - reportedAt < REPORT_MS) return;
-    reportedAt = performance.now();
-    onProgress(bytes);
+    if (latest === undefined) setTimeout(report, REPORT_MS);
+    latest = bytes;
   };
 }

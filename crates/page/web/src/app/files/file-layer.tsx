@@ -10,6 +10,9 @@ import type { Files } from "./files";
 import { SendDialog } from "./send-dialog";
 import { Viewer, isMedia } from "./viewer";
 
+/** Browsers repeat `dragover` at least this often (HTML Standard, "Drag-and-drop processing model"). */
+const DRAG_ENDS_MS = 600;
+
 export interface LayerProps {
   conversation: ActiveConversation;
   threadField: { current: MessageField | null };
@@ -117,8 +120,7 @@ function captionOf(session: ChatSession): string {
 function usePasteAndDrop(onFiles: (list: File[], target: Element | null) => void): boolean {
   const latest = useRef(onFiles);
   latest.current = onFiles;
-  /** Every element that the pointer crosses reports entering and leaving. */
-  const [depth, setDepth] = useState(0);
+  const [isDragging, setDragging] = useState(false);
   useLayoutEffect(() => {
     const stop = new AbortController();
     const options = { signal: stop.signal };
@@ -129,22 +131,24 @@ function usePasteAndDrop(onFiles: (list: File[], target: Element | null) => void
       if (document.querySelector("dialog[open]:not(.send-files)")) return;
       latest.current([...data.files], event.target instanceof Element ? event.target : null);
     };
-    const onDrag = (event: DragEvent) => {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const onDragOver = (event: DragEvent) => {
       if (!event.dataTransfer?.types.includes("Files")) return;
-      if (event.type === "dragover") event.preventDefault();
-      else if (event.type === "dragenter") setDepth((depth) => depth + 1);
-      else setDepth((depth) => (event.type === "drop" ? 0 : Math.max(0, depth - 1)));
-      if (event.type === "drop") take(event, event.dataTransfer);
+      event.preventDefault();
+      setDragging(true);
+      // There is no `dragleave` if the element under the pointer has been removed.
+      clearTimeout(timer);
+      timer = setTimeout(setDragging, DRAG_ENDS_MS, false);
     };
     const onPaste = (event: ClipboardEvent) => {
       // Office programs add a picture of the copied text.
       const isText = ["text/plain", "text/html"].every((type) => event.clipboardData?.types.includes(type));
       if (!isText) take(event, event.clipboardData);
     };
-    for (const type of ["dragenter", "dragover", "dragleave", "drop"] as const)
-      document.addEventListener(type, onDrag, options);
+    document.addEventListener("dragover", onDragOver, options);
+    document.addEventListener("drop", (event) => take(event, event.dataTransfer), options);
     document.addEventListener("paste", onPaste, options);
     return () => stop.abort();
   }, []);
-  return depth > 0;
+  return isDragging;
 }

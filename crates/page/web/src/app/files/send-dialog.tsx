@@ -70,7 +70,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   const parent = !isInThread && mode && "reply" in mode ? mode.reply.author?.nick : undefined;
   return (
     <Dialog name="Send files" variant="middle send-files" onClose={() => setList([])}>
-      <h2>
+      <h2 tabIndex={-1} autofocus>
         {isInThread ? "Send to the thread" : parent ? "Reply to " : "Send to "}
         {!isInThread && <bdi>{parent ?? conversation.name}</bdi>}
       </h2>

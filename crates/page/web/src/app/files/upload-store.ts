@@ -9,6 +9,9 @@ export interface StoredUpload extends Prepared {
   links: string[];
 }
 
+/** A file is dropped after this long, for example if its sender has lost access to the room. */
+const KEEP_MS = 7 * 24 * 3_600_000;
+
 const FILE = "file ";
 /** The links have a key of their own, so that saving them doesn't write the file again. */
 const LINKS = "links ";
@@ -28,14 +31,20 @@ export class UploadStore {
 
   async get(hash: string): Promise<StoredUpload | undefined> {
     const found = await this.#transact("readonly", (store) => ({
-      prepared: store.get(FILE + hash) as IDBRequest<Prepared | undefined>,
+      prepared: store.get(FILE + hash) as IDBRequest<(Prepared & { savedAt: number }) | undefined>,
       links: store.get(LINKS + hash) as IDBRequest<string[] | undefined>,
     }));
-    return found?.prepared.result && { ...found.prepared.result, links: found.links.result ?? [] };
+    const prepared = found?.prepared.result;
+    if (!prepared) return undefined;
+    if (Date.now() - prepared.savedAt < KEEP_MS) return { ...prepared, links: found.links.result ?? [] };
+    this.remove(hash);
+    return undefined;
   }
 
   add(prepared: Prepared): void {
-    void this.#transact("readwrite", (store) => store.put(prepared, FILE + prepared.file.hash));
+    void this.#transact("readwrite", (store) =>
+      store.put({ ...prepared, savedAt: Date.now() }, FILE + prepared.file.hash),
+    );
   }
 
   setLinks(hash: string, links: string[]): void {

@@ -103,11 +103,10 @@ export class Uploads {
     this.#sync();
   }
 
-  async #run({ id, link, hash, size }: Upload): Promise<void> {
+  async #run({ id, link, hash }: Upload): Promise<void> {
     const stop = new AbortController();
     this.#running.set(link, stop);
     const report = (report: UploadReport) => this.#session.act({ report_upload: [id, report] });
-    const reportSome = throttled((progress) => report({ progress }));
     try {
       await this.#resumed;
       const source = this.#held.get(hash)?.source;
@@ -116,7 +115,7 @@ export class Uploads {
         origins: () => this.#session.origins(),
         ticket: () => this.#listed.find((upload) => upload.link === link)?.ticket ?? "",
         signal: stop.signal,
-        onProgress: (progress) => (progress < size ? reportSome(progress) : report({ progress })),
+        onProgress: throttled(stop.signal, (progress) => report({ progress })),
       });
       report("replicated");
     } catch (error) {

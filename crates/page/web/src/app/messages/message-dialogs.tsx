@@ -8,7 +8,7 @@ import { Dialog } from "../components/dialog";
 import { Icon, IconButton, type IconName } from "../components/icon";
 import { QUICK_REACTIONS } from "../emoji/emoji";
 import { EmojiPicker } from "../emoji/emoji-picker";
-import { plainText } from "../timeline/message-text";
+import { summaryOf } from "../timeline/message-text";
 import { QuickReactions } from "./action-bar";
 import { type MessageActions, type MessageDialog, isInThread, threadEntries } from "./message-actions";
 import { reactorsOf } from "./reactions";
@@ -64,7 +64,7 @@ export function MessageDialogs(props: Props) {
             <b>
               <bdi>{entry.author?.nick}</bdi>
             </b>{" "}
-            <bdi>{plainText(entry.text) || entry.file?.name}</bdi>
+            <bdi>{summaryOf(entry)}</bdi>
           </span>
           It is removed for everyone. You can't undo this.
         </Confirm>

@@ -6,7 +6,7 @@ import type { ChatSession } from "../chat-session";
 import { ReadOnlyNote, ReplyBar } from "../composer/composer-bars";
 import { MessageField } from "../composer/message-field";
 import { type MessageActions, threadEntries } from "../messages/message-actions";
-import { plainText } from "../timeline/message-text";
+import { summaryOf } from "../timeline/message-text";
 
 /** The most threads whose drafts are remembered. */
 const DRAFTS_MAX = 100;
@@ -78,7 +78,7 @@ export function ThreadComposer(props: Props) {
       onEditLast={editLast}
       onAttach={readOnlyReason === null ? onAttach : undefined}
     >
-      {parent && <ReplyBar author={parent.author} text={plainText(parent.text)} onCancel={clearParent} />}
+      {parent && <ReplyBar author={parent.author} text={summaryOf(parent)} onCancel={clearParent} />}
       {readOnlyReason !== null && hasText && <ReadOnlyNote reason={readOnlyReason} />}
     </MessageField>
   );

@@ -81,6 +81,7 @@ export class MessageRow extends Component<Props, State> {
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
     const layout = isInline ? (kind === "emote" ? "done" : "done told") : isContinuation ? "more" : "said";
+    const hasText = !file || entry.text.length > 0 || typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
     return (
@@ -105,13 +106,15 @@ export class MessageRow extends Component<Props, State> {
         )}
         {layout === "more" && <span class="unseen">{author && nameOf(author)}: </span>}
         {quote && <QuoteLine quote={quote} tabIndex={tabIndex} />}
-        <div class="text" dir={directionOf(entry.text)}>
-          {isInline && name}
-          {isInline && (kind === "emote" ? " " : ": ")}
-          <MessageText text={entry.text} />
-          {entry.is_edited && <span class="edited"> (edited)</span>}
-          <DeliveryStatus entry={entry} actions={actions} />
-        </div>
+        {hasText && (
+          <div class="text" dir={directionOf(entry.text)}>
+            {isInline && name}
+            {isInline && (kind === "emote" ? " " : ": ")}
+            <MessageText text={entry.text} />
+            {entry.is_edited && <span class="edited"> (edited)</span>}
+            <DeliveryStatus entry={entry} actions={actions} />
+          </div>
+        )}
         {file && <AttachmentSlot entry={entry} file={file} tabIndex={tabIndex} />}
         <Reactions entry={entry} actions={actions} showsReplies={!isInThread} tabIndex={tabIndex} />
         {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}

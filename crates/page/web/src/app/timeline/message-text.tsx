@@ -2,7 +2,7 @@
 // the direction of the surrounding text.
 
 import type { ComponentChildren } from "preact";
-import type { TextSpan } from "../../types";
+import type { TextSpan, TimelineEntry } from "../../types";
 import { nickColorClass } from "../util/nick-color";
 
 /** Matches if the first letter belongs to a right-to-left script. */
@@ -121,6 +121,9 @@ export function plainText(text: TextSpan[]): string {
     .map((part) => [part].flat().map(plainSpan).join(""))
     .join("\n");
 }
+
+/** A message as plain text. A file without a caption is represented by its name. */
+export const summaryOf = ({ text, file }: TimelineEntry) => plainText(text) || (file?.name ?? "");
 
 function plainSpan(span: TextSpan): string {
   if ("labelled_link" in span) return `${plainText(span.labelled_link.label)} (${span.labelled_link.url})`;

@@ -4,6 +4,7 @@ import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 
 import { Machine, initSync } from "../../../machine/chatty_page.js";
 import { browser as real_browser, next_frame } from "../browser-env.js";
+import { Database, UPLOADS_DATABASE } from "../database.js";
 import { Session } from "../session.js";
 import { Browser, type Page } from "../../dev/fake-browser.js";
 import { NO_GUESTS, FakeServers } from "../../dev/fake-servers.js";
@@ -241,4 +242,22 @@ test("changes are rendered even if the tab is hidden just before the next frame"
   vi.stubGlobal("cancelAnimationFrame", () => undefined);
   vi.stubGlobal("document", { hidden: false });
   await new Promise<void>(next_frame);
+});
+
+test("logging out deletes the files of unfinished uploads", async () => {
+  const page = browser.open(S1);
+  const session = await open(page);
+  const uploads = await Database.open(page.database, UPLOADS_DATABASE);
+  await uploads.transact("readwrite", (store) => store.put("a photo", "file 1"));
+  await session.forget();
+  expect((await uploads.transact("readonly", (store) => store.count())).result).toBe(0);
+});
+
+test("files are transferred through the connected server first", async () => {
+  const session = await open(browser.open(S1));
+  expect(session.origins()).toEqual(servers.pages);
+  servers.kill(S1);
+  await until(() => expect(session.origins()[0]).not.toBe(S1));
+  expect(session.origins()[0]).toBe(servers.opened.at(-1));
+  expect(session.origins().sort()).toEqual(servers.pages);
 });
