@@ -25,6 +25,7 @@ use chatty_core::chat::features::room::policy::Door;
 use chatty_core::chat::features::timeline::conversations::{
     Conversation as Told, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
+use chatty_core::chat::features::timeline::files::{CheckUpload, SendFile};
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::{
@@ -48,6 +49,8 @@ const ME: AccountId = AccountId::new(1);
 const COOK: AccountId = AccountId::new(2);
 const MATE: AccountId = AccountId::new(3);
 const MS: u64 = 1_700_000_000_000;
+/// The size of the largest file that the server accepts.
+const FILE_LIMIT: u64 = 100;
 
 /// Whether the server supports following an account.
 #[derive(Clone, Copy, PartialEq)]
@@ -84,6 +87,7 @@ struct TestFrontEnd {
     selections: Vec<(RequestId, Selection)>,
     said: Vec<Send>,
     replies: Vec<(RequestId, SendReply)>,
+    files: Vec<(RequestId, Mid, SendFile)>,
     /// Rooms that were opened, and how.
     opens: Vec<(String, Mode)>,
     /// The feature requests that were answered with a plain `Done`.
@@ -156,6 +160,7 @@ impl TestFrontEnd {
             selections: vec![],
             said: vec![],
             replies: vec![],
+            files: vec![],
             opens: vec![],
             asked: vec![],
             places: vec![],
@@ -256,6 +261,17 @@ impl TestFrontEnd {
             Request::Feature(asked) if asked.number == SendReply::NUMBER => {
                 self.replies.push((asked.request, postcard::from_bytes(&asked.what).unwrap()));
                 vec![]
+            }
+            Request::Feature(asked) if asked.number == SendFile::NUMBER => {
+                let send = postcard::from_bytes(&asked.what).unwrap();
+                self.files.push((asked.request, asked.mid, send));
+                vec![]
+            }
+            Request::Feature(asked)
+                if asked.number == CheckUpload::NUMBER
+                    && postcard::from_bytes::<u64>(&asked.what).unwrap() > FILE_LIMIT =>
+            {
+                refused_for(asked.request, Why::Full)
             }
             // There is nobody to kick.
             Request::Feature(asked) if asked.number == Kick::NUMBER => {

@@ -1,6 +1,7 @@
 //! Edits, deletions, reactions, replies, threads, links, search and typing.
 
 mod changes;
+mod files;
 mod finding;
 
 use chatty_core::event::{Besides, Identity};
