@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_core::event::Rank;
+use chatty_core::types::sort;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
@@ -75,7 +76,7 @@ impl View {
     /// Rooms by name, then direct conversations, most recent first.
     fn conversation_list(&self) -> Vec<ConversationSummary> {
         let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
-        all.sort_by_cached_key(|(conv, c)| match conv {
+        sort::by_key(&mut all, |(conv, c)| match conv {
             ConversationId::Room(_) => (0, Reverse(None), c.name.to_lowercase(), **conv),
             ConversationId::Person(_) => {
                 (1, Reverse(c.counts.newest), c.name.to_lowercase(), **conv)

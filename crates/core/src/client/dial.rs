@@ -18,6 +18,7 @@ use uuid::Uuid;
 
 use crate::types::id::{AccountId, Slot};
 use crate::types::rng::Rng;
+use crate::types::sort;
 use crate::types::time::Time;
 use crate::wire::session::ServerAddr;
 
@@ -122,7 +123,7 @@ impl Dialer {
     }
 
     fn sort(&mut self) {
-        self.known.sort_by(|a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
+        sort::by(&mut self.known, |a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
     }
 
     /// Servers whose names are known.
@@ -131,7 +132,7 @@ impl Dialer {
             known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
         };
         let mut servers: Vec<_> = self.known.iter().filter_map(named).collect();
-        servers.sort();
+        sort::by(&mut servers, Ord::cmp);
         servers
     }
 

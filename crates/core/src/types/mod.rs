@@ -17,6 +17,8 @@ pub mod rng;
 pub mod roster;
 pub mod secret;
 pub mod server;
+#[doc(hidden)]
+pub mod sort;
 pub mod disk_health;
 pub mod text;
 pub mod time;

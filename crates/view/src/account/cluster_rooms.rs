@@ -8,6 +8,7 @@ use chatty_core::chat::features::room::naming::DeleteRoom;
 use chatty_core::event::Rank;
 use chatty_core::id::RoomId;
 use chatty_core::session::Participant;
+use chatty_core::types::sort;
 use chatty_core::types::strings::name::fold;
 
 use crate::commands::format::listed;
@@ -84,7 +85,7 @@ impl View {
     /// Shows the rooms, those without moderators first.
     fn show_cluster_rooms(&mut self, conv: ConversationId) {
         let mut rooms: Vec<&RoomSummary> = self.account_state.rooms.iter().collect();
-        rooms.sort_by_cached_key(|place| (place.moderators > 0, fold(&place.name)));
+        sort::by_key(&mut rooms, |place| (place.moderators > 0, fold(&place.name)));
         let mut text = listed(rooms.iter().map(|place| describe_room(place)), rooms.len());
         if rooms.first().is_some_and(|place| place.moderators == 0) {
             text.push_str(

@@ -13,6 +13,7 @@ use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Participant;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::{LinkPurpose, parts};
+use chatty_core::types::sort;
 
 use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::commands::format::listed;
@@ -151,7 +152,7 @@ fn secret_of(link: &str, wanted: LinkPurpose) -> Result<Secret, &'static str> {
 /// Lists online users first, then registered ones before all guests, each by name.
 fn describe_users(people: &[UserSummary]) -> String {
     let mut people: Vec<&UserSummary> = people.iter().collect();
-    people.sort_by_cached_key(|one| {
+    sort::by_key(&mut people, |one| {
         (one.presence != Presence::Online, !one.is_registered, one.nick.to_lowercase())
     });
     listed(people.iter().map(|one| describe_user(one)), people.len())

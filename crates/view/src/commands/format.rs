@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use chatty_core::event::Rank;
 use chatty_core::id::Slot;
 use chatty_core::session::{Participant, RoomInfo, Status};
+use chatty_core::types::sort;
 
 use crate::conversations::timeline::RawEntry;
 
@@ -23,7 +24,7 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
 /// A room's participants: online first, then by rank and name. In a large room the first get a line
 /// each, and the rest are only named.
 pub(crate) fn people(mut people: Vec<Participant>) -> String {
-    people.sort_by_cached_key(|one| {
+    sort::by_key(&mut people, |one| {
         (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
     });
     let (first, others) = people.split_at(people.len().min(LISTED_MAX));

@@ -3,7 +3,6 @@
 //! Servers don't announce a file's progress, so it is polled until the file is replicated. One request is pending at a
 //! time.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_core::chat::features::timeline::files::{FileTickets, GetFileTickets};
@@ -31,7 +30,8 @@ const SPARE_MAX: usize = 2000;
 /// What servers have reported about files.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tickets {
-    files: BTreeMap<Identity, KnownFile>,
+    /// Sorted by message. Another kind of map would add 10 KB to the web app.
+    files: Vec<(Identity, KnownFile)>,
     /// The conversation that was active at the last check. `None` forces a check.
     checked: Option<ConversationId>,
     check_at: Option<Time>,
@@ -48,10 +48,22 @@ struct KnownFile {
 }
 
 impl Tickets {
+    fn position(&self, message: Identity) -> Result<usize, usize> {
+        self.files.binary_search_by(|(other, _)| other.cmp(&message))
+    }
+
+    fn entry(&mut self, message: Identity) -> &mut KnownFile {
+        let at = self.position(message).unwrap_or_else(|at| {
+            self.files.insert(at, (message, KnownFile::default()));
+            at
+        });
+        &mut self.files[at].1
+    }
+
     /// The ticket and state of a message's file.
     pub(super) fn get(&self, message: Option<Identity>) -> (Option<String>, FileStatus) {
-        let file = message.and_then(|message| self.files.get(&message));
-        file.map(|file| (file.ticket.clone(), file.state)).unwrap_or_default()
+        let file = message.and_then(|message| self.files.get(self.position(message).ok()?));
+        file.map(|(_, file)| (file.ticket.clone(), file.state)).unwrap_or_default()
     }
 
     /// Notes that there may be new files.
@@ -61,7 +73,7 @@ impl Tickets {
 
     /// Fetches all tickets again, because they end with the login that they were issued to.
     pub(crate) fn renew(&mut self) {
-        for file in self.files.values_mut() {
+        for (_, file) in &mut self.files {
             (file.due, file.delay) = Default::default();
         }
         self.check();
@@ -69,13 +81,13 @@ impl Tickets {
 
     /// Makes sure that this file's ticket gets fetched.
     pub(super) fn want(&mut self, message: Identity) {
-        if !self.files.contains_key(&message) {
+        if self.position(message).is_err() {
             self.check();
         }
     }
 
     pub(super) fn set_replicated(&mut self, message: Identity) {
-        self.files.entry(message).or_default().state = FileStatus::Replicated;
+        self.entry(message).state = FileStatus::Replicated;
     }
 
     pub(crate) const fn deadline(&self) -> Option<Time> {
@@ -90,9 +102,8 @@ impl Tickets {
 
     pub(crate) fn on_tickets(&mut self, now: Time, tickets: FileTickets) {
         for access in tickets.files {
-            let Some(file) = self.files.get_mut(&access.message.in_room(tickets.room)) else {
-                continue;
-            };
+            let Ok(at) = self.position(access.message.in_room(tickets.room)) else { continue };
+            let file = &mut self.files[at].1;
             file.ticket = Some(access.ticket);
             file.state = match access.state {
                 // A server counts only the copies that it can reach.
@@ -116,16 +127,14 @@ impl Tickets {
     /// The next files to ask for, all of one conversation. If there are none, it sets the deadline.
     fn next_batch(&mut self, now: Time, wanted: &[Identity]) -> Vec<Identity> {
         if self.files.len() > wanted.len() + SPARE_MAX {
-            let mut all = std::mem::take(&mut self.files);
-            for (message, file) in wanted.iter().filter_map(|message| all.remove_entry(message)) {
-                self.files.insert(message, file);
-            }
+            self.files.retain(|(message, _)| wanted.contains(message));
         }
         let mut batch: Vec<Identity> = Vec::new();
         for message in wanted {
-            let file = self.files.entry(*message).or_default();
-            if file.due > now {
-                self.check_at = Some(self.check_at.map_or(file.due, |at| at.min(file.due)));
+            let file = self.entry(*message);
+            let due = file.due;
+            if due > now {
+                self.check_at = Some(self.check_at.map_or(due, |at| at.min(due)));
             } else if batch.len() < SELECTED_MAX
                 && batch.first().is_none_or(|first| first.room == message.room)
             {

@@ -10,6 +10,7 @@ use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Line;
 use chatty_core::time::Key;
 use chatty_core::types::message::{Annotations, MessageRef, MessageUpdate};
+use chatty_core::types::sort;
 
 use super::composer::Mode;
 use crate::conversations::entry_text;
@@ -83,7 +84,7 @@ impl Conversation {
     /// All stored messages of which it has a copy.
     pub(crate) fn held(&self) -> BTreeSet<MessageRef> {
         let loaded = self.timelines().flat_map(Timeline::newest_first);
-        loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()).collect()
+        sort::set_of(loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()))
     }
 }
 

@@ -11,6 +11,7 @@ use chatty_core::client::Failure;
 use chatty_core::session::{Code, Page};
 use chatty_core::time::Time;
 use chatty_core::types::message::MessageRef;
+use chatty_core::types::sort;
 
 use super::MessageRequest;
 use super::composer::Mode;
@@ -49,7 +50,7 @@ impl Refresher {
 
     pub(crate) fn handle_timeout(&mut self, now: Time) {
         if self.later_at.take_if(|at| *at <= now).is_some() {
-            self.due.append(&mut self.later);
+            self.due.extend(std::mem::take(&mut self.later));
         }
     }
 }
@@ -88,8 +89,9 @@ impl Conversation {
         let pins = self.pins_note.iter().filter(|(note, _)| self.lines.get(*note).is_some());
         let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
         let all = parents.chain(answered).chain(root).chain(pins);
-        all.filter(|message| self.timelines().all(|lines| lines.message(*message).is_none()))
-            .collect()
+        sort::set_of(
+            all.filter(|message| self.timelines().all(|lines| lines.message(*message).is_none())),
+        )
     }
 
     /// Marks the messages that it holds now as outdated.
@@ -134,7 +136,7 @@ impl View {
         for (conv, conversation) in &mut self.conversations {
             let Staleness { messages, unanswered, .. } = &mut conversation.staleness;
             if !unanswered.is_empty() {
-                messages.append(unanswered);
+                messages.extend(std::mem::take(unanswered));
                 self.refresher.check(*conv);
             }
         }
@@ -199,7 +201,7 @@ impl View {
         let lines = page.map_or(&[][..], |page| page.lines.as_slice());
         let (entries, room) = (self.entries_of(conv, lines), room_of(conv, self.me()));
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        let mut missing = BTreeSet::from_iter(requested.iter().copied());
+        let mut missing = sort::set_of(requested.iter().copied());
         for (_, entry) in entries {
             let Some(message) = entry.message().filter(|message| missing.remove(message)) else {
                 continue;

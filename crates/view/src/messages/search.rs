@@ -12,6 +12,7 @@ use chatty_core::session::Target;
 use chatty_core::time::Key;
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::Annotations;
+use chatty_core::types::sort;
 
 use super::{MessageRequest, link};
 use crate::model::{Author, ConversationId, RequestStatus, SearchMatch, SearchState, TextSpan};
@@ -139,7 +140,7 @@ impl View {
             excerpt: excerpt(&text, &matches),
         };
         let mut words = Vec::from_iter(matches.into_iter().filter_map(|range| text.get(range)));
-        words.sort_unstable();
+        sort::by(&mut words, Ord::cmp);
         words.dedup();
         let words = words.into_iter().map(str::to_owned).collect();
         let details = line.event.details();
@@ -158,7 +159,7 @@ impl View {
         let text = hit.file.as_ref().map_or(edit.text.clone(), |file| file.text_with(&edit.text));
         let found = hit.words.iter().flat_map(|word| text.match_indices(word.as_str()));
         let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
-        matches.sort_by_key(|range| range.start);
+        sort::by(&mut matches, |a, b| a.start.cmp(&b.start));
         (hit.edit, hit.shown.excerpt) = (Some(edit.mid), excerpt(&text, &matches));
         if matches.is_empty() && !hit.words.is_empty() {
             search.hits.remove(at);

@@ -10,6 +10,7 @@ use chatty_core::chat::features::timeline::pins::PinCount;
 use chatty_core::client::ClientEvent;
 use chatty_core::event::Body;
 use chatty_core::session::Fact;
+use chatty_core::types::sort;
 
 use super::{Following, View};
 use crate::commands::format;
@@ -119,7 +120,7 @@ impl View {
                     crate::model::MemberList { total: count, online: here, people };
             }
         } else if let Some(Settings { mut settings }) = Settings::read(fact) {
-            settings.sort_unstable();
+            sort::by(&mut settings, Ord::cmp);
             self.settings = settings;
         } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(fact) {
             self.servers = servers;

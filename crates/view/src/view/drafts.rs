@@ -5,6 +5,7 @@ use std::time::Duration;
 use chatty_core::client::{Journal, Ticket, named};
 use chatty_core::id::AccountId;
 use chatty_core::session::Target;
+use chatty_core::types::sort;
 
 use super::{Output, View};
 use crate::commands::grammar::password_at;
@@ -110,7 +111,7 @@ impl View {
     fn recent_partners(&self) -> Vec<(AccountId, String)> {
         let all = self.conversations.iter().map(|(conv, c)| (c.visited, *conv));
         let mut all: Vec<(u64, ConversationId)> = all.collect();
-        all.sort_unstable();
+        sort::by(&mut all, Ord::cmp);
         let people = all.into_iter().rev().filter_map(|(_, conv)| match conv {
             ConversationId::Person(account) => {
                 Some((account, self.conversations.get(&conv)?.name.clone()))

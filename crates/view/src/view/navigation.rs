@@ -3,6 +3,7 @@
 use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
 use chatty_core::session::{CloseMode, Mode, check_room};
+use chatty_core::types::sort;
 
 use super::removal::advice_after_leaving;
 use super::{CONVERSATIONS_MAX, Following, PAGE, View};
@@ -122,7 +123,7 @@ impl View {
         };
         let mut open: Vec<(u64, ConversationId)> =
             self.conversations.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
-        open.sort_unstable();
+        sort::by(&mut open, Ord::cmp);
         // A user may visit many rooms while offline, which then all open at once.
         let over = (open.len() + 1).saturating_sub(OPEN_MAX);
         for (_, conv) in open.into_iter().take(over) {

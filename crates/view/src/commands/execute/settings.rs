@@ -6,6 +6,7 @@ use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Swi
 use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
 use chatty_core::session::Participant;
+use chatty_core::types::sort;
 
 use crate::commands::rooms::UNLISTED;
 use crate::conversations::state::room_of;
@@ -114,7 +115,7 @@ impl View {
             return self.request(conv, RequestPurpose::Ignored(ignored), ask);
         }
         let IgnoreListLookup { mut names, more, .. } = ignored;
-        names.sort_by_key(|name| name.to_lowercase());
+        sort::by_key(&mut names, |name| name.to_lowercase());
         if more > 0 {
             names.push(format!("and {more} more"));
         }
