@@ -57,7 +57,11 @@ function build_machine() {
   rmSync(join(machine, "chatty_page_bg.wasm.d.ts"));
   // Not -Oz: its output is 10% smaller, but 10% larger after compression. Sorting by name puts instances of the same
   // generic function next to each other, which compresses well.
-  const passes = ["vacuum", "optimize-instructions", "remove-unused-brs", "duplicate-function-elimination"];
+  const passes = [
+    ...["vacuum", "optimize-instructions", "remove-unused-brs", "duplicate-function-elimination"],
+    ...["dae", "vacuum", "duplicate-function-elimination"],
+    ...["memory-packing", "remove-unused-module-elements", "reorder-globals"],
+  ];
   const strip = ["reorder-functions-by-name", "strip-debug", "strip-producers", "strip-target-features"];
   const all = [...passes, ...strip].map((pass) => `--${pass}`);
   run(process.execPath, join(here, "node_modules/binaryen/bin/wasm-opt"), ...all, wasm, "-o", wasm);
