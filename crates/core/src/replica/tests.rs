@@ -13,6 +13,7 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Code, Direct, Item, Request};
 mod catch_up;
 mod disk;
 mod drain;
+mod files;
 mod links;
 mod settle;
 mod version;

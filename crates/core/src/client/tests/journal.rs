@@ -3,7 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
+use crate::chat::features::timeline::files::SendFile;
 use crate::client::{Journal, Note};
+use crate::types::file::{Attachment, PieceHashes};
+use crate::types::message::{Extras, MessageRef, Reply};
+use crate::wire::session::CLIENT_MINOR;
 
 fn keeping(journal: Journal) -> Client {
     Client::new(Config { journal: Some(journal), ..config() }, 1)
@@ -86,6 +90,32 @@ fn message_leaves_journal_only_when_replicated() {
     let mids = vec![(send.mid, 2)];
     client.handle(at(4), Input::Item(conn, Item::Replicated(Replicated { mids })));
     assert_eq!(left(&mut client).0, [(3, vec![Note::Done { nth: 1 }])]);
+}
+
+#[test]
+fn restored_message_keeps_its_file_its_parent_and_its_id() {
+    let file = Attachment::new("deck.jpg", 3, b"abc", &PieceHashes::of(b"abc"));
+    let reply = Some(Reply::to(MessageRef::new(ME, Mid::at(CLOCK_MS - 90, 1)), None));
+    let (to, text) = lobby(&file.text_with("at dawn"));
+    let mut client = keeping(Journal::default());
+    attach(&mut client);
+    let extras = Extras::new(reply, Some(file.clone()));
+    client.send_with(at(1), Ticket(5), (to.clone(), text.clone(), Level::Stored), extras);
+    let notes = Vec::from_iter(left(&mut client).0.into_iter().flat_map(|(_, notes)| notes));
+    let journal: Journal = Note::decode(&Note::encode(&notes)).unwrap().into_iter().collect();
+    let Some(Note::Named { mid, .. }) = notes.last().cloned() else { panic!("{notes:?}") };
+
+    let mut client = keeping(journal.notes().into_iter().collect());
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    accept(&mut client, 0, conn, Welcome { minor: CLIENT_MINOR, ..welcome("s1") });
+    let sent = drain(&mut client).into_iter().find_map(|output| match output {
+        Output::Request(_, request @ Request::Feature(_)) => Some(request),
+        _ => None,
+    });
+    let Some(Request::Feature(asked)) = &sent else { panic!("nothing was sent") };
+    let send = Send { request: asked.request, to, mid, text, level: Level::Stored };
+    assert_eq!(sent, Some(SendFile::request(send, reply, file)));
 }
 
 #[test]
