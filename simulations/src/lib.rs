@@ -12,6 +12,7 @@ pub mod invariants;
 pub mod command;
 pub mod environment;
 pub mod faults;
+pub mod files;
 pub mod history;
 pub mod maelstrom;
 pub mod model;

@@ -7,7 +7,7 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
-use chatty_simulations::scenarios::{annotations, membership, push};
+use chatty_simulations::scenarios::{annotations, files, membership, push};
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
@@ -57,6 +57,15 @@ enum Command {
         /// The seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
+    },
+    /// Run the scripts on files, with many seeds each.
+    Files {
+        /// Run only this script.
+        #[arg(value_parser = PossibleValuesParser::new(files::SCRIPTS.iter().map(|it| it.name)))]
+        script: Option<String>,
+        /// How many seeds.
+        #[arg(long, default_value_t = 20)]
+        seeds: u64,
     },
     /// Compare the broadcast's cost with its formulas, and fail if it is higher.
     Gates,
@@ -120,6 +129,10 @@ fn main() -> ExitCode {
         }
         Command::Directed { seeds } => directed(seeds),
         Command::Feeds { seed } => feeds(seed),
+        Command::Files { script, seeds } => {
+            let scripts = files::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
+            run_scripts(scripts, script.as_deref(), seeds)
+        }
         Command::Gates => chatty_simulations::scale::command::gates(),
         Command::Scale(command) => command.run(),
         Command::Maelstrom(command) => command.run(),

@@ -66,6 +66,8 @@ pub struct Report {
     pub typed: u64,
     /// How many annotations of each kind were written.
     pub annotations: BTreeMap<&'static str, u64>,
+    /// How many files were sent, replicated and so on.
+    pub files: BTreeMap<&'static str, u64>,
     /// How many messages on screens were compared with the model of annotations.
     pub compared: u64,
     /// How often each scenario ran to completion.

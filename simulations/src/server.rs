@@ -3,7 +3,7 @@
 mod drive;
 pub(crate) mod hello;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use chatty_core::event::Identity;
@@ -44,6 +44,8 @@ pub(crate) struct Server {
     /// Whether an older state of its disk was ever restored.
     pub(crate) was_rolled_back: bool,
     pub(crate) replica: Option<Replica>,
+    /// The files on its disk whose messages are not known to be live.
+    pub(crate) orphaned_files: BTreeSet<Identity>,
     last_origin: Option<Origin>,
     inbox: VecDeque<Input>,
     tick_at: Option<Time>,
@@ -120,6 +122,7 @@ impl Server {
             lost_disks: Vec::new(),
             was_rolled_back: false,
             replica: None,
+            orphaned_files: BTreeSet::new(),
             last_origin: None,
             inbox: VecDeque::new(),
             tick_at: None,
@@ -169,6 +172,7 @@ impl Server {
         (clone.tick_at, clone.saving) = (original.tick_at, original.saving.clone());
         (clone.unsynced, clone.drift_ms) = (original.unsynced.clone(), original.drift_ms);
         clone.forked_from = original.forked_from;
+        clone.orphaned_files.clone_from(&original.orphaned_files);
         Some(clone)
     }
 
@@ -203,6 +207,11 @@ impl Server {
     /// How many events of a log were on a disk that it has lost.
     pub(crate) fn lost_upto(&self, log: Log) -> u64 {
         self.lost_disks.iter().map(|disk| disk.upto(log)).max().unwrap_or(0)
+    }
+
+    /// Whether a file was whole on a disk that it has lost.
+    pub(crate) fn has_lost_file(&self, message: &Identity) -> bool {
+        self.lost_disks.iter().any(|disk| disk.has_whole(message))
     }
 
     /// Stops a copy permanently and returns its disk.

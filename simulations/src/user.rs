@@ -11,6 +11,7 @@
 mod actions;
 mod annotations;
 mod drive;
+mod files;
 mod front_end;
 mod ui_actions;
 mod crashes;

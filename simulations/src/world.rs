@@ -25,6 +25,7 @@ use crate::environment::randomness::{RandomStream, Randomness};
 use crate::environment::server_links::{RouteFaults, ServerLink, Stalls};
 use crate::experiments::overload::OverloadStats;
 use crate::faults::{Fault, Swarm};
+use crate::files::Files;
 use crate::history::{History, Rule};
 use crate::injection::PlannedInjection;
 use crate::injection::clones::Fork;
@@ -110,6 +111,7 @@ pub struct World {
     pub(crate) history: History,
     /// What clients did to messages.
     pub(crate) ledger: Ledger,
+    pub(crate) files: Files,
     /// How often each history rule was exercised, once the history is checked.
     pub(crate) exercised: BTreeMap<Rule, u64>,
     /// Whether some servers cannot reach some others.
@@ -212,6 +214,7 @@ impl World {
             orphans: BTreeSet::new(),
             history: History::default(),
             ledger: Ledger::default(),
+            files: Files::default(),
             exercised: BTreeMap::new(),
             cut: false,
             trace: None,

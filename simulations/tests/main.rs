@@ -4,6 +4,7 @@ mod annotations;
 mod load_balancing;
 mod clock_reset;
 mod cost;
+mod files;
 mod retention;
 mod overload;
 mod data_loss;

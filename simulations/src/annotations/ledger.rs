@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use chatty_core::chat::features::Feature;
 use chatty_core::chat::features::room::policy::{Door, RoomRules};
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::timeline::typing::StartTyping;
 use chatty_core::event::Identity;
@@ -165,7 +166,9 @@ fn intent_of(request: &Request) -> Option<(RequestId, Mid, Intent)> {
         _ => return None,
     };
     let reply = |send: SendReply| Intent::Send { text: send.text, reply: Some(send.reply) };
+    let file = |send: SendFile| Intent::Send { text: send.text, reply: send.reply };
     let intent = (decode(asked).map(reply))
+        .or_else(|| decode(asked).map(file))
         .or_else(|| decode(asked).map(Intent::Edit))
         .or_else(|| decode(asked).map(Intent::React))
         .or_else(|| decode(asked).map(|delete: DeleteMessage| Intent::Delete(delete.message)))?;

@@ -40,6 +40,9 @@ pub struct Command {
     /// Skip the seeds in which nobody edits, deletes, reacts or replies.
     #[arg(long)]
     annotations: bool,
+    /// Skip the seeds in which nobody uploads files.
+    #[arg(long)]
+    files: bool,
     /// Fail unless every kind of fault happened this many times.
     #[arg(long, default_value_t = 0)]
     each_fault: u64,
@@ -72,6 +75,7 @@ struct Total {
     judged: BTreeMap<Rule, u64>,
     played: BTreeMap<Scene, u64>,
     annotations: BTreeMap<&'static str, u64>,
+    files: BTreeMap<&'static str, u64>,
     compared: u64,
     settled_ms: Vec<u128>,
 }
@@ -111,6 +115,7 @@ impl Command {
                         seeds.filter(|seed| !self.rosters || Schedule::changes_servers(*seed));
                     let seeds =
                         seeds.filter(|seed| !self.annotations || Schedule::annotates(*seed));
+                    let seeds = seeds.filter(|seed| !self.files || Schedule::has_files(*seed));
                     let seeds = seeds.take(self.seeds as usize);
                     for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                         if send.send((seed, crate::run(seed))).is_err() {
@@ -224,6 +229,8 @@ impl Command {
         let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
         let (written, compared) = (Vec::from_iter(written).join(", "), total.compared);
         println!("{written}; {compared} messages on screens compared with the model");
+        let files = total.files.iter().map(|(what, count)| format!("{count} {what}"));
+        println!("files: {}", Vec::from_iter(files).join(", "));
         let failed = total.failed.len() as u64;
         println!("{} seeds passed, {failed} failed", total.seeds - failed);
         let rare: Vec<&str> =
@@ -274,6 +281,9 @@ impl Total {
                 self.compared += report.compared;
                 for (kind, count) in report.annotations {
                     *self.annotations.entry(kind).or_insert(0) += count;
+                }
+                for (what, count) in report.files {
+                    *self.files.entry(what).or_insert(0) += count;
                 }
                 for (scene, count) in report.played {
                     *self.played.entry(scene).or_insert(0) += count;

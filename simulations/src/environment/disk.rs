@@ -20,6 +20,7 @@ use chatty_core::time::Key;
 use chatty_core::types::annotation::ERASED_ACCOUNT;
 
 use crate::environment::bit_rot::BitRot;
+use crate::files::StoredPieces;
 
 /// The contents of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -27,6 +28,8 @@ pub struct Disk {
     written: kit::Disk,
     /// The events that are silently corrupted.
     pub(crate) rot: BitRot,
+    /// The files, which are outside the database.
+    pub(crate) pieces: BTreeMap<Identity, StoredPieces>,
 }
 
 impl Deref for Disk {
@@ -113,12 +116,13 @@ impl Disk {
         kept
     }
 
-    /// The disk that restoring a backup on another server produces. The logs and the holders of the
-    /// server names are kept, and everything else is rebuilt from them.
+    /// The disk that restoring a backup on another server produces. The logs, the whole files and the
+    /// holders of the server names are kept, and everything else is rebuilt from them.
     #[must_use]
     pub fn restored(&self) -> Self {
         let mut restored = self.rebuilt(|_, events| events);
         restored.roster = None;
+        restored.pieces.retain(|_, stored| stored.is_whole);
         restored
     }
 
@@ -127,6 +131,7 @@ impl Disk {
         let mut made = Self::default();
         made.slots.clone_from(&self.slots);
         made.roster.clone_from(&self.roster);
+        made.pieces.clone_from(&self.pieces);
         for (log, entries) in &self.logs {
             for entry in &entries[..sound(*log, entries.len())] {
                 made.commit(&Batch { entries: vec![entry.clone()], ..Batch::default() });

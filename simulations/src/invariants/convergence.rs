@@ -18,6 +18,7 @@ impl World {
         }
         let behind = || self.is_behind().then(|| "a client has not heard all".to_string());
         let differs = self.disks_differ().or_else(|| self.users_pending()).or_else(behind);
+        let differs = differs.or_else(|| self.files_differ());
         differs.or_else(|| self.annotations_differ()).or_else(|| self.unread_counts_differ())
     }
 

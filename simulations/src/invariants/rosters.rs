@@ -18,7 +18,7 @@ use crate::server::Server;
 use crate::world::World;
 
 /// An era's counter and ID. A fixed list belongs to the first era.
-type EraKey = (u32, u64);
+pub(crate) type EraKey = (u32, u64);
 
 /// What all servers together have decided and claimed.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ fn roster_of(server: &Server) -> Option<&Arc<Roster>> {
     server.replica.as_ref()?.membership().roster()
 }
 
-fn era_of(server: &Server) -> EraKey {
+pub(crate) fn era_of(server: &Server) -> EraKey {
     roster_of(server).map_or((0, 0), |roster| (roster.id.era.counter, roster.id.era.id))
 }
 
@@ -62,7 +62,7 @@ impl World {
         }
     }
 
-    fn voters_of(&self, era: EraKey) -> Option<&BTreeSet<usize>> {
+    pub(crate) fn voters_of(&self, era: EraKey) -> Option<&BTreeSet<usize>> {
         Some(&self.history.voters[self.rosters.eras.get(&era)?.voters?].servers)
     }
 

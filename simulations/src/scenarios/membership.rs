@@ -19,12 +19,14 @@ use crate::faults::{Founding, Swarm};
 use crate::schedule::{Redraws, Schedule};
 use crate::world::{Failure, World};
 
+pub(super) use counting::remove_clone;
+
 /// The machines, as the scripts call them.
-const A: usize = 0;
-const B: usize = 1;
-const C: usize = 2;
-const D: usize = 3;
-const E: usize = 4;
+pub(super) const A: usize = 0;
+pub(super) const B: usize = 1;
+pub(super) const C: usize = 2;
+pub(super) const D: usize = 3;
+pub(super) const E: usize = 4;
 const F: usize = 5;
 
 /// A scripted change of servers.
@@ -34,8 +36,7 @@ pub struct Script {
     pub name: &'static str,
     founding: Founding,
     machines: usize,
-    /// How long messages are retained, or 0 for ever.
-    retention_ms: u64,
+    configure: fn(&mut Swarm),
     play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
 }
 
@@ -72,14 +73,14 @@ pub const SCRIPTS: &[Script] = &[
     script("two-recoveries", 5, 6, recovery::two_servers_recover_separately),
 ];
 
-const fn script(
+pub(super) const fn script(
     name: &'static str,
     founders: usize,
     machines: usize,
     play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
 ) -> Script {
     let founding = Founding { founders, has_roster: true };
-    Script { name, founding, machines, retention_ms: 0, play }
+    Script { name, founding, machines, configure: |_| {}, play }
 }
 
 impl Script {
@@ -89,7 +90,11 @@ impl Script {
     }
 
     const fn with_retention(self) -> Self {
-        Self { retention_ms: 5000, ..self }
+        self.with(|swarm| swarm.retention.age_ms = 5000)
+    }
+
+    pub(super) const fn with(self, configure: fn(&mut Swarm)) -> Self {
+        Self { configure, ..self }
     }
 
     /// Runs the script, with delays that depend on the seed.
@@ -104,7 +109,7 @@ impl Script {
             fsync_micros: (2000, 1000),
             ..Swarm::calm(self.machines, 2)
         };
-        swarm.retention.age_ms = self.retention_ms;
+        (self.configure)(&mut swarm);
         let mut world = World::of(&Schedule {
             swarm,
             seed,
@@ -126,6 +131,7 @@ impl Script {
         stage.heal();
         stage.stall(&[]);
         (0..self.machines).for_each(|n| stage.start(n));
+        world.files.held_back.clear();
         world.end_visits();
         world.settle()?;
         world.check_history()

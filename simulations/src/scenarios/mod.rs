@@ -8,6 +8,7 @@ mod account_deletion;
 mod admission;
 pub mod annotations;
 mod conversation_lists;
+pub mod files;
 mod retries;
 mod room_access;
 mod invitations;

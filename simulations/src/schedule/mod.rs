@@ -5,6 +5,7 @@
 //! and saved and replayed ([`text`]).
 
 mod annotations;
+mod files;
 pub mod shrink;
 pub mod text;
 
@@ -15,6 +16,7 @@ use chatty_core::session::Level;
 use chatty_core::time::Time;
 
 use crate::faults::{Fault, Founding, Swarm};
+use crate::files::UploadPlan;
 use crate::scenarios::ScenarioRun;
 
 pub use annotations::{EMOJI, MessageAction};
@@ -32,6 +34,8 @@ const LATER_STRENGTH_MIN: u64 = 60;
 const ROSTERS_ONE_IN: u64 = 8;
 /// In one seed of this many, users edit, delete, react and reply.
 const ANNOTATIONS_ONE_IN: u64 = 5;
+/// In one seed of this many, they also upload files.
+const FILES_ONE_IN: u64 = 2 * ANNOTATIONS_ONE_IN;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -175,6 +179,10 @@ pub enum UserAction {
     /// Deletes the user's account with its messages. Only a program does this, and then starts again
     /// as a new user.
     DeleteAccount,
+    /// Sends a file of this many pieces. Only a program does this.
+    Upload(UploadPlan, u32),
+    /// Deletes the user's newest file. Only a program does this.
+    DeleteFile,
 }
 
 impl Schedule {
@@ -205,6 +213,9 @@ impl Schedule {
         let upgrades = swarm.faults.iter().any(|(fault, _)| *fault == Fault::Upgrade);
         if Self::annotates(seed) && !upgrades {
             annotations::add(seed, &mut swarm, &mut entries);
+            if Self::has_files(seed) {
+                files::add(seed, &mut swarm, &mut entries);
+            }
         }
         entries.sort_by_key(|entry| entry.at);
         let plays = ScenarioRun::draw(seed);
@@ -226,6 +237,11 @@ impl Schedule {
     /// Whether users edit, delete, react and reply in the schedule of this seed.
     pub const fn annotates(seed: u64) -> bool {
         seed.is_multiple_of(ANNOTATIONS_ONE_IN)
+    }
+
+    /// Whether users upload files in the schedule of this seed.
+    pub const fn has_files(seed: u64) -> bool {
+        seed.is_multiple_of(FILES_ONE_IN)
     }
 
     /// Whether it contains a fault of this kind.

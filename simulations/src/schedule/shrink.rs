@@ -196,6 +196,8 @@ impl Schedule {
                             | super::UserAction::MakePrivate
                             | super::UserAction::SendPrivate(_)
                             | super::UserAction::DeleteAccount
+                            | super::UserAction::Upload(..)
+                            | super::UserAction::DeleteFile
                             | super::UserAction::SendBusy { .. }
                             | super::UserAction::ReadBusy(_) => true,
                         }

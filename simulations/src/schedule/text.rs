@@ -15,6 +15,7 @@ use super::{
     UserAction,
 };
 use crate::faults::{Fault, Founding, RANDOM_LIMITS, Swarm};
+use crate::files::UploadPlan;
 use crate::scenarios::{ScenarioRun, Scene};
 
 /// The format version. Others are rejected.
@@ -331,6 +332,13 @@ fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
                 }
                 UserAction::Ban(client) => write!(out, "does = \"bans\", to = {client}"),
                 UserAction::DeleteAccount => write!(out, "does = \"deletes-account\""),
+                UserAction::Upload(UploadPlan::Finish, pieces) => {
+                    write!(out, "does = \"uploads\", number = {pieces}")
+                }
+                UserAction::Upload(UploadPlan::Abandon, pieces) => {
+                    write!(out, "does = \"abandons-upload\", number = {pieces}")
+                }
+                UserAction::DeleteFile => write!(out, "does = \"deletes-file\""),
             }?;
         }
     }
@@ -424,6 +432,11 @@ impl Line {
             "sends-private" => UserAction::SendPrivate(length),
             "bans" => UserAction::Ban(to()?),
             "deletes-account" => UserAction::DeleteAccount,
+            "uploads" => UserAction::Upload(UploadPlan::Finish, number.clamp(1, 100) as u32),
+            "abandons-upload" => {
+                UserAction::Upload(UploadPlan::Abandon, number.clamp(1, 100) as u32)
+            }
+            "deletes-file" => UserAction::DeleteFile,
             other => return Err(format!("at {}: nobody can do {other:?}", self.at)),
         };
         Ok(Act { client: self.named(self.client, "client", swarm.clients)?, action: does })

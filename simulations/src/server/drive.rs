@@ -86,6 +86,7 @@ impl World {
         let loaded = server.disk.load();
         server.standing = loaded.disk_health;
         server.replica = Some(Replica::new(config, &loaded, seed, now));
+        server.load_files();
         self.send_certificate(n);
         self.tick_soon(n);
     }
@@ -163,6 +164,7 @@ impl World {
         let deadline = replica.next_deadline();
         self.servers[n].replica = Some(replica);
         self.check_rosters(n)?;
+        self.check_files(n)?;
         if !self.forks.is_empty() {
             self.check_forked_run(n)?;
         }
@@ -197,6 +199,7 @@ impl World {
             Output::Close(LinkId(cable), _) => self.hang_up(cable, n),
             Output::Persist(token, batch) => {
                 self.ledger.record_batch(self.time, &batch);
+                self.files.record_batch(&batch);
                 let (least, jitter) = self.swarm.fsync_micros;
                 let slow = self.servers[n].slow_micros;
                 if slow > 0 {

@@ -115,6 +115,8 @@ impl World {
                 let Some(account) = person.account() else { return Ok(()) };
                 return self.ask_feature(p, &DeleteAccount::new(account, true));
             }
+            UserAction::Upload(plan, pieces) => return self.send_file(p, *plan, *pieces),
+            UserAction::DeleteFile => return self.delete_file(p),
             UserAction::Annotate { nth, action } => return self.annotate(p, *nth, *action),
         };
         self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))

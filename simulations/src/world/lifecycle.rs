@@ -53,6 +53,7 @@ impl World {
             looks,
             typed,
             annotations: self.ledger.counts(),
+            files: self.files.counts(),
             compared,
             played: self.completed_scenarios.clone(),
             settled,

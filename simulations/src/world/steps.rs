@@ -187,6 +187,7 @@ impl World {
                     self.run_operator();
                     self.operate_roster();
                 }
+                self.move_files()?;
                 return self.check_liveness();
             }
             Action::Dial { user: person, conn, server, sent } => {

@@ -153,6 +153,14 @@ pub(super) fn a_damaged_disk_lacks_a_message(stage: &mut ScenarioContext<'_>) ->
 
 /// A and B hold different versions of the clone's log. Closing does not wait for it.
 pub(super) fn a_cloned_machine_is_removed(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    remove_clone(stage, |stage| stage.replicate(C).map(drop))
+}
+
+/// Clones C, has the original `write` while only A hears it, and requires a prompt removal of C.
+pub(in crate::scenarios) fn remove_clone(
+    stage: &mut ScenarioContext<'_>,
+    write: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
+) -> ScenarioResult {
     let (log, clone) = (Log::of(stage.world.servers[C].origin), stage.world.servers.len());
     let duration = Duration::from_secs(15);
     let (fault, client, strength, seed) = (Fault::Clone, 0, 1, 0);
@@ -160,7 +168,7 @@ pub(super) fn a_cloned_machine_is_removed(stage: &mut ScenarioContext<'_>) -> Sc
     let is_cloned = stage.world.clone_machine(0, &injection);
     stage.require("C is cloned", is_cloned)?;
     stage.separate(&[A, C], &[B, clone]);
-    stage.replicate(C)?;
+    write(stage)?;
     stage.replicate(clone)?;
     stage.heal();
     stage.separate(&[A, B], &[C, clone]);

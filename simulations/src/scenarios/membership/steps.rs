@@ -41,7 +41,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Runs the world for some seconds, during which a condition must hold.
-    pub(super) fn throughout(
+    pub(in crate::scenarios) fn throughout(
         &mut self,
         seconds: u64,
         what: &str,
@@ -55,7 +55,7 @@ impl ScenarioContext<'_> {
         Ok(())
     }
 
-    pub(super) fn replica(&self, n: usize) -> Option<&Replica> {
+    pub(in crate::scenarios) fn replica(&self, n: usize) -> Option<&Replica> {
         self.world.servers[n].replica.as_ref()
     }
 
@@ -64,7 +64,7 @@ impl ScenarioContext<'_> {
         self.replica(n)?.membership().roster().map(|roster| &**roster)
     }
 
-    pub(super) fn is_open(&self, n: usize) -> bool {
+    pub(in crate::scenarios) fn is_open(&self, n: usize) -> bool {
         self.roster(n).is_some_and(|roster| roster.next_voters.is_some())
     }
 
@@ -79,7 +79,7 @@ impl ScenarioContext<'_> {
         self.world.servers[n].disk.roster.as_ref().is_some_and(|it| it.vote.accepted.is_some())
     }
 
-    pub(super) fn has_stage(&self, n: usize, stage: Stage) -> bool {
+    pub(in crate::scenarios) fn has_stage(&self, n: usize, stage: Stage) -> bool {
         self.world.servers[n].status() == Some(MemberStatus::Member(stage))
     }
 
@@ -111,13 +111,13 @@ impl ScenarioContext<'_> {
     }
 
     /// Loses a server's disk. The operator replaces it only after the script.
-    pub(super) fn lose(&mut self, n: usize) {
+    pub(in crate::scenarios) fn lose(&mut self, n: usize) {
         self.kill(n);
         self.world.replace_disk(n, 3_600_000_000);
     }
 
     /// Restarts a server whose database was repaired, and has lost this event.
-    pub(super) fn damage(&mut self, n: usize, event: EventId) {
+    pub(in crate::scenarios) fn damage(&mut self, n: usize, event: EventId) {
         self.kill(n);
         self.world.servers[n].salvage_before(event);
         self.world.record_disk_lost(n);
@@ -125,7 +125,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Breaks the links between two groups of servers, and prevents new ones.
-    pub(super) fn separate(&mut self, these: &[usize], those: &[usize]) {
+    pub(in crate::scenarios) fn separate(&mut self, these: &[usize], those: &[usize]) {
         these.iter().for_each(|a| those.iter().for_each(|b| self.unlink(*a, *b)));
     }
 
@@ -156,14 +156,14 @@ impl ScenarioContext<'_> {
     }
 
     /// Sends a message at a server, which must come to call it replicated.
-    pub(super) fn replicate(&mut self, n: usize) -> ScenarioResult<EventId> {
+    pub(in crate::scenarios) fn replicate(&mut self, n: usize) -> ScenarioResult<EventId> {
         let author = self.author(n)?;
         let event = self.post(&author)?;
         self.eventually("a message is replicated", |stage| stage.calls_replicated(n, event))?;
         Ok(event)
     }
 
-    pub(super) fn removal(&self, n: usize) -> RosterChange {
+    pub(in crate::scenarios) fn removal(&self, n: usize) -> RosterChange {
         RosterChange::Remove(self.world.servers[n].id)
     }
 
@@ -173,7 +173,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Starts a command on a server.
-    pub(super) fn begin(&mut self, at: usize, change: RosterChange) -> usize {
+    pub(in crate::scenarios) fn begin(&mut self, at: usize, change: RosterChange) -> usize {
         self.world.command(at, change, None)
     }
 
@@ -185,7 +185,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Waits for a command that must succeed.
-    pub(super) fn finish(&mut self, command: usize) -> ScenarioResult {
+    pub(in crate::scenarios) fn finish(&mut self, command: usize) -> ScenarioResult {
         self.outcome(command)?
             .map_err(|why| self.violation(format!("a command was refused: {why}")))
     }
@@ -197,14 +197,14 @@ impl ScenarioContext<'_> {
     }
 
     /// Waits for a command that must be refused with these words.
-    pub(super) fn refused(&mut self, command: usize, words: &str) -> ScenarioResult {
+    pub(in crate::scenarios) fn refused(&mut self, command: usize, words: &str) -> ScenarioResult {
         let outcome = self.outcome(command)?;
         let what = format!("a command is refused with {words:?}, not {outcome:?}");
         self.require(&what, outcome.is_err_and(|why| why.contains(words)))
     }
 
     /// Admits a machine, which then starts.
-    pub(super) fn admit(&mut self, n: usize, at: usize) -> ScenarioResult {
+    pub(in crate::scenarios) fn admit(&mut self, n: usize, at: usize) -> ScenarioResult {
         let ticket = self.world.invite(at, 1);
         self.complete(at, self.world.join_request(n, ticket))
     }
