@@ -1,5 +1,5 @@
-//! Fuzzes the decoders of network input: frames, requests, items, events, tokens, texts and frame
-//! streams.
+//! Fuzzes the decoders of network input: frames, requests, items, file transfers, events, tokens,
+//! texts and frame streams.
 
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
@@ -13,13 +13,20 @@ use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::write_of;
 use chatty_core::time::{Hlc, Key};
 use chatty_core::token::{Token, TokenKey};
+use chatty_core::types::file::{Part, PieceHashes, safe_name, sniff};
+use chatty_core::types::file_ticket::FileTicket;
 use chatty_core::wire::Wire;
 use chatty_core::wire::frame::{Frame, Hello};
+use chatty_core::wire::transfer::{PartData, TransferRequest, TransferResponse};
 use chatty_net::frame::{FRAME_BYTES_MAX, FrameError, FrameReader, put_frame};
 use chatty_net::{Fingerprint, RawFrame};
 use tokio::io::{AsyncRead, ReadBuf};
 
 use crate::input::Input;
+use crate::kinds::attachment;
+
+/// The key that signs the sample tickets.
+pub(crate) const TICKET_KEY: [u8; 32] = [7; 32];
 
 /// Checks that whatever decodes also survives a round trip.
 fn round_trip<T: Wire + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> Option<T> {
@@ -55,6 +62,30 @@ pub(crate) fn item(bytes: &[u8]) {
     if let Some(item) = round_trip::<Item>(bytes) {
         let short = item.too_long();
         assert_eq!(short.request(), item.request(), "the request is still answered");
+    }
+}
+
+pub(crate) fn transfer(bytes: &[u8]) {
+    round_trip::<TransferResponse>(bytes);
+    match round_trip::<TransferRequest>(bytes) {
+        Some(TransferRequest::Open(sealed)) => {
+            let key = TokenKey::new(TICKET_KEY);
+            if let Some(ticket) = FileTicket::open(&sealed, &key) {
+                assert_eq!(ticket.seal(&key), sealed.to_lowercase(), "a ticket has one form");
+            }
+        }
+        Some(TransferRequest::Put(PartData { part, bytes })) => {
+            let (file, hashes) = (attachment(), PieceHashes::of(b"hello"));
+            let is_right = match part {
+                Part::Hashes => bytes == hashes.as_bytes(),
+                Part::Piece(0) => bytes == b"hello",
+                Part::Piece(_) | Part::Thumbnail => false,
+            };
+            assert_eq!(hashes.matches(&file, part, &bytes), is_right);
+            assert_eq!(PieceHashes::verified(&file, &bytes).is_some(), bytes == hashes.as_bytes());
+            let _ = sniff(&bytes);
+        }
+        Some(TransferRequest::Get(_) | TransferRequest::Poll(())) | None => {}
     }
 }
 
@@ -126,6 +157,11 @@ pub(crate) fn text(bytes: &[u8]) {
         assert_eq!(Slot::new(slot.as_str()), Ok(slot.clone()), "a name from outside is a name");
     }
     let _ = (check_nick(text), check_text(text));
+    assert_eq!(
+        safe_name(&safe_name(text)),
+        safe_name(text),
+        "servers accept a name that was made safe"
+    );
     if check_room(text).is_ok() {
         assert_eq!(RoomId::public(text), RoomId::public(text));
     }

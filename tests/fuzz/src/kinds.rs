@@ -11,6 +11,7 @@ mod items;
 mod journal;
 mod requests;
 mod rows;
+mod transfers;
 
 use std::collections::BTreeSet;
 
@@ -19,6 +20,7 @@ use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
 use chatty_core::io::Standing;
 use chatty_core::session::{Item, Request, Target};
 use chatty_core::time::{Hlc, Key};
+use chatty_core::types::file::{Attachment, PieceHashes};
 use chatty_core::vector::Vector;
 use chatty_core::wire::Wire;
 
@@ -71,7 +73,7 @@ pub struct Kind {
 
 /// The targets whose inputs are of kinds.
 pub const TARGETS: &[&str] =
-    &["frame", "request", "item", "event", "rows", "database", "client_files"];
+    &["frame", "request", "item", "transfer", "event", "rows", "database", "client_files"];
 
 /// Whether a corpus file is one of these inputs.
 #[must_use]
@@ -88,6 +90,7 @@ pub fn values(target: &str) -> Vec<Kind> {
         "frame" => frames::values(),
         "request" => numbered(requests::values()),
         "item" => numbered(items::values()),
+        "transfer" => transfers::values(),
         "event" => events::values(),
         "rows" | "database" => rows::values(),
         "client_files" => journal::values(),
@@ -104,6 +107,7 @@ pub fn known(target: &str) -> BTreeSet<String> {
         "frame" => frames::known(),
         "request" => numbers::<Request>(),
         "item" => numbers::<Item>(),
+        "transfer" => transfers::known(),
         "event" => events::known(),
         "rows" | "database" => rows::known(),
         "client_files" => journal::known(),
@@ -120,6 +124,7 @@ pub fn of(target: &str, bytes: &[u8]) -> BTreeSet<String> {
         "frame" => frames::of(bytes),
         "request" => number_of::<Request>(bytes),
         "item" => number_of::<Item>(bytes),
+        "transfer" => transfers::of(bytes),
         "event" => events::of(bytes),
         "rows" | "database" => rows::of(bytes),
         "client_files" => journal::of(bytes),
@@ -179,6 +184,11 @@ fn key() -> Key {
 
 fn vector() -> Vector {
     [(LOG, 3)].into_iter().collect()
+}
+
+/// A file whose contents are `hello`.
+pub(crate) fn attachment() -> Attachment {
+    Attachment::new("a.txt", 5, b"hello", &PieceHashes::of(b"hello"))
 }
 
 fn text(text: &str) -> String {

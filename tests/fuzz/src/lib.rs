@@ -45,6 +45,7 @@ targets! {
     "frame" decode::frame, 8 MiB: "frames between servers, and the hello";
     "request" decode::request, 8 MiB: "requests of a client";
     "item" decode::item, 8 MiB: "items to a client";
+    "transfer" decode::transfer, 8 MiB: "frames of file transfers, their tickets and their parts";
     "event" decode::event, 8 MiB: "events, their bodies, chains and what is left of them";
     "token" decode::token, 8 MiB: "session tokens, with and without the cluster's hand";
     "text" decode::text, 8 MiB: "keys, ids, names, fingerprints, URLs";

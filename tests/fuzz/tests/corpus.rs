@@ -46,6 +46,7 @@ corpora! {
     the_corpus_of_frames_holds "frame";
     the_corpus_of_requests_holds "request";
     the_corpus_of_items_holds "item";
+    the_corpus_of_transfers_holds "transfer";
     the_corpus_of_events_holds "event";
     the_corpus_of_tokens_holds "token";
     the_corpus_of_texts_holds "text";

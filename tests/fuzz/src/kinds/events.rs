@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use chatty_core::event::{
-    Body, Boot, Change, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Merge, Msg, Nick,
-    Retention, Role, RoomCreate, Topic, VOID,
+    Besides, Body, Boot, Change, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Merge, Msg,
+    Nick, Retention, Role, RoomCreate, Topic, VOID,
 };
 use chatty_core::id::{Mid, ServerId, Slot};
 use chatty_core::types::annotation::{Annotation, AnnotationKind};
+use chatty_core::types::message::{Extras, MessageDetails};
 
-use super::{Kind, LOG, RANKS, account, count, event, event_of, every, text, vector};
+use super::{Kind, LOG, RANKS, account, attachment, count, event, event_of, every, text, vector};
 
 every! {
     MERGES: Merge = Last First;
@@ -29,6 +30,7 @@ pub(super) fn values() -> Vec<Kind> {
     for kind in [edit, AnnotationKind::Tombstone { root: None }, reaction()] {
         named.push((name_of(Change::KIND), write(&annotation(1, kind))));
     }
+    named.push((name_of(Msg::KIND), write(&with_file(1))));
     named.push((name_of(VOID), write(&event(1).void())));
     let newer = Event { kind: u16::MAX, body: vec![1, 2, 3], ..event(1) };
     named.push((name_of(newer.kind), write(&newer)));
@@ -79,6 +81,13 @@ fn write_body(body: &Body) -> Vec<u8> {
 pub(super) fn change(seq: u64, merge: Merge) -> Event {
     let change = Change { nick: text("ann"), feature: 7, about: 8, merge, value: vec![1, 2] };
     Event { kind: Change::KIND, body: change.encode(), ..event(seq) }
+}
+
+/// A message with a file.
+pub(super) fn with_file(seq: u64) -> Event {
+    let body = Body::from(Msg { nick: text("ann"), text: attachment().text_with("") });
+    let details = MessageDetails::with_extras([7; 16], Extras::new(None, Some(attachment())));
+    Event { body: details.encode_after(&body, &Besides::default()), ..event_of(seq, body) }
 }
 
 /// An edit, a tombstone or a reaction.

@@ -6,14 +6,15 @@ use std::sync::Arc;
 use chatty_core::event::{CHAIN_START, Retention};
 use chatty_core::id::{AccountId, EventId, ServerId, Slot};
 use chatty_core::session::ServerState;
+use chatty_core::types::file::FileKey;
 use chatty_core::types::roster::{
     Ballot, ClusterView, Member, Roster, RosterKey, SignedRoster, Stage,
 };
 use chatty_core::wire::Wire as _;
 use chatty_core::wire::frame::{
-    Digest, EphemeralBatch, Events, Frame, Have, Haves, Hello, Lagging, Leaving, Load, Logs, Ping,
-    PresenceUpdate, Push, Range, RawEphemeral, RolledBack, SERVER_MINOR, Settle, Settled,
-    SharedConfig, TimePong, Want,
+    Digest, EphemeralBatch, Events, FileClaims, Frame, Have, Haves, Hello, Lagging, Leaving, Load,
+    Logs, Ping, PresenceUpdate, Push, Range, RawEphemeral, RolledBack, SERVER_MINOR, Settle,
+    Settled, SharedConfig, TimePong, Want,
 };
 use chatty_core::wire::membership::{Mark, VoteMessage, VoteStep};
 
@@ -109,7 +110,7 @@ fn others() -> Vec<Frame> {
     let logs = Logs { logs: vec![LOG] };
     let in_room = (AccountId::new(1), Some(room()));
     let attached = (AccountId::new(2), None);
-    let event = EventId { log: LOG, seq: 1 };
+    let (event, file) = (EventId { log: LOG, seq: 1 }, FileKey::of(&super::transfers::message()));
     vec![
         Frame::Ping(ping),
         Frame::Pong(ping),
@@ -138,5 +139,13 @@ fn others() -> Vec<Frame> {
         Frame::Settle(Settle { event }),
         Frame::Settled(Settled { event, own: 2 }),
         Frame::TimePong(TimePong { pong: ping, wall_ms: 4, agreed_ms: 6 }),
+        Frame::Files(FileClaims { whole: vec![file], has_more: true, ..FileClaims::default() }),
+        Frame::Files(FileClaims {
+            gone: vec![file],
+            receiving: vec![file],
+            fetched: vec![(file, 5)],
+            wants_more: true,
+            ..FileClaims::default()
+        }),
     ]
 }

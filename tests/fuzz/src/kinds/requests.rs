@@ -1,5 +1,6 @@
 //! Sample client requests.
 
+use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::{
     Close, History, Keep, Kick, ListRooms, Mark, Nick, Open, Role, Topic, Who,
 };
@@ -8,7 +9,7 @@ use chatty_core::id::{Mid, RequestId};
 use chatty_core::session::{self as s, Level, Request};
 use chatty_core::time::Hlc;
 
-use super::{RANKS, every, key, room as room_id, targets, text, vector};
+use super::{RANKS, attachment, every, key, room as room_id, targets, text, vector};
 
 every! {
     DIRECTS: s::Direct = Ignore Take;
@@ -49,6 +50,9 @@ pub(super) fn values() -> Vec<Request> {
         [Some(text("tea")), None].map(|text| Request::from(Topic { request, room: room(), text })),
     );
     all.extend(others());
+    let (to, text) = (s::Target::Room(room()), attachment().text_with("hello"));
+    let send = s::Send { request, to, mid: Mid::at(5, 6), text, level: Level::Stored };
+    all.push(SendFile::request(send, None, attachment()));
     all
 }
 

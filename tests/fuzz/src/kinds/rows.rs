@@ -92,13 +92,14 @@ fn write(db: &Path) {
     }
 }
 
-/// One event of each kind, a topic that supersedes another, and a reaction.
+/// One event of each kind, a topic that supersedes another, a reaction, and a file.
 fn entries() -> Vec<Entry> {
     let topic = Topic { nick: text("ann"), text: text("coffee") };
     let bodies = events::bodies().into_iter().chain([topic.into()]);
     let mut said: Vec<Event> = (1..).zip(bodies).map(|(seq, body)| event_of(seq, body)).collect();
     said.push(events::change(said.len() as u64 + 1, Merge::Last));
     said.push(events::annotation(said.len() as u64 + 1, events::reaction()));
+    said.push(events::with_file(said.len() as u64 + 1));
     let placed = |event: Event| {
         let event = match event.body() {
             Some(Body::Direct(_) | Body::Mark(_)) => {
