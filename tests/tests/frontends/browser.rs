@@ -11,6 +11,7 @@ use chatty_tests::{
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
+mod attachments;
 mod invitations;
 mod rooms;
 mod composer;

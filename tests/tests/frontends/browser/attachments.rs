@@ -1,0 +1,162 @@
+//! Sending, viewing and downloading files in the web app.
+
+use std::fs::{self, File};
+use std::path::Path;
+
+use chatty_core::types::file::PIECE_BYTES;
+use chatty_tests::{random_file, same_bytes};
+
+use super::*;
+
+/// The test file has this many pieces, and its upload is interrupted after half of them.
+const PIECES: u64 = 8;
+/// The place in the test photo's metadata.
+const LOCATION: &[u8] = b"54.3233N 10.1228E";
+
+/// Holds back the second half of the pieces until `release()`, and lists the URLs of all that are sent.
+const HOLD_SECOND_HALF: &str = "(() => {
+    const released = new Promise((done) => (globalThis.release = done));
+    const { open, send } = XMLHttpRequest.prototype;
+    globalThis.sent = [];
+    XMLHttpRequest.prototype.open = function (method, url) {
+        this.url = url;
+        open.call(this, method, url);
+    };
+    XMLHttpRequest.prototype.send = async function (body) {
+        const piece = Number(this.url.split('/').at(-1));
+        if (piece >= HALF) await released;
+        if (piece >= 0) sent.push(this.url);
+        send.call(this, body);
+    };
+})()";
+
+/// Sends a file, and waits until every server has its first half.
+#[track_caller]
+fn upload_half(cluster: &TestCluster, page: &Page<'_>, file: &Path) {
+    page.evaluate(&HOLD_SECOND_HALF.replace("HALF", &(PIECES / 2).to_string()));
+    page.choose_file("Attach a file", file);
+    page.click_selector(".send-files [type=submit]");
+    for server in cluster.names() {
+        let missing = format!(
+            "sent[0] && fetch('{}/files/' + sent[0].split('/').at(-2) + '/status')
+                .then((response) => response.json()).then(({{ missing }}) => missing?.length)",
+            cluster.web_address(&server)
+        );
+        eventually(&format!("{server} has half of the file"), LONG, || {
+            let missing = page.evaluate(&missing);
+            if missing == PIECES / 2 { Ok(()) } else { Err(format!("it lacks {missing}")) }
+        });
+    }
+}
+
+/// The ID of the room's last message.
+#[track_caller]
+fn last_mid(user: &TestUser) -> String {
+    let messages = user.ok(&["history", ROOM]);
+    messages.last().and_then(|message| message["mid"].as_str()).expect("a message").to_owned()
+}
+
+/// A JPEG of 1200 by 800 pixels with a location. Its EXIF orientation turns it to 800 by 1200.
+#[track_caller]
+fn sideways_photo(page: &Page<'_>) -> Vec<u8> {
+    let plain: Vec<u8> = serde_json::from_value(page.evaluate(
+        "(() => {
+            const canvas = Object.assign(document.createElement('canvas'), { width: 1200, height: 800 });
+            return [...atob(canvas.toDataURL('image/jpeg').split(',')[1])].map((it) => it.charCodeAt());
+        })()",
+    ))
+    .expect("bytes");
+    let orientation = b"Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0";
+    let length = u8::try_from(2 + orientation.len() + LOCATION.len()).expect("a short segment");
+    [&plain[..2], &[0xff, 0xe1, 0, length], orientation, LOCATION, &plain[2..]].concat()
+}
+
+/// Waits until an image has loaded, and returns its width and height.
+#[track_caller]
+fn image_size(page: &Page<'_>, selector: &str) -> [u64; 2] {
+    let script = format!(
+        "(({{ naturalWidth = 0, naturalHeight = 0 }}) => [naturalWidth, naturalHeight])
+            (document.querySelector('{selector}') ?? {{}})"
+    );
+    eventually(&format!("{selector} has loaded"), LONG, || {
+        let size: [u64; 2] = serde_json::from_value(page.evaluate(&script)).expect("two numbers");
+        if size[0] > 0 { Ok(size) } else { Err(page.screen()) }
+    })
+}
+
+#[test]
+fn upload_continues_without_starting_over_when_its_server_is_killed() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(3);
+    let file = random_file(cluster.folder(), "log.pdf", PIECES * PIECE_BYTES as u64);
+    let ann = browser.open("ann", &cluster.web_address("s1"));
+    ann.join_as_guest("ann");
+    ann.type_text("The anchor log");
+    upload_half(&cluster, &ann, &file);
+    let bob = browser.open("bob", &cluster.web_address("s2"));
+    bob.join_as_guest("bob");
+    bob.wait_for_selector(".message:has-text('The anchor log') .file-card:has-text('Uploading')");
+
+    cluster.signal("s1", Signal::SIGKILL);
+    ann.evaluate("void (sent.length = 0, release())");
+    for page in [&ann, &bob] {
+        let saved = File::open(page.download("Download log.pdf")).expect("it was saved");
+        assert!(same_bytes(saved, File::open(&file).expect("the original")));
+    }
+    assert_eq!(ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))"), PIECES / 2);
+    let cid = cluster.person("cid").on("s3");
+    assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
+    cid.assert_downloads(ROOM, &last_mid(&cid), &file);
+}
+
+#[test]
+fn upload_continues_after_a_reload_and_cancelling_deletes_its_message() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(1);
+    let [kept, cancelled] = ["kept.bin", "cancelled.bin"]
+        .map(|name| random_file(cluster.folder(), name, PIECES * PIECE_BYTES as u64));
+    let ann = browser.open("ann", &cluster.web_address("s1"));
+    ann.join_as_guest("ann");
+    upload_half(&cluster, &ann, &kept);
+    ann.reload();
+    ann.wait_for_selector("[aria-label='Download kept.bin']");
+    let bob = cluster.person("bob");
+    bob.assert_downloads(ROOM, &last_mid(&bob), &kept);
+
+    upload_half(&cluster, &ann, &cancelled);
+    ann.click("Cancel upload");
+    bob.reads_soon(ROOM, &["[file: kept.bin, 4.2 MB]"]);
+    cluster.wait_for_files("s1", 1);
+}
+
+#[test]
+fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(3);
+    let ann = browser.open("ann", &cluster.web_address("s1"));
+    ann.join_as_guest("ann");
+    let bob = browser.open("bob", &cluster.web_address("s2"));
+    bob.join_as_guest("bob");
+    let photo = cluster.folder().join("deck.jpg");
+    fs::write(&photo, sideways_photo(&ann)).expect("a file");
+    ann.choose_file("Attach a file", &photo);
+    ann.click_selector(".send-files [type=submit]");
+    assert_eq!(image_size(&bob, ".preview img"), [426, 640]);
+
+    cluster.signal("s2", Signal::SIGKILL);
+    bob.click("View deck.jpg");
+    assert_eq!(image_size(&bob, ".viewer img"), [800, 1200]);
+    let cid = cluster.person("cid").on("s3");
+    let stored = cid.download(ROOM, &last_mid(&cid));
+    for mark in [LOCATION, b"Exif"] {
+        assert!(!stored.windows(mark.len()).any(|bytes| bytes == mark));
+    }
+
+    ann.choose_file("Attach a file", &photo);
+    ann.click_selector("text=Send the original");
+    ann.fill("Caption", "Unchanged");
+    ann.press("Enter");
+    bob.press("Escape");
+    bob.wait_for_selector(".message:has-text('Unchanged') .preview img");
+    cid.assert_downloads(ROOM, &last_mid(&cid), &photo);
+}
