@@ -51,6 +51,10 @@ pub struct Args {
     #[arg(long)]
     pub plain: bool,
 
+    /// When chatting through a pipe, let /upload and /save use this computer's files.
+    #[arg(long)]
+    pub allow_files: bool,
+
     #[command(subcommand)]
     pub command: Option<Command>,
 }

@@ -160,6 +160,11 @@ async fn spool(
     }
 }
 
+/// Tries briefly to delete the message of a file that will never arrive. Returns whether it did.
+pub async fn delete_unfinished(chat: &Chat, message: MessageId) -> bool {
+    matches!(timeout(CLEANUP_TIMEOUT, chat.delete_message(message)).await, Ok(Ok(())))
+}
+
 struct Upload<'a> {
     chat: &'a Chat,
     /// The conversation as the user typed it.
@@ -209,11 +214,10 @@ impl Upload<'_> {
         }
     }
 
-    /// Deletes the message of a file that will never arrive, and describes the outcome.
+    /// Deletes the message, and describes the outcome.
     async fn abandon(&self, stop: &mut StopSignals, message: MessageId, why: &str) -> Trouble {
-        let deleting = timeout(CLEANUP_TIMEOUT, self.chat.delete_message(message));
-        Trouble::Say(match stop.unless_stopped(deleting).await {
-            Some(Ok(Ok(()))) => format!("{why}; its message is deleted"),
+        Trouble::Say(match stop.unless_stopped(delete_unfinished(self.chat, message)).await {
+            Some(true) => format!("{why}; its message is deleted"),
             _ => format!(
                 "{why}; to remove its message: `chatty delete-message {} {}`",
                 shell_quote(self.room),

@@ -1,8 +1,11 @@
 //! Commands that act on one message, and `/search`.
 
+use std::path::PathBuf;
+
 use chatty_client::{Chat, Code, DetailedMessage, Failure, Level, Search, Target};
 use chatty_core::id::Mid;
 
+use super::files;
 use super::format::{RoomLabel, Span, info, message};
 
 /// How many recent messages are searched for `last`.
@@ -12,7 +15,7 @@ const RECENT_MESSAGES: u64 = 200;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Which {
     Id(Mid),
-    /// The newest one. For editing and deleting, the user's own newest one.
+    /// The newest one. For editing and deleting, the user's own newest one. For saving, the newest with a file.
     Last,
 }
 
@@ -30,20 +33,19 @@ pub enum Action {
     Reply(String),
     React(String),
     RemoveReaction(String),
+    Save(Option<PathBuf>),
 }
 
+/// Returns the line to print, if any.
 pub async fn act(
     chat: &Chat,
     conversation: Target,
     which: Which,
     action: Action,
-) -> Result<(), Failure> {
+) -> Result<Option<Vec<Span>>, Failure> {
     let found = match which {
         Which::Id(mid) => chat.find_message(&conversation, mid, None).await?,
-        Which::Last => {
-            let own_only = matches!(action, Action::Edit(_) | Action::Delete);
-            last(chat, conversation.clone(), own_only).await?
-        }
+        Which::Last => last(chat, conversation.clone(), &action).await?,
     };
     match action {
         Action::Edit(text) => chat.edit(found.id(), &text).await?,
@@ -53,15 +55,24 @@ pub async fn act(
         }
         Action::React(emoji) => chat.react(found.id(), &emoji).await?,
         Action::RemoveReaction(emoji) => chat.remove_reaction(found.id(), &emoji).await?,
+        Action::Save(path) => return files::save(chat, &found, path.as_deref()).await.map(Some),
     }
-    Ok(())
+    Ok(None)
 }
 
-async fn last(chat: &Chat, of: Target, own_only: bool) -> Result<DetailedMessage, Failure> {
-    let recent = chat.detailed_history(of, if own_only { RECENT_MESSAGES } else { 1 }).await?;
+async fn last(chat: &Chat, of: Target, action: &Action) -> Result<DetailedMessage, Failure> {
+    let (count, why) = match action {
+        Action::Edit(_) | Action::Delete => (RECENT_MESSAGES, "you have no recent message here"),
+        Action::Save(_) => (RECENT_MESSAGES, "there is no recent file here"),
+        _ => (1, "there are no messages"),
+    };
+    let recent = chat.detailed_history(of, count).await?;
     let me = chat.state().account;
-    let found = recent.messages.into_iter().rfind(|found| !own_only || Some(found.account) == me);
-    let why = if own_only { "you have no recent message here" } else { "there are no messages" };
+    let found = recent.messages.into_iter().rfind(|found| match action {
+        Action::Edit(_) | Action::Delete => Some(found.account) == me,
+        Action::Save(_) => found.file.is_some(),
+        _ => true,
+    });
     found.ok_or_else(|| Failure::Refused(Code::Unknown, why.into()))
 }
 

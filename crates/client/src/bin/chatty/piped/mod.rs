@@ -5,6 +5,7 @@
 
 mod conversations;
 mod echoes;
+mod files;
 mod format;
 mod late_messages;
 mod messages;
@@ -25,6 +26,7 @@ use tokio::time::Instant;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
+use crate::commands::upload::delete_unfinished;
 use crate::output::printer::{self, Paint, unacknowledged};
 use conversations::NO_ROOM;
 use parser::Command;
@@ -44,6 +46,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     options.direct = Direct::Take;
     let (chat, events) = Chat::start_unattended(cluster, options).await?;
     let mut session = Session::new(chat.clone(), cluster.clone());
+    session.allows_files = args.allow_files;
     session.report_outbox();
     event_loop(chat, events, session).await
 }
@@ -111,6 +114,13 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
     print(&mut session)?;
     let missing = session.unacknowledged();
     let mut errors = Vec::new();
+    if let Some(message) = session.uploading {
+        errors.push(if delete_unfinished(&chat, message).await {
+            "the upload was cancelled; its message is deleted".to_owned()
+        } else {
+            format!("the upload was cancelled; its message {} remains", message.mid)
+        });
+    }
     if missing > 0 {
         errors.push(unacknowledged(missing, session.kept()));
     }

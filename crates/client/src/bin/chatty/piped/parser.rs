@@ -5,6 +5,7 @@
 
 use chatty_view::commands::grammar::split;
 
+use super::files::Upload;
 use super::messages::{Action, Which};
 
 /// A parsed input line.
@@ -17,6 +18,7 @@ pub enum Command {
     Who(Option<String>),
     Pins,
     OnMessage(Which, Action),
+    Upload(Upload),
     Search(String),
     Rooms,
     History(u64),
@@ -50,6 +52,8 @@ pub const HELP: &[(&str, &str)] = &[
     ("/delete-message MID", "delete a message"),
     ("/react MID EMOJI", "react to a message"),
     ("/unreact MID EMOJI", "remove your reaction"),
+    ("/upload PATH [TEXT]", "send a file; --original first keeps a photo's location"),
+    ("/save MID [PATH]", "save a message's file"),
     ("/nick NAME", "go by another name"),
     ("/topic [TEXT]", "show or set the topic"),
     ("/kick NICK [REASON]", "put somebody out (founder and ops)"),
@@ -104,6 +108,14 @@ pub fn parse(line: &str) -> Command {
         ("delete-message", _) => on_message(Some(Action::Delete), ""),
         ("react", _) => on_message(emoji.map(Action::React), " EMOJI"),
         ("unreact", _) => on_message(emoji.map(Action::RemoveReaction), " EMOJI"),
+        ("upload", _) => Upload::parse(rest).map_or_else(
+            || Command::Invalid("usage: /upload [--original] PATH [TEXT]".into()),
+            Command::Upload,
+        ),
+        ("save", _) => {
+            let path = some(more.trim_end().trim_matches('"')).map(Into::into);
+            on_message(Some(Action::Save(path)), " [PATH]")
+        }
         ("pins", _) => Command::Pins,
         ("rooms" | "list", _) => Command::Rooms,
         ("history", "") => Command::History(HISTORY),

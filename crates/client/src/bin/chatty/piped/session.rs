@@ -8,9 +8,11 @@ mod events;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;
 
+use chatty_client::transfer::Source;
 use chatty_client::{
     Chat, Cluster, Failure, Level, LostWhy, Message, MessageState, Target, Ticket, sanitize,
 };
+use chatty_core::event::Identity;
 use chatty_core::id::AccountId;
 use chatty_core::session::{RoomOpened, id_and_name};
 use chatty_core::time::Key;
@@ -18,6 +20,7 @@ use tokio::sync::mpsc;
 
 use super::conversations::Conversations;
 use super::echoes::Echoes;
+use super::files::{self, Upload};
 use super::format::{Span, error, failure_prefix, info, message, room_name};
 use super::late_messages::LateMessages;
 use super::messages::{Action, Which};
@@ -47,7 +50,24 @@ enum Outcome {
     Refreshed(String, Option<RoomName>),
     Submitted(MessageId, Result<Ticket, Failure>),
     Found(Result<User, Failure>),
-    ReplyFailed(Failure),
+    /// A reply or a file was not sent.
+    SendFailed(Failure),
+    /// A file's message was sent, and its bytes are next.
+    Announced(Identity, Source),
+    Uploaded(Result<(), String>),
+}
+
+/// A command that waits for the earlier messages to be acknowledged. Otherwise `last` could mean an older message, and
+/// a reply or a file could overtake them.
+enum Deferred {
+    OnMessage(Which, Action),
+    Upload(Upload),
+}
+
+impl Deferred {
+    const fn sends_message(&self) -> bool {
+        matches!(self, Self::OnMessage(_, Action::Reply(_)) | Self::Upload(_))
+    }
 }
 
 /// The messages that were rejected.
@@ -88,9 +108,12 @@ pub struct Session {
     restored: BTreeSet<Ticket>,
     pub rejected: Rejected,
     pending: usize,
-    /// A command about a message that waits for the earlier messages to be acknowledged, and since when. Otherwise
-    /// `last` could mean an older message, and a reply could overtake them.
-    deferred: Option<(Instant, Which, Action)>,
+    /// A command that waits, and since when.
+    deferred: Option<(Instant, Deferred)>,
+    /// Whether `/upload` and `/save` are enabled.
+    pub allows_files: bool,
+    /// The message whose file is being uploaded.
+    pub uploading: Option<Identity>,
     lost: Option<(String, LostWhy)>,
     late: LateMessages,
     outage: Outage,
@@ -121,6 +144,8 @@ impl Session {
             rejected: Rejected::default(),
             pending: 0,
             deferred: None,
+            allows_files: false,
+            uploading: None,
             lost: None,
             late: LateMessages::default(),
             outage: Outage::default(),
@@ -224,10 +249,24 @@ impl Session {
                 self.line(error(sanitize::one_line(&failure.to_string())));
                 self.conversations.set_account(Err(failure));
             }
-            Outcome::ReplyFailed(failure) => {
+            Outcome::SendFailed(failure) => {
                 let reason = sanitize::one_line(&failure.to_string());
                 self.line(error(format!("{}: {reason}", failure_prefix(&failure))));
                 self.rejected.add(reason);
+            }
+            Outcome::Announced(message, source) => {
+                self.uploading = Some(message);
+                let chat = self.chat.clone();
+                self.run(
+                    async move { Outcome::Uploaded(files::upload(&chat, message, &source).await) },
+                );
+            }
+            Outcome::Uploaded(uploaded) => {
+                self.uploading = None;
+                if let Err(reason) = uploaded.map_err(|reason| sanitize::one_line(&reason)) {
+                    self.line(error(&reason));
+                    self.rejected.add(reason);
+                }
             }
             Outcome::Lines(Ok(lines)) => self.output.extend(lines),
             Outcome::Left(_, Err(failure)) | Outcome::Lines(Err(failure)) => {

@@ -7,12 +7,12 @@ use chatty_client::{Failure, Target, sanitize};
 use chatty_core::event::Rank;
 use chatty_core::session::id_and_name;
 
-use super::{Outcome, Session};
+use super::{Deferred, Outcome, Session};
 use crate::output::printer;
 use crate::piped::conversations::Membership;
 use crate::piped::format::{RoomLabel, Span, error, info, message, own_message, room_name};
 use crate::piped::parser::{self, Command};
-use crate::piped::{EXIT_TIMEOUT, messages, queries, room_names, users};
+use crate::piped::{EXIT_TIMEOUT, files, messages, queries, room_names, users};
 
 /// The number of messages printed on joining a room.
 const LAST_ON_JOIN: u32 = 20;
@@ -56,8 +56,15 @@ impl Session {
             Command::Search(words) => {
                 self.lines(async move { messages::search(&chat, words).await })
             }
+            Command::Upload(_) if !self.allows_files => self.reject(files::NOT_ALLOWED),
+            Command::OnMessage(_, messages::Action::Save(_)) if !self.allows_files => {
+                self.line(error(files::NOT_ALLOWED));
+            }
+            Command::Upload(upload) => {
+                self.deferred = Some((Instant::now(), Deferred::Upload(upload)));
+            }
             Command::OnMessage(which, action) => {
-                self.deferred = Some((Instant::now(), which, action));
+                self.deferred = Some((Instant::now(), Deferred::OnMessage(which, action)));
             }
             Command::History(count) => self.history(count),
             Command::Nick(nick) => self.lines(async move {
@@ -188,7 +195,7 @@ impl Session {
         room.map(|room| self.conversations.qualified(&room))
     }
 
-    fn run(&mut self, task: impl Future<Output = Outcome> + Send + 'static) {
+    pub(super) fn run(&mut self, task: impl Future<Output = Outcome> + Send + 'static) {
         self.pending += 1;
         let outcomes = self.outcomes.0.clone();
         tokio::spawn(async move {
@@ -208,29 +215,32 @@ impl Session {
     pub fn resume(&mut self) {
         let is_ready = self.unacknowledged() == 0;
         let due = self.deferred.take_if(|(since, ..)| is_ready || since.elapsed() >= EXIT_TIMEOUT);
-        let Some((_, which, action)) = due else { return };
-        let reason = "earlier messages are still waiting for a server";
-        match action {
-            action if is_ready => self.act_on_message(which, action),
-            messages::Action::Reply(_) => self.reject(reason),
-            _ => self.line(error(reason)),
-        }
-    }
-
-    fn act_on_message(&mut self, which: messages::Which, action: messages::Action) {
-        let is_reply = matches!(action, messages::Action::Reply(_));
+        let Some((_, command)) = due else { return };
+        let sends_message = command.sends_message();
         let conversation = match self.conversations.target() {
-            Ok(Target::Room(room)) => Target::Room(self.conversations.qualified(&room)),
-            Ok(direct) => direct,
-            Err(reason) if is_reply => return self.reject(&reason),
+            _ if !is_ready => Err("earlier messages are still waiting for a server".to_owned()),
+            Ok(Target::Room(room)) => Ok(Target::Room(self.conversations.qualified(&room))),
+            other => other,
+        };
+        let conversation = match conversation {
+            Ok(conversation) => conversation,
+            Err(reason) if sends_message => return self.reject(&reason),
             Err(reason) => return self.line(error(sanitize::one_line(&reason))),
         };
         let chat = self.chat.clone();
+        // A message or a change is printed when it comes back from the server.
         self.run(async move {
-            // A change is printed when its update arrives.
-            match messages::act(&chat, conversation, which, action).await {
-                Err(failure) if is_reply => Outcome::ReplyFailed(failure),
-                done => Outcome::Lines(done.map(|()| Vec::new())),
+            match command {
+                Deferred::Upload(upload) => match upload.announce(&chat, conversation).await {
+                    Ok((message, source)) => Outcome::Announced(message, source),
+                    Err(failure) => Outcome::SendFailed(failure),
+                },
+                Deferred::OnMessage(which, action) => {
+                    match messages::act(&chat, conversation, which, action).await {
+                        Err(failure) if sends_message => Outcome::SendFailed(failure),
+                        done => Outcome::Lines(done.map(Vec::from_iter)),
+                    }
+                }
             }
         });
     }
