@@ -291,8 +291,17 @@ fn client_works_when_udp_is_blocked() {
 fn client_remembers_custom_tcp_port_when_udp_is_blocked() {
     let mut machines = Machines::new();
     machines.types_no_udp(8443);
-    machines.types("exec 3>&-; wait $client");
+    machines.types(
+        r#"
+exec 3>&-; wait $client
+head -c 6000000 /dev/urandom >sent.bin
+receipt=$(target/release/chatty --cluster cluster --nick ann upload lobby sent.bin)
+target/release/chatty --cluster cluster --nick ann download lobby "${receipt##* }" -o received.bin
+cmp sent.bin received.bin && echo "the file is the same"
+"#,
+    );
     let out = machines.run();
+    assert!(under(&out, "no UDP").contains("the file is the same\n"), "{out}");
     assert!(under(&out, "no UDP").contains("connections over TCP: 1\n"), "{out}");
 }
 

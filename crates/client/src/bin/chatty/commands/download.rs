@@ -45,7 +45,7 @@ struct DownloadedObject<'a> {
 
 pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let output = arguments.output.as_deref();
-    let is_stdout = output == Some(Path::new("-"));
+    let is_stdout = output.is_some_and(|path| path == "-" || path == "/dev/stdout");
     if is_stdout && io::stdout().is_terminal() {
         let why = "a file could disturb your terminal; pipe it to a program, or use -o FILE";
         return Err(Trouble::Usage(why.into()));

@@ -42,6 +42,10 @@ impl Destination {
     pub fn create(wanted: Option<&Path>, name: &str, overwrite: Overwrite) -> io::Result<Self> {
         let is_folder = |path: &Path| path.is_dir() || path.to_string_lossy().ends_with('/');
         let (path, conflict) = match wanted {
+            // The user's own symbolic link is followed, but not one that the sender's name matches.
+            Some(path) if path.is_symlink() && !path.is_dir() => {
+                (path.canonicalize().map_err(|error| about(path, &error))?, Conflict::Fail)
+            }
             Some(path) if !is_folder(path) => (path.to_owned(), Conflict::Fail),
             folder => (folder.unwrap_or(Path::new("")).join(safe_name(name)), Conflict::Number),
         };

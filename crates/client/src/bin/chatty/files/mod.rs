@@ -8,3 +8,6 @@ mod thumbnail;
 
 pub(crate) use destination::{Destination, Overwrite};
 pub(crate) use local_file::{LocalFile, Metadata};
+
+#[cfg(test)]
+mod tests;
