@@ -48,6 +48,8 @@ const RECHECK_DELAY: Duration = Duration::from_secs(1);
 const MESSAGES_MAX: usize = 10_000;
 /// The maximum number of pushes that are scheduled or being sent.
 const TASKS_MAX: usize = 100_000;
+/// The number of those at which an account gets no more, so that one flood can't displace the others.
+pub(crate) const ACCOUNT_TASKS_MAX: usize = 512;
 /// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
 pub(crate) const IN_FLIGHT_MAX: usize = 128;
 /// The maximum number of pushes decided in one tick.
@@ -65,6 +67,8 @@ pub(crate) struct Pushes {
     messages: BTreeMap<Identity, PendingMessage>,
     scheduled: BTreeSet<(Time, Task)>,
     in_flight: BTreeMap<PushId, Task>,
+    /// The number of scheduled and in-flight tasks of each account that has any.
+    account_tasks: BTreeMap<AccountId, usize>,
     /// Those in flight that the driver has not taken yet.
     outbox: VecDeque<Push>,
     last_id: u64,
@@ -109,6 +113,10 @@ impl Pushes {
     }
 
     fn finish(&mut self, task: &Task) {
+        let left = self.account_tasks.remove(&task.account).unwrap_or(0).saturating_sub(1);
+        if left > 0 {
+            self.account_tasks.insert(task.account, left);
+        }
         let Some(message) = self.messages.get_mut(&task.message) else { return };
         message.tasks -= 1;
         if message.tasks == 0 {
@@ -124,6 +132,11 @@ impl Pushes {
         let live = tasks().filter(|task| self.messages.contains_key(&task.message)).count();
         let counted: usize = self.messages.values().map(|message| message.tasks).sum();
         assert_eq!(live, counted, "each message counts its pushes");
+        assert_eq!(
+            tasks().count(),
+            self.account_tasks.values().sum::<usize>(),
+            "accounts count theirs"
+        );
         self.notices.assert_invariants();
     }
 }
@@ -185,7 +198,8 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, line:
     let mut tasks = BTreeSet::new();
     for account in pushes.interests.candidates(rooms, &line.event) {
         let delay = rank_delay(node, account);
-        if bug!(PushOnlyFirst) && !delay.is_zero() {
+        let is_flooded = pushes.account_tasks.get(&account) >= Some(&ACCOUNT_TASKS_MAX);
+        if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
             continue;
         }
         // A server that catches up must not push what the others saw before the subscription.
@@ -210,6 +224,7 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, line:
         return;
     }
     pushes.messages.insert(message, PendingMessage { line, keys: vec![key], tasks: tasks.len() });
+    tasks.iter().for_each(|(_, task)| *pushes.account_tasks.entry(task.account).or_default() += 1);
     pushes.scheduled.extend(tasks);
 }
 

@@ -11,7 +11,7 @@ use crate::chat::features::account::push::{
 };
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{Feature, Tell as _, account_updates};
-use crate::chat::push::{FIRST_DELAY, IN_FLIGHT_MAX};
+use crate::chat::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
 use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::world::*;
@@ -129,10 +129,14 @@ fn nothing_is_scheduled_without_a_subscription_and_sending_is_bounded() {
     assert_eq!(world.replica.chat.pushes, before);
 
     (0..SUBSCRIPTIONS_MAX).for_each(|n| _ = request(&mut world, bob, &subscribe(n)));
-    for n in 0..=IN_FLIGHT_MAX / SUBSCRIPTIONS_MAX {
+    for n in 0..=ACCOUNT_TASKS_MAX / SUBSCRIPTIONS_MAX {
         world.say(ann, Target::Nick("bob".into()), 100 + n as u128, "hello");
     }
-    for expected in [IN_FLIGHT_MAX, SUBSCRIPTIONS_MAX] {
+    // The last message exceeds Bob's limit, which doesn't affect Ann.
+    request(&mut world, ann, &subscribe(0));
+    world.say(bob, Target::Nick("ann".into()), 1, "enough");
+    for expected in std::iter::repeat_n(IN_FLIGHT_MAX, ACCOUNT_TASKS_MAX / IN_FLIGHT_MAX).chain([1])
+    {
         (0..2).for_each(|_| world.advance(FIRST_DELAY));
         let pushes: Vec<Push> = std::iter::from_fn(|| world.replica.poll_push()).collect();
         assert_eq!((pushes.len(), world.replica.chat.pushes.next_deadline()), (expected, None));
