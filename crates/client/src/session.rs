@@ -9,8 +9,10 @@ use std::time::Duration;
 
 use chatty_core::client::{Answer, ClientEvent, Input, Output};
 use chatty_core::time::Time;
+use chatty_core::types::file::Attachment;
 use chatty_view::{
-    AccountState, Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view,
+    AccountState, Action, Destination, EntryId, Notification, Snapshot, Upload, View, Viewport,
+    Visibility, view,
 };
 
 use crate::chat::accounts::device_name;
@@ -157,6 +159,31 @@ impl ViewSession {
     /// Shows a text to the user alone, in the active conversation.
     pub fn show_info(&mut self, text: String) {
         self.driver.with(|view, _| view.answer(text));
+    }
+
+    /// Shows an error to the user alone, in the active conversation.
+    pub fn show_error(&mut self, text: String) {
+        self.driver.with(|view, _| view.trouble(text));
+    }
+
+    /// See [`View::take_destination`].
+    ///
+    /// # Errors
+    /// Why the user can't send a message now.
+    pub fn take_destination(&mut self) -> Result<Destination, String> {
+        let mut destination = Err(String::new());
+        self.driver.with(|view, _| destination = view.take_destination());
+        destination
+    }
+
+    /// See [`View::send_file`].
+    pub fn send_file(&mut self, to: Destination, file: Attachment, caption: &str) {
+        self.driver.with(|view, now| view.send_file(now, to, file, caption));
+    }
+
+    /// The user's unfinished uploads, oldest first.
+    pub fn uploads(&self) -> Vec<Upload> {
+        self.driver.machine().uploads()
     }
 
     /// Suggests `/register` to a guest who has sent a message or owns the chat, once per session. Call it after each
@@ -329,7 +356,7 @@ impl ViewSession {
     fn disable_drafts(&mut self, error: &io::Error) {
         let Some(Drafts { file, .. }) = self.drafts.take() else { return };
         let text = format!("drafts can't be saved: {}: {error}", file.display());
-        self.driver.with(|view, _| view.trouble(text));
+        self.show_error(text);
     }
 
     fn save(&mut self) {
@@ -342,8 +369,7 @@ impl ViewSession {
             Err(error) => {
                 // Report the error only once.
                 self.account.stop_saving();
-                let text = error.to_string();
-                self.driver.with(|view, _| view.trouble(text));
+                self.show_error(error.to_string());
             }
         }
     }

@@ -5,6 +5,7 @@ use chatty_tests::{
 };
 use nix::sys::signal::Signal;
 
+mod files;
 mod messages;
 mod mistakes;
 mod unread;

@@ -10,7 +10,7 @@ use crate::commands::grammar::{
 
 /// The headings that have a help page of their own, and what is under them.
 const SPECIALIST_GROUPS: [(&str, &str); 4] = [
-    (MESSAGES, "files, edit, reply, react, search"),
+    (MESSAGES, "upload, edit, reply and search"),
     (OPS, "commands for room moderators"),
     (OWNER, "invitations and owner commands"),
     (ALSO, "irssi, WeeChat, Slack commands"),

@@ -8,6 +8,7 @@ mod output;
 mod piped;
 mod plain;
 mod terminal;
+mod transfers;
 
 use std::io::IsTerminal as _;
 use std::process::ExitCode;

@@ -1,14 +1,18 @@
-//! Reports edits, deletions and reactions, by comparing each message with its previous state.
+//! Reports edits, deletions, reactions and uploads, by comparing each message with its previous state.
 
 use std::collections::BTreeMap;
 
 use chatty_client::sanitize::one_line;
-use chatty_view::{ReactionSummary, TimelineEntry};
+use chatty_view::{FileStatus, FileSummary, ReactionSummary, TimelineEntry};
 
 use crate::output::clock::format_time;
+use crate::transfers::{RESUME_HINT, percent};
 
 /// How many characters of a message identify it in another line.
 const EXCERPT_CHARS: usize = 40;
+/// The progress of an upload of at least this size is reported, in steps of this many percent.
+const PROGRESS_BYTES_MIN: u64 = 10_000_000;
+const PROGRESS_STEP: u64 = 25;
 
 /// The loaded messages of the active conversation as last seen, by link.
 #[derive(Default)]
@@ -52,6 +56,7 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
     if new.is_edited && old.plain_text() != text {
         lines.push(format!("{} edited a message: {text}", nick(new)));
     }
+    lines.extend(old.file.as_ref().zip(new.file.as_ref()).and_then(|(a, b)| file_change(a, b)));
     let message = format!("{}'s \"{}\"", nick(new), excerpt(&text));
     for reaction in &new.reactions {
         if let Some(who) = gained(&old.reactions, reaction) {
@@ -63,6 +68,32 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
             lines.push(format!("{who} removed {} from {message}", reaction.emoji));
         }
     }
+}
+
+fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
+    use FileStatus::{Incomplete, Replicated, Stored, Unknown, Uploading};
+    let name = &new.name;
+    let step = |sent_bytes| percent(sent_bytes, new.size) / PROGRESS_STEP * PROGRESS_STEP;
+    let Some(before) = &old.upload else {
+        return match (old.state, new.state) {
+            (Uploading | Incomplete, Stored | Replicated) => {
+                Some(format!("{name} is ready. /save saves the latest file."))
+            }
+            (Unknown | Uploading, Incomplete) => {
+                Some(format!("The upload of {name} is not finished."))
+            }
+            _ => None,
+        };
+    };
+    let Some(upload) = &new.upload else {
+        return (new.state == Replicated).then(|| format!("Uploaded {name}."));
+    };
+    if let Some(why) = upload.error.as_ref().filter(|_| before.error.is_none()) {
+        return Some(format!("! The upload of {name} failed: {why}; {RESUME_HINT}."));
+    }
+    let has_advanced = step(before.sent_bytes) < step(upload.sent_bytes);
+    (has_advanced && new.size >= PROGRESS_BYTES_MIN)
+        .then(|| format!("Uploading {name} {}%", step(upload.sent_bytes)))
 }
 
 /// The users who are in `reaction` but not in the one of `others` with the same emoji.

@@ -28,6 +28,7 @@ use crate::args::{Answers, Args};
 use crate::output::clock::utc_offset_minutes;
 use crate::output::printer::{self, Paint, unacknowledged};
 use crate::terminal::IDLE_AFTER;
+use crate::transfers::Transfers;
 use changes::Changes;
 use input::{Input, Prompt, Reader};
 use listings::Listings;
@@ -61,6 +62,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         transcript: Transcript::new(Paint::of_stdout()),
         changes: Changes::default(),
         listings: Listings::default(),
+        transfers: Transfers::default(),
         notifications: Vec::new(),
         early_line: None,
         history: None,
@@ -89,6 +91,7 @@ struct Session {
     transcript: Transcript,
     changes: Changes,
     listings: Listings,
+    transfers: Transfers,
     /// Notifications that are not printed yet.
     notifications: Vec<Notification>,
     /// A line entered before the first conversation opened. Reading pauses until it is handled.
@@ -122,6 +125,7 @@ impl Session {
             if self.early_line.is_none() && !self.is_quitting {
                 self.reader.start(self.password_prompt().unwrap_or(Prompt::Line));
             }
+            let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
                 _ = terminate.recv() => return Ok(None),
                 _ = hangup.recv() => return Ok(None),
@@ -134,6 +138,7 @@ impl Session {
                     self.on_input(input?)?;
                     self.print()?;
                 }
+                () = transfers_due => self.transfers.advance(&mut self.view),
                 update = self.view.next() => match update {
                     Update::Ended(reason) => return self.print().map(|()| reason),
                     update => {
@@ -169,7 +174,8 @@ impl Session {
     }
 
     fn quit(&mut self) {
-        if !std::mem::replace(&mut self.is_quitting, true) {
+        if !self.is_quitting && self.transfers.confirm_quit(&mut self.view) {
+            self.is_quitting = true;
             self.quit_deadline = Some(Instant::now() + QUIT_TIMEOUT);
         }
     }
@@ -261,6 +267,10 @@ impl Session {
                 Ok(())
             }
             ParsedInput::Message(command) => {
+                if let Some(is_accepted) = self.transfers.run(&mut self.view, &command, None) {
+                    let status = self.transfers.status(&self.view).filter(|_| is_accepted);
+                    return status.map_or(Ok(()), |status| printer::print(&one_line(&status)));
+                }
                 self.prepare_for(&command);
                 self.submit(line)?;
                 if self.is_editing() {

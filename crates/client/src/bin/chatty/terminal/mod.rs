@@ -45,6 +45,7 @@ use crate::Trouble;
 use crate::args::{Answers, Args};
 use crate::output::clock::utc_offset_minutes;
 use crate::output::printer::unacknowledged;
+use crate::transfers::Transfers;
 use clear::Cleared;
 use input::completion::Completion;
 use input::editor::Editor;
@@ -133,6 +134,8 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         drawn: FrameLayout::default(),
         drawn_at: Instant::now(),
         quit_deadline: None,
+        transfers: Transfers::default(),
+        command_target: None,
     };
     let ended = session.run(keys, &mut signals).await;
     let TerminalApp { view, tty, .. } = session;
@@ -188,6 +191,9 @@ struct TerminalApp {
     drawn_at: Instant,
     /// Set when the user quits. Their messages may still be acknowledged until then.
     quit_deadline: Option<Instant>,
+    transfers: Transfers,
+    /// The message that was selected when the user started to type a command.
+    command_target: Option<EntryId>,
 }
 
 /// How soon to redraw.
@@ -224,40 +230,45 @@ impl TerminalApp {
                     at = at.min(goes_at);
                 }
             }
+            let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
-                           told = signals.next() => match told {
-                               SignalEvent::Quit => return Ok(None),
-                               SignalEvent::Suspend => due = self.suspend()?,
-                               SignalEvent::Resumed => due = self.resume()?,
-                           },
-                           event = keys.recv() => {
-                               let Some(event) = event else { return Ok(None) };
-                               due = due.max(self.handle_input(event)?);
-                               while let Ok(event) = keys.try_recv() {
-                                   due = due.max(self.handle_input(event)?);
-                               }
-                           }
-                           news = self.view.next() => {
-                               let mut next = Some(news);
-                               for _ in 0..UPDATES_PER_BATCH {
-                                   match next {
-                                       Some(Update::Ended(why)) => return Ok(why),
-                                       Some(Update::Notification(call)) => self.notify(&call)?,
-                                       Some(Update::Changed) => {
-                                           self.view.offer_password();
-                                           due = due.max(RedrawUrgency::Soon);
-                                       }
-                                       Some(_) => {}
-            None => break,
-                                   }
-                                   next = self.view.next_ready();
-                               }
-                           }
-                           () = sleep_until(at.into()) => {
-                               self.view.tick();
-                               due = RedrawUrgency::Now;
-                           }
-                       }
+                told = signals.next() => match told {
+                    SignalEvent::Quit => return Ok(None),
+                    SignalEvent::Suspend => due = self.suspend()?,
+                    SignalEvent::Resumed => due = self.resume()?,
+                },
+                event = keys.recv() => {
+                    let Some(event) = event else { return Ok(None) };
+                    due = due.max(self.handle_input(event)?);
+                    while let Ok(event) = keys.try_recv() {
+                        due = due.max(self.handle_input(event)?);
+                    }
+                }
+                () = transfers_due => {
+                    self.transfers.advance(&mut self.view);
+                    due = due.max(RedrawUrgency::Soon);
+                }
+                news = self.view.next() => {
+                    let mut next = Some(news);
+                    for _ in 0..UPDATES_PER_BATCH {
+                        match next {
+                            Some(Update::Ended(why)) => return Ok(why),
+                            Some(Update::Notification(call)) => self.notify(&call)?,
+                            Some(Update::Changed) => {
+                                self.view.offer_password();
+                                due = due.max(RedrawUrgency::Soon);
+                            }
+                            Some(_) => {}
+                            None => break,
+                        }
+                        next = self.view.next_ready();
+                    }
+                }
+                () = sleep_until(at.into()) => {
+                    self.view.tick();
+                    due = RedrawUrgency::Now;
+                }
+            }
         }
     }
 
@@ -356,6 +367,7 @@ impl TerminalApp {
             zone: &self.zone,
             sidebars: self.sidebars,
             list_from: list_from.map(|(_, from)| from),
+            transfers: self.transfers.status(&self.view),
             help: self.help.as_ref(),
         };
         let mut drawn = FrameLayout::default();

@@ -39,6 +39,8 @@ pub struct UiState<'a> {
     pub sidebars: Sidebars,
     /// The first visible row of the conversation list. `None` shows the active conversation's page.
     pub list_from: Option<usize>,
+    /// What is being uploaded or saved.
+    pub transfers: Option<String>,
     /// The help, while it is open.
     pub help: Option<&'a Help>,
 }

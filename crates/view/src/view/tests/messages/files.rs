@@ -105,7 +105,7 @@ fn caption_is_edited_without_the_label_and_can_be_removed() {
 
 #[test]
 fn tickets_are_fetched_in_batches_and_renewed_after_a_failover() {
-    let mut face = in_deck(&Vec::from_iter((1..=130).map(|at| with_file(at, COOK, ""))));
+    let face = in_deck(&Vec::from_iter((1..=130).map(|at| with_file(at, COOK, ""))));
     assert_eq!(face.ticket_requests(), [100, 30]);
     let mut face = in_deck(&[with_file(1, COOK, "")]);
     assert_eq!((face.file().ticket, face.file().state), (None, FileStatus::Unknown));

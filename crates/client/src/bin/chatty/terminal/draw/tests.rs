@@ -88,6 +88,7 @@ fn painted<'a>(
         zone: &ZONE,
         sidebars: Sidebars::Shown,
         list_from: None,
+        transfers: None,
         help: None,
     };
     change(&mut own);

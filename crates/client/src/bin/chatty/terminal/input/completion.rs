@@ -2,6 +2,7 @@
 //! one on each further Tab.
 
 use super::editor::Editor;
+use crate::transfers::paths;
 
 /// The direction in which to cycle through the candidates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,10 +31,16 @@ pub fn complete(
     editor: &mut Editor,
     find: impl FnOnce(&str) -> Vec<String>,
 ) -> Option<Completion> {
-    let completion = match last.filter(|last| last.is_in(editor)) {
-        Some(last) => last.advance(turn),
-        None => Completion::of(editor, find(editor.before()))?,
-    };
+    let completion =
+        match (last.filter(|last| last.is_in(editor)), paths::complete(editor.before())) {
+            // After the only matching folder, Tab continues inside it.
+            (Some(last), paths) if last.candidates.len() > 1 || paths.is_none() => {
+                last.advance(turn)
+            }
+            (_, Some((_, candidates))) if candidates.is_empty() => return None,
+            (_, Some((from, candidates))) => Completion { candidates, at: 0, from, suffix: "" },
+            (_, None) => Completion::of(editor, find(editor.before()))?,
+        };
     editor.replace_to_cursor(completion.from, &completion.text());
     Some(completion)
 }

@@ -5,7 +5,9 @@ use std::time::Instant;
 use chatty_core::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
-use chatty_view::{AccountAction, Action, ComposerMode, ConversationId, Snapshot, Visibility};
+use chatty_view::{
+    AccountAction, Action, ComposerMode, ConversationId, EntryId, Snapshot, Visibility,
+};
 use crossterm::event::{Event, KeyCode, KeyEvent};
 
 use super::completion::{CycleDirection, complete};
@@ -72,6 +74,7 @@ impl TerminalApp {
             self.execute(what, &screen)?;
         }
         self.sync_draft();
+        self.command_target.take_if(|_| !self.editor.text().starts_with('/'));
         Ok(RedrawUrgency::Now)
     }
 
@@ -95,7 +98,7 @@ impl TerminalApp {
                     let entry = self.entry(id);
                     match entry.and_then(|entry| selection::on_key(key, &entry, self.focus)) {
                         Some(action) => return vec![UiAction::Selection(action)],
-                        None => self.focus = Focus::Composer,
+                        None => (self.focus, self.command_target) = (Focus::Composer, Some(id)),
                     }
                 }
                 keys::on_key(key, &mut self.editor, seen, &mut self.quit_prompt)
@@ -180,7 +183,15 @@ impl TerminalApp {
             return self.view.act(Action::Submit);
         }
         let help = Help::for_command(self.view.draft(), active_role(screen));
-        match parse(self.view.draft()) {
+        let command = parse(self.view.draft());
+        let transfer = match &command {
+            ParsedInput::Message(command) => self.transfer(command, self.command_target),
+            _ => None,
+        };
+        match command {
+            // A refused command stays, so that the user can correct it.
+            _ if transfer == Some(false) => return,
+            _ if transfer == Some(true) => {}
             ParsedInput::Quit => self.request_quit(),
             _ if help.is_some() => self.help = help,
             ParsedInput::Message(MessageCommand::Search(query)) if query.is_empty() => {
@@ -193,6 +204,19 @@ impl TerminalApp {
             command => return self.submit_to_view(&command),
         }
         self.view.act(Action::SetDraft(String::new()));
+    }
+
+    /// See [`Transfers::run`](crate::transfers::Transfers::run).
+    pub(crate) fn transfer(
+        &mut self,
+        command: &MessageCommand,
+        selected: Option<EntryId>,
+    ) -> Option<bool> {
+        let file = selected.and_then(|id| self.entry(id)?.file);
+        let is_accepted = self.transfers.run(&mut self.view, command, file)?;
+        // The result appears after the newest entry.
+        self.scroll_position = None;
+        Some(is_accepted)
     }
 
     fn submit_to_view(&mut self, command: &ParsedInput) {
@@ -239,7 +263,11 @@ impl TerminalApp {
 
     /// Quits once all messages are sent. Asking again doesn't extend the wait.
     fn request_quit(&mut self) {
-        self.quit_deadline.get_or_insert(Instant::now() + QUIT_TIMEOUT);
+        if self.transfers.confirm_quit(&mut self.view) {
+            self.quit_deadline.get_or_insert(Instant::now() + QUIT_TIMEOUT);
+        } else {
+            self.scroll_position = None;
+        }
     }
 
     /// Loads the active conversation's draft into the composer. Returns whether the text changed.

@@ -1,5 +1,6 @@
 //! Selects messages and does what the keys in `selection.rs` ask for.
 
+use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{Action, EntryId, TimelineEntry};
 
 use super::emoji::EmojiPicker;
@@ -74,6 +75,10 @@ impl TerminalApp {
             SelectionAction::Follow(link) => {
                 self.open_message(link);
                 self.selects_jump_target = true;
+            }
+            SelectionAction::Save => {
+                self.focus = Focus::Composer;
+                self.transfer(&MessageCommand::Save(String::new()), Some(entry.id));
             }
             SelectionAction::CopyLink => {
                 self.focus = Focus::LinkCopied(entry.id);

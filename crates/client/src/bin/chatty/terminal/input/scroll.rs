@@ -169,6 +169,7 @@ impl TerminalApp {
             zone: &self.zone,
             sidebars: self.sidebars,
             list_from: None,
+            transfers: None,
             help: None,
         };
         draw::draw(area, &mut Buffer::empty(area), &screen, &own, &self.theme)

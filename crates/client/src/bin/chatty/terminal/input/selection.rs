@@ -25,6 +25,8 @@ pub enum SelectionAction {
     Follow(String),
     /// Copy its link.
     CopyLink,
+    /// Save its file.
+    Save,
 }
 
 /// A key for the selected message.
@@ -39,12 +41,18 @@ pub struct MessageKey {
 }
 
 /// All keys for the selected message, in the order of the hint line.
-pub const MESSAGE_KEYS: [MessageKey; 7] = [
+pub const MESSAGE_KEYS: [MessageKey; 8] = [
     MessageKey {
         key: 'r',
         label: "reply",
         description: "reply to the selected message",
         action: |entry| entry.can_reply.then(|| leave(Action::StartReply(entry.id))),
+    },
+    MessageKey {
+        key: 's',
+        label: "save",
+        description: "save its file in the current folder",
+        action: |entry| entry.file.as_ref().map(|_| SelectionAction::Save),
     },
     MessageKey {
         key: '+',

@@ -1,6 +1,7 @@
 //! The parts of the screen.
 
 pub(crate) mod annotations;
+mod attachment;
 pub(crate) mod conversation_list;
 pub(crate) mod footer;
 pub(crate) mod header;

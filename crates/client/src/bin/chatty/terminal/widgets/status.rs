@@ -14,7 +14,7 @@ pub fn is_scrolled_back(active: &ActiveConversation, own: &UiState<'_>) -> bool 
 }
 
 /// The first that applies: that a link was copied, emoji completions, who reacted to the selected
-/// message, the way to newer messages, and who is typing.
+/// message, the way to newer messages, the running transfers, and who is typing.
 pub fn status_line(
     active: &ActiveConversation,
     own: &UiState<'_>,
@@ -38,6 +38,8 @@ pub fn status_line(
             _ => "more below".to_owned(),
         };
         Some(vec![StyledSpan::new(rule(&text, width), theme.accent).clickable(ClickTarget::Newest)])
+    } else if let Some(transfers) = &own.transfers {
+        Some(line(&format!("{transfers} (/cancel)"), theme.dim))
     } else {
         typing_text(&active.typing).map(|text| line(&text, theme.dim))
     }

@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 
 use chatty_view::{
-    ActiveConversation, Author, ComposerMode, DeliveryState, EntryKind, HistoryState,
+    ActiveConversation, Author, ComposerMode, DeliveryState, EntryKind, FileStatus, HistoryState,
     MessageStatus, TimelineEntry,
 };
 use jiff::civil::Date;
@@ -16,6 +16,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
 use super::annotations::{quote_row, reaction_rows};
+use super::attachment;
 use super::message_text::{TextLayout, inline};
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::state::{
@@ -241,10 +242,14 @@ impl TimelineLayout<'_> {
             _ => (None, None),
         };
         let between = if line.kind == EntryKind::Notice { ": " } else { " " };
-        let lead: Row<'l> = lead
+        let mut lead: Row<'l> = lead
             .into_iter()
             .flat_map(|name| [name, StyledSpan::new(between, Style::new())])
             .collect();
+        if let Some(file) = &line.file {
+            lead.push(attachment::label(file, self.theme));
+            lead.extend((!line.text.is_empty()).then(|| StyledSpan::new(" ", Style::new())));
+        }
         let edited = line.is_edited.then(|| StyledSpan::new("(edited)", soft));
         let notes = edited.into_iter().chain(self.delivery_note(line));
         let is_named = line.kind == EntryKind::Message && before.is_none();
@@ -338,7 +343,12 @@ impl TimelineLayout<'_> {
             if why.is_empty() { what.to_owned() } else { format!("{what}: {why}") }
         };
         let (soft, call) = (self.theme.dim, self.theme.alert);
+        let is_stored = |state| matches!(state, FileStatus::Stored | FileStatus::Replicated);
+        let file = line.file.as_ref().filter(|file| !is_stored(file.state));
         match &line.delivery {
+            DeliveryState::Stored | DeliveryState::Replicated if let Some(file) = file => {
+                attachment::state_note(file, self.theme)
+            }
             DeliveryState::Sending => is_due(SENDING_MS).then(|| StyledSpan::new("sending", soft)),
             DeliveryState::Stored => {
                 is_due(STORED_MS).then(|| StyledSpan::new("on one server only", soft))

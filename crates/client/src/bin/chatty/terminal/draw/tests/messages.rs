@@ -234,3 +234,36 @@ fn no_user_text_becomes_an_escape_sequence_at_any_size() {
         }
     }
 }
+
+#[test]
+fn file_is_shown_with_its_caption_and_state() {
+    use chatty_core::types::file::{Attachment, PieceHashes};
+    use chatty_view::{FileStatus, FileSummary, Upload};
+
+    let running = fixture!(Upload { sent_bytes: 480_000 });
+    let failed = fixture!(Upload { error: Some("no space".to_owned()) });
+    for (state, upload, note) in [
+        (FileStatus::Unknown, None, ""),
+        (FileStatus::Uploading, None, "  uploading"),
+        (FileStatus::Uploading, Some(running), "  uploading 40%"),
+        (FileStatus::Incomplete, None, "  upload not finished"),
+        (
+            FileStatus::Incomplete,
+            Some(failed),
+            "  upload failed: no space; /upload the file again to continue",
+        ),
+        (FileStatus::Stored, None, "  on one server only"),
+    ] {
+        let attachment = Attachment::new("deck.jpg", 1_200_000, b"", &PieceHashes::default());
+        let file = fixture!(FileSummary { state, upload, ..FileSummary::new(attachment.into()) });
+        let entry = fixture!(TimelineEntry {
+            file: Some(file),
+            delivery: DeliveryState::Stored,
+            ..message("bosun", (6, 2), vec![text("at dawn")])
+        });
+        let hide_sidebars = |own: &mut UiState<'_>| own.sidebars = Sidebars::Hidden;
+        let (buffer, _) = painted((140, 12), &ship_with(vec![entry]), &Theme::PLAIN, hide_sidebars);
+        let cells: String = buffer.content.iter().map(|cell| cell.symbol()).collect();
+        assert!(cells.contains(&format!("[file: deck.jpg, 1.2 MB] at dawn{note}   ")), "{cells}");
+    }
+}
