@@ -49,11 +49,14 @@ fn upload_half(cluster: &TestCluster, page: &Page<'_>, file: &Path) {
     }
 }
 
-/// The ID of the room's last message.
+/// Waits for the room's message with this index, and returns its ID.
 #[track_caller]
-fn last_mid(user: &TestUser) -> String {
-    let messages = user.ok(&["history", ROOM]);
-    messages.last().and_then(|message| message["mid"].as_str()).expect("a message").to_owned()
+fn mid_of(user: &TestUser, index: usize) -> String {
+    eventually("the message has arrived", LONG, || {
+        let messages = user.ok(&["history", ROOM]);
+        let mid = messages.get(index).and_then(|message| message["mid"].as_str());
+        mid.map(str::to_owned).ok_or_else(|| format!("{messages:?}"))
+    })
 }
 
 /// A JPEG of 1200 by 800 pixels with a location. Its EXIF orientation turns it to 800 by 1200.
@@ -106,7 +109,7 @@ fn upload_continues_without_starting_over_when_its_server_is_killed() {
     assert_eq!(ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))"), PIECES / 2);
     let cid = cluster.person("cid").on("s3");
     assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
-    cid.assert_downloads(ROOM, &last_mid(&cid), &file);
+    cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
 }
 
 #[test]
@@ -121,7 +124,7 @@ fn upload_continues_after_a_reload_and_cancelling_deletes_its_message() {
     ann.reload();
     ann.wait_for_selector("[aria-label='Download kept.bin']");
     let bob = cluster.person("bob");
-    bob.assert_downloads(ROOM, &last_mid(&bob), &kept);
+    bob.assert_downloads(ROOM, &mid_of(&bob, 0), &kept);
 
     upload_half(&cluster, &ann, &cancelled);
     ann.click("Cancel upload");
@@ -147,16 +150,16 @@ fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server()
     bob.click("View deck.jpg");
     assert_eq!(image_size(&bob, ".viewer img"), [800, 1200]);
     let cid = cluster.person("cid").on("s3");
-    let stored = cid.download(ROOM, &last_mid(&cid));
+    let stored = cid.download(ROOM, &mid_of(&cid, 0));
     for mark in [LOCATION, b"Exif"] {
         assert!(!stored.windows(mark.len()).any(|bytes| bytes == mark));
     }
 
-    ann.choose_file("Attach a file", &photo);
+    ann.fill("Message to lobby", "/upload Unchanged");
+    ann.choose_file("Send", &photo);
     ann.click_selector("text=Send the original");
-    ann.fill("Caption", "Unchanged");
-    ann.press("Enter");
+    ann.click_selector(".send-files [type=submit]");
     bob.press("Escape");
     bob.wait_for_selector(".message:has-text('Unchanged') .preview img");
-    cid.assert_downloads(ROOM, &last_mid(&cid), &photo);
+    cid.assert_downloads(ROOM, &mid_of(&cid, 1), &photo);
 }
