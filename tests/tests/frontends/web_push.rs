@@ -1,5 +1,7 @@
 //! Web Push, against a push service on loopback: `tests/browser/push-service.js`.
 
+mod web_app;
+
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
