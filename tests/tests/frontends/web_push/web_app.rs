@@ -100,7 +100,8 @@ fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
     for button in ["ann profile and settings", "My account", "Log out of this browser"] {
         laptop.click(button);
     }
-    laptop.wait_for_text("Choose a nickname");
+    // Unlike reading the screen, waiting for an element survives the reload.
+    laptop.wait_for_selector("main.enter");
     for nth in 1..=2 {
         bob.say("lobby", "anyone?");
         assert_eq!(test.wait_for("/accept/phone", nth)["payload"]["body"], "anyone?");
