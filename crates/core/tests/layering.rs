@@ -153,6 +153,9 @@ fn server_modules_have_no_cycles() {
     let groups = ["commands", "identity", "runtime", "system", "transport"];
     let mut sources = sources("server/src").unwrap();
     for (file, text) in &mut sources {
+        // Without its folder, this module would be taken for the top-level `files`.
+        *file = file.replace("system/files", "system/file_system");
+        *text = text.replace("system::files", "system::file_system");
         for group in groups {
             *file = file.trim_start_matches(&format!("{group}/")).to_string();
             *text = text.replace(&format!("{group}::"), "");
