@@ -17,7 +17,7 @@ use chatty_core::types::file_ticket::{Bearer, FileTicket};
 use chatty_net::transfer::{Requester, TransferError};
 use chatty_net::{Connection, DialError, Endpoint};
 use tokio::sync::{OnceCell, mpsc};
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::{self, AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep_until};
 
 use super::stored_file::WriteError;
@@ -49,6 +49,9 @@ enum FetchError {
     Write(#[from] WriteError),
 }
 
+/// How a message's fetch ended.
+type Fetched = (Identity, Result<(), FetchError>);
+
 /// A connection that all fetches from one server share. The first dials it.
 type SharedConnection = Arc<OnceCell<Connection>>;
 
@@ -70,7 +73,7 @@ struct Fetcher {
     files: Files,
     endpoint: Endpoint,
     gates: Gates,
-    tasks: JoinSet<(Identity, Result<(), FetchError>)>,
+    tasks: JoinSet<Fetched>,
     attempts: BTreeMap<Identity, Attempt>,
     connections: BTreeMap<SocketAddr, SharedConnection>,
     /// The number of attempts so far, which spreads them over the sources.
@@ -194,13 +197,7 @@ impl Fetcher {
         self.attempts.insert(message, Attempt { wanted, source, failures, state });
     }
 
-    fn on_ended(
-        &mut self,
-        ended: Result<
-            (tokio::task::Id, (Identity, Result<(), FetchError>)),
-            tokio::task::JoinError,
-        >,
-    ) {
+    fn on_ended(&mut self, ended: Result<(task::Id, Fetched), task::JoinError>) {
         let Ok((id, (message, result))) = ended else { return };
         let Some(attempt) = self.attempts.get_mut(&message) else { return };
         if !matches!(&attempt.state, AttemptState::Running(task) if task.id() == id) {

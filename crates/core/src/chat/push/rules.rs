@@ -88,9 +88,9 @@ fn has_access(chat: &Chat, now_ms: u64, task: &Task) -> bool {
 /// How a message notifies a user, if it does. As in the open app, a mention does so even in a muted room.
 fn urgency(chat: &Chat, account: AccountId, message: &Event) -> Option<Urgency> {
     let Settings { settings } = Settings::of(&chat.rooms, account);
-    if (message.actor == account && !bug!(PushOwn))
-        || (settings.contains(&Setting::Ignored(message.actor)) && !bug!(PushBlocked))
-    {
+    let is_own = message.actor == account && !bug!(PushOwn);
+    let is_blocked = settings.contains(&Setting::Ignored(message.actor)) && !bug!(PushBlocked);
+    if is_own || is_blocked {
         None
     } else if message.besides().mentions.contains(&account) {
         Some(Urgency::High)
