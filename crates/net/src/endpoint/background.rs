@@ -2,7 +2,7 @@
 //!
 //! A loss-based controller fills the queue at the path's bottleneck, and every message then waits in
 //! that queue. This one watches the round-trip time instead, like LEDBAT (RFC 6817), and keeps the
-//! queue within a few milliseconds. It adjusts its window once per round trip.
+//! queue short. It adjusts its window once per round trip.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use quinn::congestion::{Controller, ControllerFactory};
 use quinn_proto::RttEstimator;
 
-/// The queueing delay to aim for is a quarter of the empty path's round trip, within these bounds.
-const TARGET_MIN: Duration = Duration::from_millis(2);
+/// The queueing delay to aim for is half of the empty path's round trip, within these bounds.
+const TARGET_MIN: Duration = Duration::from_micros(250);
 const TARGET_MAX: Duration = Duration::from_millis(25);
 /// The shortest round trip is forgotten after one to two of these, since the route may change.
 const BASE_PERIOD: Duration = Duration::from_mins(5);
@@ -80,7 +80,7 @@ impl Background {
 
     fn end_round(&mut self) {
         let base = self.base[0].min(self.base[1]);
-        let goal = base + (base / 4).clamp(TARGET_MIN, TARGET_MAX);
+        let goal = base + (base / 2).clamp(TARGET_MIN, TARGET_MAX);
         // At the current rate, this window would give exactly the round trip that is the goal.
         let fitting = (self.window as f64 * goal.div_duration_f64(self.round_min)) as u64;
         if self.round_min > goal {
@@ -160,7 +160,8 @@ mod tests {
         {
             let empty = Duration::from_millis(empty_ms);
             let (round_trip, used) = settled(rate, empty);
-            assert!(round_trip <= empty * 3 / 2 + TARGET_MIN, "{rate}: {round_trip:?}");
+            let one_packet = Duration::from_secs_f64(1400.0 / rate);
+            assert!(round_trip <= empty * 3 / 2 + one_packet, "{rate}: {round_trip:?}");
             assert!(used > 0.99, "{rate}: {used}");
         }
     }

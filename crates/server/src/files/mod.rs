@@ -40,7 +40,7 @@ use stored_file::{FileContext, StoredFile};
 pub(crate) use transfer::Transfer;
 
 /// Threads for the connections of transfers, and for their disk I/O and hashing.
-const NETWORK_THREADS: usize = 2;
+const NETWORK_THREADS: usize = 1;
 const DISK_THREADS: usize = 8;
 /// The `nice` value of those threads, so that they don't delay messages.
 const THREADS_NICE: i32 = 10;

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use super::folder::{Completeness, FileFolder, read_part, write_part};
 
 /// A file is synced after this many bytes, so that the database's next sync never waits for much.
-const SYNC_BYTES: usize = 4 << 20;
+const SYNC_BYTES: usize = 1 << 20;
 
 /// Why a part was not stored.
 #[derive(Debug, thiserror::Error)]
