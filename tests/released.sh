@@ -309,6 +309,7 @@ scene_format_4() {
     as laptop react lobby "$root" 👍
     as laptop send lobby 'count me in' --reply-to "$root"
     as ann delete-message lobby "$(mid_of laptop lobby 'tea is dull')"
+    printf 'two pots\n' | as ann upload bridge - 'the order' --name order.txt
     for nick in dora eve; do as "$nick" send lobby "tea for $nick"; done
     as ann delete-account dora --yes
     as ann delete-account eve --messages --yes

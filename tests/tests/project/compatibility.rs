@@ -107,6 +107,9 @@ fn format_4_data_opens_complete() {
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
         assert_told_as_then(&cluster, ReleaseFixture::Format4, &server);
+        let ann = cluster.person("ann").on(&server);
+        let order = ann.ok(&["history", "bridge"]).pop().expect("the message with a file");
+        assert_eq!(ann.download("bridge", order["mid"].as_str().expect("an ID")), b"two pots\n");
         cluster.ok(&["stop", &server]);
     }
     assert_backup_restores(ReleaseFixture::Format4);
