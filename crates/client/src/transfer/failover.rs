@@ -77,7 +77,7 @@ impl<'a> Failover<'a> {
         (self.rounds, self.progressed_at) = (0, Instant::now());
     }
 
-    /// Moves to the next server, unless the transfer has failed for good.
+    /// Moves to the next server, unless the transfer has failed permanently.
     pub(super) async fn advance(&mut self, why: Interruption) -> Result<(), TransferFailure> {
         let refusal = match why {
             Interruption::Local(failure) => return Err(failure),
