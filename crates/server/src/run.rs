@@ -128,13 +128,16 @@ pub fn run(config: Config) -> Result<(), RunError> {
     }
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(THREADS).enable_all().build()?;
+    let mut last_resources = None;
     let done = runtime.block_on(async {
         let signals = Signals::install()?;
         let running = start_when_bindable(config).await?;
+        last_resources = Some(Arc::clone(&running.last_resources));
         signals.forward_to(running.inbox.clone(), running.reloader.clone());
         running.finish().await
     });
     shut_down(runtime);
+    drop(last_resources);
     done
 }
 
@@ -192,8 +195,13 @@ struct RunningServer {
     reloader: CertificateReloader,
     cluster: ClusterWatch,
     _watchdog: Watchdog,
+    last_resources: Arc<LastResources>,
+}
+
+/// What a server releases last, in this order. Commands take the release of the data folder's lock
+/// to mean that the ports are free and nothing more is written.
+struct LastResources {
     _file_threads: FileThreads,
-    // Held until the database is closed.
     data: DataDir,
 }
 
@@ -348,8 +356,7 @@ impl RunningServer {
             reloader: renewer,
             cluster,
             _watchdog: watchdog,
-            _file_threads: file_threads,
-            data,
+            last_resources: Arc::new(LastResources { _file_threads: file_threads, data }),
         })
     }
 
@@ -370,11 +377,11 @@ impl RunningServer {
             }
             Ok(Err(DriverError::Failed(why))) => Err(RunError::Failed(why)),
             Ok(Err(DriverError::Damaged(why))) => {
-                store::note_damage(&self.data.database(), &why)?;
+                store::note_damage(&self.last_resources.data.database(), &why)?;
                 Err(RunError::Damaged(why))
             }
             Ok(Err(DriverError::DamagedAtEnd(why))) => {
-                store::note_damage(&self.data.database(), &why)?;
+                store::note_damage(&self.last_resources.data.database(), &why)?;
                 tracing::warn!("stopped; the database will be repaired at the next start");
                 Ok(())
             }

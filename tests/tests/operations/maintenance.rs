@@ -166,3 +166,14 @@ fn servers_starting_simultaneously_link_once() {
         assert_eq!(linked, 2 * ROUNDS, "{name} made links only to drop them:\n{log}");
     }
 }
+
+#[test]
+fn ports_are_free_once_the_data_folder_is_unlocked() {
+    let cluster = TestCluster::up(1);
+    let server = cluster.server("s1");
+    let lock = std::fs::File::open(server.data().join("lock")).expect("the lock file");
+    cluster.signal("s1", nix::sys::signal::Signal::SIGTERM);
+    lock.lock().expect("the server releases the lock");
+    std::net::UdpSocket::bind(("127.0.0.1", cluster.base_port())).expect("the UDP port is free");
+    std::net::TcpListener::bind(("127.0.0.1", cluster.base_port())).expect("the TCP port is free");
+}

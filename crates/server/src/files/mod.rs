@@ -20,6 +20,7 @@ mod transfer;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
 use chatty_core::event::Identity;
 use chatty_core::replica::Replica;
@@ -44,6 +45,8 @@ const NETWORK_THREADS: usize = 1;
 const DISK_THREADS: usize = 8;
 /// The `nice` value of those threads, so that they don't delay messages.
 const THREADS_NICE: i32 = 10;
+/// On shutdown, how long those threads have to finish.
+const SHUTDOWN_LIMIT: Duration = Duration::from_secs(1);
 /// How many recently used files stay open. Reopening a partial one reads all of it.
 const OPEN_FILES_MAX: usize = 64;
 /// How many readers' requests for missing files wait for the fetcher. Readers repeat them.
@@ -93,7 +96,9 @@ pub(crate) struct FileThreads(Option<Runtime>);
 
 impl Drop for FileThreads {
     fn drop(&mut self) {
-        self.0.take().into_iter().for_each(Runtime::shutdown_background);
+        // A task must not block.
+        let limit = if Handle::try_current().is_ok() { Duration::ZERO } else { SHUTDOWN_LIMIT };
+        self.0.take().into_iter().for_each(|runtime| runtime.shutdown_timeout(limit));
     }
 }
 
