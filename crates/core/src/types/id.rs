@@ -155,6 +155,13 @@ impl RoomId {
         Self((random & !last) | PRIVATE_GROUP_TAG as u128)
     }
 
+    /// The [group](Self::group) that holds a room of another chat. Every import of that room finds
+    /// the same one.
+    pub fn imported(source: &str, room: &str) -> Self {
+        let hash = blake3::derive_key("chatty imported room", &super::to_bytes(&(source, room)));
+        Self::group(super::first_sixteen(&hash.into()))
+    }
+
     /// Whether it was made by [`Self::group`].
     pub const fn is_group(self) -> bool {
         self.0 & u32::MAX as u128 == PRIVATE_GROUP_TAG as u128
@@ -185,6 +192,19 @@ pub(crate) const fn uuid_v7(unix_ms: u64, random: u128) -> u128 {
     let rand_a = (random & 0xfff) << 64;
     let rand_b = (random >> 12) & 0x3fff_ffff_ffff_ffff;
     ms | (0x7 << 76) | rand_a | (0x2 << 62) | rand_b
+}
+
+/// A UUIDv8 (RFC 9562) of a hash, whose last byte says what it identifies. Generated IDs are
+/// UUIDv7, so none is mistaken for one of these.
+const fn uuid_v8(hash: u128, kind: u8) -> u128 {
+    (hash & !V8_MASK) | (0x8 << 76) | (0x2 << 62) | kind as u128
+}
+
+/// The bits that [`uuid_v8`] doesn't take from the hash.
+const V8_MASK: u128 = (0xf << 76) | (0x3 << 62) | 0xff;
+
+const fn is_uuid_v8(bits: u128, kind: u8) -> bool {
+    bits & V8_MASK == uuid_v8(0, kind)
 }
 
 /// The milliseconds in a UUIDv7.
@@ -230,6 +250,27 @@ impl AccountId {
     /// Whether it was made by [`Self::of_guest`].
     pub const fn is_of_guest(self) -> bool {
         self.0 & u32::MAX as u128 == GUEST_TAG as u128
+    }
+
+    /// The placeholder for a user of another chat. It claims no name, and nobody can log in to it.
+    pub fn imported(source: &str, user: &str) -> Self {
+        let hash = blake3::derive_key("chatty imported user", &super::to_bytes(&(source, user)));
+        Self(uuid_v8(super::first_sixteen(&hash.into()), b'i'))
+    }
+
+    /// Whether it was made by [`Self::imported`].
+    pub const fn is_imported(self) -> bool {
+        is_uuid_v8(self.0, b'i')
+    }
+
+    /// The author of a webhook's messages. It claims no name, and nobody can log in to it.
+    pub const fn of_webhook(hash: u128) -> Self {
+        Self(uuid_v8(hash, b'w'))
+    }
+
+    /// Whether it was made by [`Self::of_webhook`].
+    pub const fn is_webhook(self) -> bool {
+        is_uuid_v8(self.0, b'w')
     }
 
     /// When it was created, in Unix milliseconds.

@@ -4,6 +4,8 @@
 
 mod address_limit;
 mod chunks;
+#[allow(dead_code)]
+mod local;
 pub(crate) mod quic;
 mod sessions;
 mod transfers;

@@ -17,7 +17,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 use super::address_limit::{AddressLimiter, AddressPermit};
-use crate::runtime::inbox::{InboxEvent, InboxSender};
+use crate::runtime::inbox::{InboxClosed, InboxEvent, InboxSender};
 use crate::transport::close::{DONE, FULL, PROTOCOL};
 use crate::transport::encode::encode;
 use crate::transport::send_queue::{EncodedFrame, SendQueue};
@@ -216,15 +216,15 @@ impl Session {
                 first = AttachState::Received;
                 from.set_max_length(REQUEST_BYTES_MAX);
             }
-            if self
-                .inbox
-                .send_bounded(InboxEvent::Input(Input::Request(self.id, request)), bytes)
-                .await
-                .is_err()
-            {
+            if self.submit(request, bytes).await.is_err() {
                 return SessionEnd::new(DONE, "the server is stopping");
             }
         }
+    }
+
+    /// Passes a request of this size to the replica, waiting while its inbox is full.
+    pub(super) async fn submit(&self, request: Request, bytes: usize) -> Result<(), InboxClosed> {
+        self.inbox.send_bounded(InboxEvent::Input(Input::Request(self.id, request)), bytes).await
     }
 
     /// Ends the output after the queued items and this last one.

@@ -1,0 +1,180 @@
+//! The lines of an export, as `docs/import-export.md` documents them.
+//!
+//! IDs are opaque strings that only need to be unique within the export, and a message's only within
+//! its room. Readers ignore unknown keys.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// The name of the JSON Lines file in an export's folder.
+pub const RECORDS_FILE: &str = "export.jsonl";
+/// The version of the format that this program writes.
+pub const VERSION: u32 = 1;
+
+/// One line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Record {
+    /// The first line.
+    Export(Header),
+    /// An author or a member.
+    User(User),
+    /// A room or a direct conversation.
+    Room(Room),
+    /// A message.
+    Message(Message),
+}
+
+/// Describes an export.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    /// The format's [`VERSION`].
+    pub version: u32,
+    /// Identifies the chat that was exported. Exports with the same source share their IDs, so
+    /// importing a later one adds only what is new.
+    pub source: String,
+}
+
+/// An author or a member.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct User {
+    /// Their ID.
+    pub id: String,
+    /// Their name.
+    pub name: String,
+    /// Whether it is a program.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bot: bool,
+}
+
+/// A room or a direct conversation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Room {
+    /// Its ID.
+    pub id: String,
+    /// Who may read it.
+    pub kind: RoomKind,
+    /// Its name, which is empty for a direct conversation.
+    #[serde(default)]
+    pub name: String,
+    /// Its topic.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub topic: String,
+    /// The ID of the user who owns it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<String>,
+    /// The IDs of its members.
+    #[serde(default)]
+    pub members: Vec<String>,
+}
+
+/// Who may read a room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RoomKind {
+    /// Everyone.
+    Public,
+    /// Its members.
+    Private,
+    /// Its members. It has no name, and may have more than two members.
+    Direct,
+}
+
+/// A message in its current state.
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Message {
+    /// The ID of its room.
+    pub room: String,
+    /// Its ID.
+    pub id: String,
+    /// The ID of its author.
+    pub author: String,
+    /// The author's name when they sent it. If empty, the [`User`]'s name applies.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    /// When it was sent.
+    pub time: Timestamp,
+    /// Its text. For a message with a file, this is only the caption.
+    #[serde(default)]
+    pub text: String,
+    /// When it was last edited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub edited: Option<Timestamp>,
+    /// The ID of the message that it replies to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reply_to: Option<String>,
+    /// The ID of its thread's first message, if that is not `reply_to`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub thread: Option<String>,
+    /// The IDs of the users whom it mentions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mentions: Vec<String>,
+    /// Its reactions, earliest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reactions: Vec<Reaction>,
+    /// Its file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<File>,
+}
+
+/// The users who reacted to a message with one emoji.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reaction {
+    /// The emoji itself, not its name.
+    pub emoji: String,
+    /// The users' IDs, earliest first.
+    pub users: Vec<String>,
+}
+
+/// A message's file.
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct File {
+    /// Its name.
+    pub name: String,
+    /// Its size in bytes.
+    pub size: u64,
+    /// Its BLAKE3 hash in hexadecimal. If given, the import checks it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hash: Option<String>,
+    /// Where its bytes are, relative to [`RECORDS_FILE`]. `None` if they could not be exported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// Where its thumbnail is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub thumbnail: Option<String>,
+    /// The width of an image or a video in pixels.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub width: Option<u32>,
+    /// Its height.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub height: Option<u32>,
+}
+
+/// Unix milliseconds, written in RFC 3339 format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub struct Timestamp(pub u64);
+
+impl fmt::Display for Timestamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time =
+            i64::try_from(self.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+        write!(f, "{:.3}", time.unwrap_or(jiff::Timestamp::MAX))
+    }
+}
+
+impl Serialize for Timestamp {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Timestamp {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let time = Cow::<str>::deserialize(from)?.parse::<jiff::Timestamp>().ok();
+        let ms = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
+        let why = "a time must be after 1970 and look like 2026-01-31T12:00:00Z";
+        ms.map(Self).ok_or_else(|| serde::de::Error::custom(why))
+    }
+}
