@@ -11,6 +11,7 @@ mod rooms_and_nicks;
 mod admin;
 mod pins;
 mod push;
+mod api_tokens;
 mod removals;
 mod messages;
 mod annotations;

@@ -308,6 +308,12 @@ mod chosen {
         PushNotRetried = "push-not-retried",
         /// A push service's `Retry-After` is ignored.
         PushRetriesEarly = "push-retries-early",
+        /// A revoked API token still works.
+        RevokedApiTokenWorks = "revoked-api-token-works",
+        /// An API token outlives the login that created it.
+        ApiTokenOutlivesLogin = "api-token-outlives-login",
+        /// An API token allows every request.
+        ApiTokenUnrestricted = "api-token-unrestricted",
         /// A subscription outlives a 404 or 410.
         PushToGone = "push-to-gone",
         /// A subscription outlives its device's login.

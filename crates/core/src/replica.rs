@@ -9,6 +9,7 @@
 
 #[cfg(any(test, feature = "models"))]
 mod inspect;
+mod api;
 mod erasure;
 mod files;
 mod monitoring;

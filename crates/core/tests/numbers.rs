@@ -91,6 +91,9 @@ const REQUESTS: Numbers = &[
     ("account::push::SubscribePush", 57),
     ("account::push::UnsubscribePush", 58),
     ("account::push::SetNotifyAll", 59),
+    ("account::api_tokens::CreateApiToken", 60),
+    ("account::api_tokens::ListApiTokens", 61),
+    ("account::api_tokens::RevokeApiToken", 62),
 ];
 
 /// The updates.
@@ -122,6 +125,8 @@ const UPDATES: Numbers = &[
     ("account::push::PushKey", 35),
     ("account::push::NotifyAllRooms", 36),
     ("admin::file_status::FileStatus", 38),
+    ("account::api_tokens::CreatedApiToken", 39),
+    ("account::api_tokens::ApiTokenList", 40),
 ];
 
 /// The values stored on disk.
@@ -151,6 +156,7 @@ const STORED: Numbers = &[
     ("DELETED_ACCOUNT", 26),
     ("PUSH_SUBSCRIPTION", 27),
     ("NOTIFY_ALL", 28),
+    ("API_TOKEN", 29),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

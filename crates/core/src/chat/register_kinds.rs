@@ -45,6 +45,7 @@ kept! {
     DELETED_ACCOUNT = 26 since 4,
     PUSH_SUBSCRIPTION = 27 since 4,
     NOTIFY_ALL = 28 since 4,
+    API_TOKEN = 29 since 4,
 }
 
 // The store interprets these.
@@ -53,7 +54,16 @@ const _: () = {
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,
-        [SETTINGS, ACCOUNT, DEVICE, RESET_CLAIM, RESET_RECORD, PUSH_SUBSCRIPTION, NOTIFY_ALL]
+        [
+            SETTINGS,
+            ACCOUNT,
+            DEVICE,
+            RESET_CLAIM,
+            RESET_RECORD,
+            PUSH_SUBSCRIPTION,
+            NOTIFY_ALL,
+            API_TOKEN
+        ]
     ));
 };
 

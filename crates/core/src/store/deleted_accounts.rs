@@ -18,8 +18,9 @@ use crate::types::time::Key;
 pub const DELETED_ACCOUNT: u16 = 26;
 
 /// The features that store personal data in an account's own room: settings, the account, devices,
-/// the claims and records of password resets, push subscriptions and the rooms that always notify.
-pub(crate) const PERSONAL_FEATURES: [u16; 7] = [2, 8, 9, 21, 22, 27, 28];
+/// the claims and records of password resets, push subscriptions, the rooms that always notify, and
+/// API tokens.
+pub(crate) const PERSONAL_FEATURES: [u16; 8] = [2, 8, 9, 21, 22, 27, 28, 29];
 
 /// The registers of which either one deletes an account.
 pub(crate) fn deletion_registers(account: AccountId) -> [RegisterKey; 2] {

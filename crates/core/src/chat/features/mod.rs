@@ -202,6 +202,9 @@ features! {
     57 => account::push::SubscribePush,
     58 => account::push::UnsubscribePush,
     59 => account::push::SetNotifyAll,
+    60 => account::api_tokens::CreateApiToken,
+    61 => account::api_tokens::ListApiTokens,
+    62 => account::api_tokens::RevokeApiToken,
 }
 
 macro_rules! told {
@@ -242,6 +245,8 @@ told! {
     35 => account::push::PushKey,
     36 => account::push::NotifyAllRooms,
     38 => admin::file_status::FileStatus,
+    39 => account::api_tokens::CreatedApiToken,
+    40 => account::api_tokens::ApiTokenList,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -262,6 +267,7 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
         kept::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
         kept::NOTIFY_ALL => account::push::notify_all_changed(after),
+        kept::API_TOKEN => account::api_tokens::changed(after),
         _ => {}
     }
 }

@@ -159,14 +159,7 @@ impl Sessions {
 
     /// The sessions that have been sent their `Welcome`.
     pub(crate) fn welcomed(&self) -> impl Iterator<Item = SessionId> + '_ {
-        let is_welcomed = |session: &Session| match &session.phase {
-            Phase::Attaching(attaching) => {
-                matches!(attaching.stage, connect::attach::Stage::Reading(..))
-            }
-            Phase::Live => true,
-            Phase::New | Phase::Closing => false,
-        };
-        self.all.iter().filter(move |(_, session)| is_welcomed(session)).map(|(id, _)| *id)
+        self.all.iter().filter(|(_, session)| session.is_welcomed()).map(|(id, _)| *id)
     }
 
     pub(crate) fn contains(&self, id: SessionId) -> bool {
@@ -199,6 +192,7 @@ impl Sessions {
     ) -> Vec<(SessionId, AccountId)> {
         let is_idle = |(id, session): &(&SessionId, &Session)| {
             session.is_live()
+                && !session.is_api()
                 && now.since(session.attached_at) >= settled
                 && session.is_idle(now)
                 && !self.acks.has(**id)
@@ -241,11 +235,12 @@ impl Sessions {
     pub(crate) fn presence_entries(
         &self,
     ) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
-        let attached = self.index.all().map(|(account, _)| (account, None));
-        let open = self
-            .all
-            .values()
-            .flat_map(|session| session.rooms.keys().map(|room| (session.account, Some(*room))));
+        let attached = self.index.all().filter(|(_, id)| self.has_presence(*id));
+        let attached = attached.map(|(account, _)| (account, None));
+        let open =
+            self.all.values().filter(|session| !session.is_api()).flat_map(|session| {
+                session.rooms.keys().map(|room| (session.account, Some(*room)))
+            });
         attached.chain(open)
     }
 
@@ -317,6 +312,17 @@ impl Session {
     /// Whether it has no pending requests or responses.
     fn is_idle(&self, now: Time) -> bool {
         self.requests.is_idle(now) && self.pending.holds_nothing()
+    }
+
+    /// Whether it has been sent its `Welcome`.
+    fn is_welcomed(&self) -> bool {
+        match &self.phase {
+            Phase::Attaching(attaching) => {
+                matches!(attaching.stage, connect::attach::Stage::Reading(..))
+            }
+            Phase::Live => true,
+            Phase::New | Phase::Closing => false,
+        }
     }
 
     /// Whether it receives live events.

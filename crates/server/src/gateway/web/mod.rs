@@ -6,6 +6,8 @@ mod routes;
 mod deadline;
 mod files;
 mod file_limit;
+#[allow(dead_code)]
+mod idempotency;
 mod invitation;
 mod listen;
 mod monitoring;

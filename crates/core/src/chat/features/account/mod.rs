@@ -1,5 +1,6 @@
 //! Features for a user's own account: names, passwords, devices and settings.
 
+pub mod api_tokens;
 pub mod check_name;
 pub mod delete;
 pub mod devices;

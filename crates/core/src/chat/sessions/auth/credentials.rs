@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::throttle::LoginThrottle;
 use crate::chat::Chat;
 use crate::chat::accounts::{ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, PASSWORD, StoredDevice};
+use crate::chat::features::account::api_tokens::{self, ApiTokenId};
 use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
 use crate::chat::features::account::reset::{self, logout_reason};
 use crate::chat::features::{Refusal, feature};
@@ -26,10 +27,13 @@ use crate::types::time::{Now, Time};
 use crate::types::token::{AddressHash, LoginClaims};
 use crate::wire::session::Why;
 
-/// How a session authenticated, if its account has a password.
+/// How a session authenticated.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Credentials {
+    /// Its login, if its account has a password.
     pub(crate) given: Option<LoginClaims>,
+    /// The API token that it attached with. `given` is then the login that created the token.
+    pub(crate) api_token: Option<ApiTokenId>,
     /// The credentials that take effect once the password that it set is on disk.
     pending: Option<LoginClaims>,
     /// The result of a request's password check, and the password that the account had at the time.
@@ -222,8 +226,8 @@ impl Chat {
         self.pump(node, now, id);
     }
 
-    /// Handles a change to an account's password or devices. Sessions that used a replaced password
-    /// or a revoked device end.
+    /// Handles a change to an account's password, devices or API tokens. Sessions that used a
+    /// replaced password, a revoked device or a revoked token end.
     pub(crate) fn credentials_changed(&mut self, node: &mut Node, event: &Event) {
         let account = event.actor;
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
@@ -231,7 +235,11 @@ impl Chat {
             let Some(session) = self.sessions.all.get_mut(&id) else { continue };
             session.credentials.written(event.mid);
             let given = session.credentials.given;
-            if let Err(why) = self.rooms.accepts_token(account, given.as_ref()) {
+            if let Some(token) = session.credentials.api_token {
+                if let Err((why, reason)) = api_tokens::check(&self.rooms, account, token) {
+                    self.reject_session(node, id, refusal(SESSION, why, reason));
+                }
+            } else if let Err(why) = self.rooms.accepts_token(account, given.as_ref()) {
                 let why = logout_reason(&self.rooms, account, given.as_ref(), why);
                 self.reject_session(node, id, refusal(SESSION, Why::BadToken, why));
             }

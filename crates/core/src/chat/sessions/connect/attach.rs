@@ -6,8 +6,10 @@
 
 use std::sync::Arc;
 
+use super::api::has_api_token;
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::features::account::api_tokens::ApiTokenId;
 use crate::chat::features::account::delete::deletion;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::cost;
@@ -78,14 +80,16 @@ impl Attaching {
 }
 
 /// An admitted client.
-struct Admitted {
-    account: AccountId,
+pub(super) struct Admitted {
+    pub(super) account: AccountId,
     /// The credentials behind the token, if the account has a password.
-    given: Option<LoginClaims>,
+    pub(super) given: Option<LoginClaims>,
+    /// The API token, if it presented one.
+    pub(super) api_token: Option<ApiTokenId>,
     /// The timestamp that its events must exceed.
-    seen: Hlc,
+    pub(super) seen: Hlc,
     /// See [`Attaching::need`].
-    need: Vector,
+    pub(super) need: Vector,
 }
 
 /// Whether a returning client asks for a name that its account no longer wants. It repeats the last name it knew. Its
@@ -111,7 +115,7 @@ impl Chat {
         let whose =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
         match self.admit(node, now, &mut attach) {
-            Ok(Admitted { account, given, seen, need }) => {
+            Ok(Admitted { account, given, api_token, seen, need }) => {
                 if let Some(no) = self.suspended(node.clock.client_time_ms(now), account) {
                     return self.reject_session(node, id, no);
                 }
@@ -119,6 +123,8 @@ impl Chat {
                 let until = now.time + node.config.timing.attach_wait;
                 let Some(session) = self.sessions.all.get_mut(&id) else { return };
                 (session.account, session.credentials.given) = (account, given);
+                session.credentials.api_token = api_token;
+                session.client.unattended |= api_token.is_some();
                 let from = session.client.admission.from;
                 session.attached_at = now.time;
                 session.causal.seen = seen;
@@ -128,11 +134,13 @@ impl Chat {
                     Phase::Attaching(Box::new(Attaching { attach, whose, name, need, stage }));
                 self.sessions.index.attach(account, id);
                 self.sessions.schedule.blocked.insert(id);
-                self.presence.enter(account, None);
-                if given.is_some() {
+                if api_token.is_none() {
+                    self.presence.enter(account, None);
+                    self.record_address(now, id);
+                }
+                if given.is_some() && api_token.is_none() {
                     self.record_login(now, account, None, from);
                 }
-                self.record_address(now, id);
                 self.advance(node, now, id);
             }
             Err(no) => self.reject_session(node, id, no),
@@ -178,7 +186,10 @@ impl Chat {
             guests.take(now.time, 1).map_err(too_fast)?;
             let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
-            return Ok(Admitted { account, given: None, seen, need });
+            return Ok(Admitted { account, given: None, api_token: None, seen, need });
+        }
+        if has_api_token(attach) {
+            return self.admit_api_client(node, now, attach);
         }
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
@@ -195,7 +206,7 @@ impl Chat {
         taken.map_err(|why| refusal(SESSION, Why::BadToken, reason(why)))?;
         let mut need = self.bounded(node, token.vector);
         need.join(&attach.cursor);
-        Ok(Admitted { account, given, seen, need })
+        Ok(Admitted { account, given, api_token: None, seen, need })
     }
 
     /// Checks that this server accepts clients.

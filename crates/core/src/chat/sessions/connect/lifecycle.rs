@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::chat::Chat;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
-use crate::chat::sessions::{Phase, Session};
+use crate::chat::sessions::{OpenRoom, Phase, Session};
 use crate::io::Output;
 use crate::node::Node;
 use crate::types::id::{RoomId, SessionId};
@@ -61,16 +61,30 @@ impl Chat {
         self.sessions.all.remove(&id);
     }
 
+    /// Closes a room in a session, and returns its state if it was open. The user stays present there
+    /// until `linger`.
+    pub(crate) fn leave_room(
+        &mut self,
+        id: SessionId,
+        room: RoomId,
+        linger: Option<Time>,
+    ) -> Option<OpenRoom> {
+        let open = self.sessions.close(id, room)?;
+        if self.sessions.has_presence(id) {
+            self.presence.leave(self.sessions.account(id), Some(room), linger);
+        }
+        Some(open)
+    }
+
     /// Removes a session from all indexes. Its send queue remains until the connection closes.
     pub(crate) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let account = session.account;
         let rooms: Vec<RoomId> = session.rooms.keys().copied().collect();
         for room in rooms {
-            self.sessions.close(id, room);
-            self.presence.leave(account, Some(room), linger);
+            self.leave_room(id, room, linger);
         }
-        if self.sessions.index.detach(account, id) {
+        if self.sessions.index.detach(account, id) && self.sessions.has_presence(id) {
             self.presence.leave(account, None, linger);
         }
         self.sessions.unfollow(id);

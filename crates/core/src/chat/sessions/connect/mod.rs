@@ -1,6 +1,7 @@
 //! The session lifecycle: admission, attach, welcome, catch-up and disconnect.
 
 pub(crate) mod admission;
+mod api;
 pub(crate) mod attach;
 pub(crate) mod catch_up;
 pub(crate) mod lifecycle;

@@ -2,6 +2,7 @@
 //! knows what it must have first.
 
 use crate::chat::Chat;
+use crate::chat::sessions::Session;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::time::Now;
@@ -38,7 +39,7 @@ impl Chat {
             .filter(|(log, upto)| session.causal.token_vector.upto(*log) != *upto)
             .collect();
         let told = durable;
-        let token = seal(node, session.account, session.credentials.given, not_everywhere.clone());
+        let token = session.token(node, not_everywhere.clone());
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.causal.token_vector = told;
         }
@@ -58,6 +59,16 @@ impl Chat {
             self.send_token(node, id, &vector);
             not_everywhere = Some(vector);
         }
+    }
+}
+
+impl Session {
+    /// Its token, which is empty if it attached with an API token.
+    pub(crate) fn token(&self, node: &Node, vector: Vector) -> Vec<u8> {
+        if self.is_api() {
+            return Vec::new();
+        }
+        seal(node, self.account, self.credentials.given, vector)
     }
 }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::attach::{Attaching, NickIntent, Stage};
-use super::tokens::seal;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::moderation::removed::Removed;
@@ -27,7 +26,8 @@ impl Chat {
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         attaching.stage = Stage::Reading(place, shown);
         let Attaching { attach, name, need, .. } = (**attaching).clone();
-        let (account, given) = (session.account, session.credentials.given);
+        let (account, token) =
+            (session.account, session.token(node, node.broadcast.not_everywhere()));
         let (rooms, closed) = self.reopen_rooms(node, now, id, &attach.rooms);
         for room in &rooms {
             let view = OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
@@ -44,6 +44,7 @@ impl Chat {
             .collect();
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.client_time_ms(now);
+        self.start_stream(clock_ms, id);
         for RoomClosed { room, .. } in &closed {
             if attach.minor >= REMOVALS_SINCE
                 && let Err(denied) = self.check_access(clock_ms, (account, *room), Permission::Join)
@@ -60,7 +61,7 @@ impl Chat {
             account,
             nick: nick.clone(),
             clock_ms,
-            token: seal(node, account, given, node.broadcast.not_everywhere()),
+            token,
             closed,
             rooms,
             stale,
@@ -133,7 +134,7 @@ impl Chat {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
-        if self.sessions.open(id, room, view) {
+        if self.sessions.open(id, room, view) && self.sessions.has_presence(id) {
             self.presence.enter(account, Some(room));
         }
     }

@@ -197,8 +197,7 @@ impl Chat {
             if view.is_none_or(stays) {
                 continue;
             }
-            let Some(OpenRoom { name, .. }) = self.sessions.close(id, room) else { continue };
-            self.presence.leave(account, Some(room), None);
+            let Some(OpenRoom { name, .. }) = self.leave_room(id, room, None) else { continue };
             let closed = RoomClosed { room, name, why: why.clone() };
             self.deliver_answer(node, vec![id], Item::RoomClosed(closed));
         }

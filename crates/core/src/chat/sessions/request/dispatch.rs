@@ -103,6 +103,11 @@ impl Chat {
                     let no = refusal(request_id(&request), Why::UnknownRequest, why);
                     return self.refuse_at_once(node, id, no);
                 }
+                if !session.allows(&request) {
+                    let why = "an API token can only read and post; log in to do that";
+                    let no = refusal(request_id(&request), Why::Forbidden, why);
+                    return self.refuse_at_once(node, id, no);
+                }
                 if let Some(why) = size::too_long(&request) {
                     let no = refusal(request_id(&request), Why::Invalid, why);
                     return self.refuse_at_once(node, id, no);

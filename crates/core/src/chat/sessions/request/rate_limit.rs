@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::refuse::{RequestRejection, busy};
+use super::refuse::{RequestRejection, SESSION, busy};
 use crate::chat::features::feature;
 use crate::chat::sessions::auth::throttle::LoginThrottle;
 use crate::chat::sessions::{Phase, Sessions};
@@ -15,6 +15,8 @@ use crate::config::Limits;
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::Request;
+
+const TOO_FAST: &str = "too many requests; slow down";
 
 /// The maximum number of per-room buckets. At the limit, idle ones are dropped.
 const ROOM_RATES_MAX: usize = 4096;
@@ -125,6 +127,18 @@ impl RateLimits {
         }
         self.accounts.entry(account).or_insert(fresh)
     }
+
+    /// Charges an attach to an account that has this rate.
+    pub(crate) fn pay_as(
+        &mut self,
+        now: Time,
+        account: AccountId,
+        rate: u32,
+        cost: u64,
+    ) -> Result<(), RequestRejection> {
+        let bucket = self.account(now, account, TokenBucket::new(rate));
+        bucket.take(now, cost).map_err(|ms| busy(SESSION, TOO_FAST, ms))
+    }
 }
 
 impl Sessions {
@@ -148,7 +162,7 @@ impl Sessions {
         cost: u64,
     ) -> Result<(), RequestRejection> {
         let Some(bucket) = self.bucket(now.time, id) else { return Ok(()) };
-        bucket.take(now.time, cost).map_err(|ms| busy(request, "too many requests; slow down", ms))
+        bucket.take(now.time, cost).map_err(|ms| busy(request, TOO_FAST, ms))
     }
 
     /// Charges a cost that was found during execution. The request is not refused for it, but later

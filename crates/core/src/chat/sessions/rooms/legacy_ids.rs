@@ -178,13 +178,11 @@ impl Chat {
         {
             return;
         }
-        let account = session.account;
         let is_other =
             |open: &&RoomId| (**open == room) != (session.client.addressing.id(**open) == told);
         let others: Vec<RoomId> = session.rooms.keys().filter(is_other).copied().collect();
         for other in others {
-            let Some(view) = self.sessions.close(id, other) else { continue };
-            self.presence.leave(account, Some(other), None);
+            let Some(view) = self.leave_room(id, other, None) else { continue };
             if other == room {
                 let closed = RoomClosed { room, name: view.name, why: ClosedWhy::Left };
                 self.deliver_answer(node, vec![id], Item::RoomClosed(closed));

@@ -36,7 +36,7 @@ impl RequestContext<'_> {
     /// Closes a room in this session only, if it is open.
     pub(crate) fn close_in_session(&mut self, said: &str) -> Result<(), Refusal> {
         let (room, _) = self.chat.resolve_room(self.node, self.id, said)?;
-        self.chat.close_in_session(self.id, room);
+        self.chat.leave_room(self.id, room, None);
         Ok(())
     }
 }
@@ -165,15 +165,9 @@ impl Chat {
         } else if !open && !left {
             return Err((Why::NotIn, format!("you are not in {name}")));
         }
-        self.close_in_session(id, room);
+        self.leave_room(id, room, None);
         self.answer(node, id, Item::Done(Plain { request: close.request }));
         Ok(())
-    }
-
-    fn close_in_session(&mut self, id: SessionId, room: RoomId) {
-        if self.sessions.close(id, room).is_some() {
-            self.presence.leave(self.sessions.account(id), Some(room), None);
-        }
     }
 }
 

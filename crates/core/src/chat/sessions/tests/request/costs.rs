@@ -31,8 +31,8 @@ fn by<T: Ord>(
 fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |ask| ask.cost());
     let changes = [
-        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 101,
-        102, 103, 104, 107,
+        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
+        62, 101, 102, 103, 104, 107,
     ];
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 102])),
@@ -40,7 +40,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         (
             10,
             BTreeSet::from([
-                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 105, 106, 108,
+                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 105, 106, 108,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -101,6 +101,7 @@ fn every_text_field_has_a_length_limit() {
         ("password, password", BTreeSet::from([15])),
         ("reason", BTreeSet::from([5, 21])),
         ("topic, name", BTreeSet::from([102])),
+        ("token name", BTreeSet::from([60])),
         ("word", BTreeSet::from([6])),
     ];
     let expected = expected.map(|(texts, asks)| (texts.to_string(), asks));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::chat::features::account::api_tokens::{CreateApiToken, ListApiTokens, RevokeApiToken};
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
@@ -166,6 +167,9 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &SubscribePush::new(Subscription::new(name(), Vec::new(), Vec::new()))),
         asked(n, &UnsubscribePush::new(name())),
         asked(n, &SetNotifyAll::new(room, Switch::On)),
+        asked(n, &CreateApiToken::new("bot".into())),
+        asked(n, &ListApiTokens {}),
+        asked(n, &RevokeApiToken::new("1".parse().unwrap())),
         reply(&name()),
         reply("lobby"),
     ];

@@ -1,0 +1,40 @@
+//! The account's tokens for the HTTP API.
+
+use chatty_core::chat::features::account::api_tokens::{
+    ApiToken, ApiTokenId, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens,
+    RevokeApiToken,
+};
+use chatty_core::client::Failure;
+
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// Creates an API token. It works until it is revoked, the password is changed, or this device
+    /// is revoked.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn create_api_token(&self, name: &str) -> Result<CreatedApiToken, Failure> {
+        let request = CreateApiToken::new(name.to_owned());
+        let name = name.to_owned();
+        let is_ours = move |created: &CreatedApiToken| created.info.name == name;
+        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+    }
+
+    /// The account's working API tokens, newest first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn api_tokens(&self) -> Result<Vec<ApiToken>, Failure> {
+        let mut lists: Vec<ApiTokenList> = self.query_updates(ListApiTokens::default()).await?;
+        lists.pop().map(|list| list.tokens).ok_or_else(unexpected_answer)
+    }
+
+    /// Revokes an API token on all servers.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn revoke_api_token(&self, id: ApiTokenId) -> Result<(), Failure> {
+        self.ask_feature(RevokeApiToken::new(id)).await.map(drop)
+    }
+}

@@ -1,0 +1,322 @@
+//! API tokens: named credentials with which a program acts as an account over HTTP.
+//!
+//! A token holds its account, its ID and the cluster's signature of both, so no disk has the secret.
+//! Its register says whether it is revoked. Like a push subscription, it also ends with the login
+//! that created it, so that a thief can't keep access after the password is changed.
+//!
+//! `sessions/connect/api.rs` restricts the sessions that attach with one.
+
+use std::fmt;
+use std::num::ParseIntError;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::features::kept::API_TOKEN;
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::rooms::Rooms;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::secret::Secret;
+use crate::types::token::{LoginClaims, TokenKey};
+use crate::wire::session::{Item, Why};
+
+/// What every API token starts with, so that secret scanners can recognize it.
+pub const API_TOKEN_PREFIX: &str = "chatty_";
+/// The maximum length of a token's name, in bytes.
+pub const NAME_BYTES_MAX: usize = 100;
+/// The maximum number of working tokens per account.
+pub const ACTIVE_MAX: usize = 50;
+/// The maximum number of tokens per account, including revoked ones, which stay stored.
+const STORED_MAX: usize = 1000;
+
+/// Identifies one of an account's API tokens. It is not secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct ApiTokenId(u64);
+
+impl ApiTokenId {
+    fn of_subkey(subkey: u128) -> Self {
+        Self(u64::try_from(subkey >> 64).unwrap_or_default())
+    }
+
+    fn subkey(self) -> u128 {
+        u128::from(self.0) << 64
+    }
+}
+
+impl fmt::Display for ApiTokenId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+impl FromStr for ApiTokenId {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        u64::from_str_radix(text, 16).map(Self)
+    }
+}
+
+/// The value of a token's register, which holds `None` once the token is revoked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Stored {
+    name: String,
+    created_ms: u64,
+    /// The login of the session that created it, or `None` for a guest.
+    login: Option<LoginClaims>,
+}
+
+impl Stored {
+    fn info(self, id: ApiTokenId) -> ApiToken {
+        ApiToken { id, name: self.name, created_ms: self.created_ms }
+    }
+}
+
+/// A token's register, or `None` if this server has none.
+fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<Stored>> {
+    let (value, _) = rooms.feature(API_TOKEN, RoomId::own(account), id.subkey())?;
+    Some(postcard::from_bytes(value).ok().flatten())
+}
+
+/// An account's working tokens.
+fn active(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = ApiToken> {
+    rooms.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
+        let id = ApiTokenId::of_subkey(subkey);
+        check(rooms, account, id).ok()?;
+        Some(register(rooms, account, id)??.info(id))
+    })
+}
+
+/// Checks that a token has not been revoked or outlived its login, and returns that login.
+pub(crate) fn check(
+    rooms: &Rooms,
+    account: AccountId,
+    id: ApiTokenId,
+) -> Result<Option<LoginClaims>, Refusal> {
+    let Some(stored) = register(rooms, account, id) else {
+        let why = "this server has not received that API token yet; try another server";
+        return Err((Why::NotReady, why.into()));
+    };
+    let why = match stored {
+        None if !bug!(RevokedApiTokenWorks) => "this API token was revoked; create a new one",
+        Some(Stored { login, .. })
+            if rooms.accepts_token(account, login.as_ref()).is_err()
+                && !bug!(ApiTokenOutlivesLogin) =>
+        {
+            "this API token ended when the account's password was changed, or the device that \
+             created it was logged out; create a new one"
+        }
+        stored => return Ok(stored.and_then(|stored| stored.login)),
+    };
+    Err((Why::BadToken, why.into()))
+}
+
+fn seal(key: &TokenKey, account: AccountId, id: ApiTokenId) -> Secret {
+    let mut bytes = [&account.to_bytes()[..], &id.0.to_be_bytes()].concat();
+    bytes.extend(key.sign("chatty 1 API tokens", &bytes).to_be_bytes());
+    Secret::new(format!("{API_TOKEN_PREFIX}{}", Secret::of(&bytes).reveal()))
+}
+
+/// The account and ID in a token, or `None` if this cluster did not sign it.
+pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenId)> {
+    let encoded = str::from_utf8(token).ok()?.strip_prefix(API_TOKEN_PREFIX)?;
+    let bytes = Secret::new(encoded).bytes()?;
+    let (account, rest) = bytes.split_first_chunk()?;
+    let account = AccountId::from_bytes(*account);
+    let id = ApiTokenId(u64::from_be_bytes(*rest.first_chunk()?));
+    // `blake3::Hash` compares in constant time.
+    let expected = blake3::hash(seal(key, account, id).reveal().as_bytes());
+    (expected == blake3::hash(token)).then_some((account, id))
+}
+
+/// An API token, without its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ApiToken {
+    /// Its ID.
+    pub id: ApiTokenId,
+    /// The name that its user gave it.
+    pub name: String,
+    /// When it was created, in Unix milliseconds.
+    pub created_ms: u64,
+}
+
+impl ApiToken {
+    /// Creates the entry.
+    pub const fn new(id: ApiTokenId, name: String, created_ms: u64) -> Self {
+        Self { id, name, created_ms }
+    }
+}
+
+/// Creates an API token. Answered by [`CreatedApiToken`], then `Done`, once it works on every
+/// reachable server.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CreateApiToken {
+    /// What it is for. Several tokens may have the same name.
+    pub name: String,
+}
+
+impl CreateApiToken {
+    /// Creates the request.
+    pub const fn new(name: String) -> Self {
+        Self { name }
+    }
+}
+
+/// A new API token. Its secret can't be requested again.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CreatedApiToken {
+    /// Its entry in the list.
+    pub info: ApiToken,
+    /// The bearer token.
+    pub secret: Secret,
+}
+
+impl CreatedApiToken {
+    /// Creates the response.
+    pub const fn new(info: ApiToken, secret: Secret) -> Self {
+        Self { info, secret }
+    }
+}
+
+impl Tell for CreatedApiToken {}
+
+impl Feature for CreateApiToken {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for CreateApiToken {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "token name", text: &self.name, max: NAME_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.name.trim().is_empty() || self.name.contains(char::is_control) {
+            let why = "a token's name can't be empty or contain control characters";
+            return Err((Why::Invalid, why.into()));
+        }
+        let (account, own) = (context.account(), RoomId::own(context.account()));
+        // A retry yields the same token on any server.
+        let seed = context.new_secret();
+        let id = context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes());
+        let id = ApiTokenId::of_subkey(id);
+        if let Some(stored) = register(context.rooms(), account, id) {
+            let revoked = || (Why::Conflict, "that token was already revoked".to_owned());
+            let info = stored.ok_or_else(revoked)?.info(id);
+            let secret = seal(context.token_key(), account, id);
+            context.answer(Item::Fact(CreatedApiToken { info, secret }.to_fact()));
+            context.done();
+            return Ok(());
+        }
+        if active(context.rooms(), account).count() >= ACTIVE_MAX {
+            let why = format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
+            return Err((Why::Full, why));
+        }
+        let full = format!("this account has reached the limit of {STORED_MAX} created API tokens");
+        context.require_capacity(API_TOKEN, own, id.subkey(), STORED_MAX, full)?;
+        let (name, created_ms) = (self.name.clone(), context.clock_ms());
+        let stored = Some(Stored { name, created_ms, login: context.login() });
+        context.change(API_TOKEN, own, id.subkey(), Merge::Last, &stored)?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(context)
+    }
+}
+
+/// Requests the account's API tokens. Answered by [`ApiTokenList`], then `Done`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ListApiTokens {}
+
+/// The account's working API tokens.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ApiTokenList {
+    /// The tokens, newest first.
+    pub tokens: Vec<ApiToken>,
+}
+
+impl ApiTokenList {
+    /// Creates the response.
+    pub const fn new(tokens: Vec<ApiToken>) -> Self {
+        Self { tokens }
+    }
+}
+
+impl Tell for ApiTokenList {}
+
+impl Feature for ListApiTokens {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for ListApiTokens {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let mut tokens: Vec<ApiToken> = active(context.rooms(), context.account()).collect();
+        tokens.sort_by_key(|token| (std::cmp::Reverse(token.created_ms), token.id));
+        context.answer(Item::Fact(ApiTokenList { tokens }.to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+/// Revokes an API token permanently. Answered once every reachable server refuses it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RevokeApiToken {
+    /// The token.
+    pub id: ApiTokenId,
+}
+
+impl RevokeApiToken {
+    /// Creates the request.
+    pub const fn new(id: ApiTokenId) -> Self {
+        Self { id }
+    }
+}
+
+impl Feature for RevokeApiToken {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for RevokeApiToken {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let account = context.account();
+        let why = "your account has no such API token; check the list of tokens";
+        let stored = register(context.rooms(), account, self.id);
+        if stored.ok_or((Why::Unknown, why.to_owned()))?.is_none() {
+            context.done();
+            return Ok(());
+        }
+        // The first write wins, so a late retry of the token's creation can't restore it.
+        let (own, revoked) = (RoomId::own(account), None::<Stored>);
+        context.change(API_TOKEN, own, self.id.subkey(), Merge::First, &revoked)?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+/// Ends the sessions of a revoked token.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    after.end_old_logins();
+}

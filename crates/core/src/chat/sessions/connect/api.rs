@@ -1,0 +1,135 @@
+//! Sessions that attach with an API token, as the HTTP API does for each request.
+//!
+//! Such a session can only read and post. It never gets a session token, which would unlock the whole
+//! account. It is unattended, and doesn't make its user appear online.
+//!
+//! One that takes direct messages is an event stream: it also receives every room of which the account
+//! is a member, including those that it joins later.
+
+use super::attach::Admitted;
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::account::api_tokens::{self, API_TOKEN_PREFIX};
+use crate::chat::features::account::delete::deletion;
+use crate::chat::features::room::naming::FindRoom;
+use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
+use crate::chat::features::timeline::read_messages::ReadMessages;
+use crate::chat::features::timeline::replies::SendReply;
+use crate::chat::features::timeline::search::Search;
+use crate::chat::features::{Feature as _, cost};
+use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
+use crate::chat::sessions::{OpenRoom, Session, Sessions};
+use crate::node::Node;
+use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::time::{Hlc, Key, Now};
+use crate::wire::session::{Attach, Direct, Request, Why};
+
+/// The features that an API token can use.
+const FEATURES: [u16; 10] = [
+    FindRoom::NUMBER,
+    ReadMessages::NUMBER,
+    Search::NUMBER,
+    SendReply::NUMBER,
+    EditMessage::NUMBER,
+    DeleteMessage::NUMBER,
+    React::NUMBER,
+    CheckUpload::NUMBER,
+    SendFile::NUMBER,
+    GetFileTickets::NUMBER,
+];
+
+/// Whether an attach presents an API token. A session token starts with the cluster's random ID.
+pub(super) fn has_api_token(attach: &Attach) -> bool {
+    attach.token.starts_with(API_TOKEN_PREFIX.as_bytes())
+}
+
+impl Session {
+    /// Whether it attached with an API token.
+    pub(crate) const fn is_api(&self) -> bool {
+        self.credentials.api_token.is_some()
+    }
+
+    /// Whether its credentials allow this kind of request.
+    pub(crate) fn allows(&self, request: &Request) -> bool {
+        let is_listed = match request {
+            Request::Feature(asked) => FEATURES.contains(&asked.number),
+            Request::Send(_)
+            | Request::History(_)
+            | Request::Rooms(_)
+            | Request::Who(_)
+            | Request::Open(_)
+            | Request::Close(_)
+            | Request::Ping(_) => true,
+            _ => false,
+        };
+        is_listed || !self.is_api() || bug!(ApiTokenUnrestricted)
+    }
+}
+
+impl Sessions {
+    /// Whether a session makes its user appear online.
+    pub(crate) fn has_presence(&self, id: SessionId) -> bool {
+        !self.all.get(&id).is_some_and(Session::is_api)
+    }
+}
+
+impl Chat {
+    /// Authenticates an attach that presents an API token, and charges it to the account.
+    pub(super) fn admit_api_client(
+        &mut self,
+        node: &Node,
+        now: Now,
+        attach: &mut Attach,
+    ) -> Result<Admitted, RequestRejection> {
+        let refused = |(why, reason)| refusal(SESSION, why, reason);
+        let Some((account, id)) = api_tokens::open(&node.config.token_key, &attach.token) else {
+            let why = "that is not an API token of this cluster; check that it is complete";
+            return Err(refusal(SESSION, Why::BadToken, why));
+        };
+        deletion(&self.rooms, account).map_or(Ok(()), Err).map_err(refused)?;
+        let given = api_tokens::check(&self.rooms, account, id).map_err(refused)?;
+        let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
+        self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
+        (attach.nick, attach.rooms) = (None, Vec::new());
+        let (seen, need) = (Hlc::default(), attach.cursor.clone());
+        Ok(Admitted { account, given, api_token: Some(id), seen, need })
+    }
+
+    /// Opens all of its account's rooms in a session, if it is an event stream.
+    pub(super) fn start_stream(&mut self, now_ms: u64, id: SessionId) {
+        if self.sessions.all.get(&id).is_some_and(|it| it.is_api() && it.client.direct) {
+            for room in Vec::from_iter(self.rooms.memberships(self.sessions.account(id))) {
+                self.stream_room(now_ms, id, room);
+            }
+        }
+    }
+
+    /// Opens a room in an account's event streams, if the account has become a member.
+    pub(crate) fn extend_streams(&mut self, now: Now, account: AccountId, room: RoomId) {
+        if !self.rooms.is_member(room, account) {
+            return;
+        }
+        let sessions = &self.sessions;
+        let lacks_room = |id: &SessionId| {
+            let session = sessions.all.get(id);
+            session
+                .is_some_and(|it| it.is_api() && it.is_welcomed() && !it.rooms.contains_key(&room))
+        };
+        for id in Vec::from_iter(sessions.taking_direct(account).filter(lacks_room)) {
+            self.stream_room(now.wall_ms, id, room);
+        }
+    }
+
+    fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) {
+        let account = self.sessions.account(id);
+        if self.check_access(now_ms, (account, room), Permission::Watch).is_ok() {
+            let name = self.rooms.name(room).unwrap_or_default().to_owned();
+            // Leaving closes the room only in sessions that opened it earlier.
+            let since =
+                self.rooms.membership(room, account).map_or_else(Hlc::default, |it| it.0.hlc);
+            self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });
+        }
+    }
+}
