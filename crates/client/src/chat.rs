@@ -4,6 +4,7 @@ pub(crate) mod stored_account;
 mod account_deletion;
 pub mod accounts;
 mod connect;
+mod identities;
 mod invitations;
 mod queries;
 mod moderation;

@@ -290,6 +290,16 @@ mod chosen {
         RoomsOrphaned = "rooms-orphaned",
         /// Messages do not name the deletions of accounts.
         DeletionUnnamed = "deletion-unnamed",
+        /// An imported identity's previous holder stays in its rooms.
+        FormerHolderStays = "former-holder-stays",
+        /// Messages do not name the assignments of imported identities.
+        AssignmentUnnamed = "assignment-unnamed",
+        /// An imported room takes a name that another room has.
+        ImportTakesName = "import-takes-name",
+        /// A private room's messages are imported into the public room that it used to be.
+        PrivateImportedInPublic = "private-imported-in-public",
+        /// An imported room belongs to its creator although they had left it.
+        DepartedOwnerReads = "departed-owner-reads",
         /// Every server sends a push at the same time.
         PushUnranked = "push-unranked",
         /// Only the first-ranked server ever sends a push.

@@ -14,6 +14,7 @@ mod erasure;
 mod files;
 mod monitoring;
 mod push;
+mod room_import;
 
 use std::sync::Arc;
 

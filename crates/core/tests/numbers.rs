@@ -94,6 +94,8 @@ const REQUESTS: Numbers = &[
     ("account::api_tokens::CreateApiToken", 60),
     ("account::api_tokens::ListApiTokens", 61),
     ("account::api_tokens::RevokeApiToken", 62),
+    ("admin::identities::ListIdentities", 69),
+    ("admin::identities::AssignIdentity", 70),
 ];
 
 /// The updates.
@@ -127,6 +129,8 @@ const UPDATES: Numbers = &[
     ("admin::file_status::FileStatus", 38),
     ("account::api_tokens::CreatedApiToken", 39),
     ("account::api_tokens::ApiTokenList", 40),
+    ("admin::identities::IdentityList", 43),
+    ("admin::identities::OwnIdentities", 44),
 ];
 
 /// The values stored on disk.
@@ -157,6 +161,10 @@ const STORED: Numbers = &[
     ("PUSH_SUBSCRIPTION", 27),
     ("NOTIFY_ALL", 28),
     ("API_TOKEN", 29),
+    ("IMPORTED_USER", 32),
+    ("IMPORTED_MEMBERS", 33),
+    ("IMPORTED_ROOM", 34),
+    ("ASSIGNMENT", 35),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

@@ -19,6 +19,7 @@ mod problems;
 pub mod push;
 mod register_kinds;
 pub(crate) mod retention;
+pub mod room_import;
 pub mod rooms;
 pub(crate) mod salts;
 pub(crate) mod sessions;

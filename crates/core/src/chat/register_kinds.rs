@@ -46,6 +46,10 @@ kept! {
     PUSH_SUBSCRIPTION = 27 since 4,
     NOTIFY_ALL = 28 since 4,
     API_TOKEN = 29 since 4,
+    IMPORTED_USER = 32 since 4,
+    IMPORTED_MEMBERS = 33 since 4,
+    IMPORTED_ROOM = 34 since 4,
+    ASSIGNMENT = 35 since 4,
 }
 
 // The store interprets these.
@@ -62,7 +66,8 @@ const _: () = {
             RESET_RECORD,
             PUSH_SUBSCRIPTION,
             NOTIFY_ALL,
-            API_TOKEN
+            API_TOKEN,
+            IMPORTED_USER
         ]
     ));
 };

@@ -15,11 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::chat::Chat;
+use crate::chat::rooms::imported::RoomDefault;
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
-use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, Topic, first_eight};
+use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Merge, Retention, Topic, first_eight};
 use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::vector::Vector;
@@ -305,12 +306,21 @@ pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
 /// Replaces the topics of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
     // Deleting a room sets its cutoff.
+    let has_topic =
+        |room| !(chat.rooms.topic(room).is_empty() && chat.rooms.imported_topic(room).is_empty());
     let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
-        .filter(|room| chat.rooms.is_deleted(*room) && !chat.rooms.topic(*room).is_empty())
+        .filter(|room| chat.rooms.is_deleted(*room) && has_topic(*room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
     let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
     for room in rooms {
+        if !chat.rooms.imported_topic(room).is_empty() {
+            let by = (AccountId::new(0), None, Hlc::default());
+            match chat.write_change(node, now, by, RoomDefault::Topic.of(room), Merge::Last, &"") {
+                Ok(key) => chat.erase_when_replicated(now, key.event()),
+                Err((_, why)) => node.log(Severity::Error, why),
+            }
+        }
         let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) else { continue };
         match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
             Ok(key) => chat.erase_when_replicated(now, key.event()),

@@ -7,10 +7,12 @@
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
+//! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
 //! - `simulation_accessors.rs`: accessors for simulations only
 
 pub(crate) mod bans;
 mod deleted_accounts;
+pub(crate) mod imported;
 mod naming;
 mod membership;
 pub(crate) mod members;
@@ -23,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::ACCOUNT;
 use super::nicknames::NickIndex;
-use super::register_kinds::{BANS, OWNER, ROOM};
+use super::register_kinds::{ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, ROOM};
 use crate::bugs::bug;
 use crate::store::deleted_accounts::{data_subject, deleted_by};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
@@ -36,6 +38,7 @@ use crate::types::vector::Vector;
 use crate::wire::session::Why;
 use bans::AddressBanIndex;
 use deleted_accounts::Heirs;
+use imported::IdentityIndex;
 pub use naming::NameResolution;
 pub(crate) use naming::Naming;
 use naming::RoomNames;
@@ -71,6 +74,8 @@ pub struct Rooms {
     accounts: usize,
     /// Who has inherited the rooms of deleted accounts.
     heirs: Heirs,
+    /// The imported identities, with their rooms and holders.
+    identities: IdentityIndex,
 }
 
 /// What an event changed besides its register.
@@ -209,6 +214,16 @@ impl Rooms {
                 applied.renamed =
                     self.names.on_account_change(*by, asked, about, (before, *key, value));
             }
+            (RegisterKey::Feature(IMPORTED_USER, ..), Register::Feature { by, .. }) => {
+                self.identities.known.insert(*by);
+            }
+            (
+                RegisterKey::Feature(IMPORTED_MEMBERS, room, _),
+                Register::Feature { key, value, .. },
+            ) => self.on_members_imported(room, *key, value),
+            (RegisterKey::Feature(ASSIGNMENT, _, identity), Register::Feature { key, .. }) => {
+                self.on_assigned(AccountId::new(identity), before, *key);
+            }
             _ => {}
         }
         if let Some(account) = deleted_by(&key) {
@@ -231,7 +246,7 @@ impl Rooms {
     pub fn topic(&self, room: RoomId) -> &str {
         match self.registers.get(&RegisterKey::Topic(room)) {
             Some(Register::Topic { text, .. }) => text,
-            _ => "",
+            _ => self.imported_topic(room),
         }
     }
 
@@ -255,12 +270,12 @@ impl Rooms {
         }
     }
 
-    /// An account's membership register and the event that wrote it. This ignores bans: see
-    /// [`Self::is_member`].
+    /// An account's membership register and the event that wrote it, or else its membership through
+    /// an imported identity. This ignores bans: see [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         match self.registers.get(&RegisterKey::Member(room, account)) {
             Some(Register::Member { key, state }) => Some((*key, state)),
-            _ => None,
+            _ => Some((self.joined_by_identity(room, account)?, &Membership::Joined)),
         }
     }
 

@@ -20,7 +20,8 @@ pub const DELETED_ACCOUNT: u16 = 26;
 /// The features that store personal data in an account's own room: settings, the account, devices,
 /// the claims and records of password resets, push subscriptions, the rooms that always notify, and
 /// API tokens.
-pub(crate) const PERSONAL_FEATURES: [u16; 8] = [2, 8, 9, 21, 22, 27, 28, 29];
+/// An imported identity stores its profile there.
+pub(crate) const PERSONAL_FEATURES: [u16; 9] = [2, 8, 9, 21, 22, 27, 28, 29, 32];
 
 /// The registers of which either one deletes an account.
 pub(crate) fn deletion_registers(account: AccountId) -> [RegisterKey; 2] {

@@ -31,8 +31,8 @@ pub struct SearchQuery {
     pub pattern: Pattern,
     /// The rooms and direct conversations to search.
     pub rooms: BTreeSet<RoomId>,
-    /// Only messages of this account.
-    pub author: Option<AccountId>,
+    /// Only messages of these accounts, unless there are none.
+    pub authors: Vec<AccountId>,
     /// Only messages at these positions.
     pub keys: Range<Key>,
     /// The maximum number of hits.
@@ -50,7 +50,7 @@ impl SearchQuery {
         let event = &line.event;
         self.rooms.contains(&event.room)
             && self.keys.contains(&line.key())
-            && self.author.is_none_or(|author| author == event.actor)
+            && (self.authors.is_empty() || self.authors.contains(&event.actor))
             && event.text().is_some_and(|text| self.pattern.is_match(text))
     }
 

@@ -282,7 +282,7 @@ mod tests {
         let search = Query::Search(Arc::new(SearchQuery {
             pattern: Default::default(),
             rooms: Default::default(),
-            author: None,
+            authors: Vec::new(),
             keys: Key::MIN..Key::MAX,
             limit: 1,
             within: Arc::default(),

@@ -147,7 +147,10 @@ impl Snapshot {
         let fields = self.fields;
         let rooms = TermSetQuery::new(query.rooms.iter().map(|room| fields.room_term(*room)));
         let mut all: Vec<Box<dyn Query>> = vec![Box::new(rooms)];
-        all.extend(query.author.map(|author| term_query(fields.author_term(author))));
+        if !query.authors.is_empty() {
+            let authors = query.authors.iter().map(|author| fields.author_term(*author));
+            all.push(Box::new(TermSetQuery::new(authors)));
+        }
         let mut left = TOKENS_MAX;
         for phrase in query.pattern.phrases() {
             let terms = phrase.whole_tokens().take(left).map(|token| fields.token_term(token));

@@ -124,7 +124,7 @@ impl Fixture {
         SearchQuery {
             pattern: Pattern::parse(words),
             rooms: [LOBBY].into(),
-            author: None,
+            authors: Vec::new(),
             keys: Key::MIN..Key::MAX,
             limit: 50,
             within: self.model.within(),
@@ -235,8 +235,8 @@ fn index_finds_exactly_what_a_scan_finds() {
         fixture.commit();
         for _ in 0..40 {
             let words = random_text(&mut rng, 4);
-            let author = pick(&mut rng, &[None, None, Some(BOB)]);
-            let query = SearchQuery { author, limit: 20, ..fixture.query(&words) };
+            let authors = pick(&mut rng, &[&[][..], &[], &[BOB], &[BOB, ANN]]).to_vec();
+            let query = SearchQuery { authors, limit: 20, ..fixture.query(&words) };
             let scanned = all_pages(query.clone(), |query| {
                 let Ok(found) = search::scan(&fixture.model, query);
                 found

@@ -205,6 +205,8 @@ features! {
     60 => account::api_tokens::CreateApiToken,
     61 => account::api_tokens::ListApiTokens,
     62 => account::api_tokens::RevokeApiToken,
+    69 => admin::identities::ListIdentities,
+    70 => admin::identities::AssignIdentity,
 }
 
 macro_rules! told {
@@ -247,6 +249,8 @@ told! {
     38 => admin::file_status::FileStatus,
     39 => account::api_tokens::CreatedApiToken,
     40 => account::api_tokens::ApiTokenList,
+    43 => admin::identities::IdentityList,
+    44 => admin::identities::OwnIdentities,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -254,7 +258,7 @@ fn changed(after: &mut CommitContext<'_>) {
     match after.change.feature {
         kept::PINS => timeline::pins::changed(after),
         kept::SETTINGS => account::settings::changed(after),
-        kept::ROOM => room::policy::changed(after),
+        kept::ROOM | kept::IMPORTED_ROOM => room::policy::changed(after),
         kept::BANS => moderation::ban::changed(after),
         kept::QUIET => moderation::quiet::changed(after),
         kept::INVITED => moderation::admit::changed(after),
@@ -265,6 +269,8 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::SUSPENDED => admin::suspend::changed(after),
         kept::CHAT_NAME => admin::chat_name::changed(after),
         kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
+        kept::IMPORTED_MEMBERS => admin::identities::members_imported(after),
+        kept::ASSIGNMENT => admin::identities::assigned(after),
         kept::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
         kept::NOTIFY_ALL => account::push::notify_all_changed(after),
         kept::API_TOKEN => account::api_tokens::changed(after),
@@ -319,6 +325,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
 pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     let mut sight = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
     sight.extend(account::push::NotifyAllRooms::of(&chat.rooms, account).map(|it| it.to_fact()));
+    sight.extend(admin::identities::OwnIdentities::of(&chat.rooms, account).map(|it| it.to_fact()));
     if admin::owner::owner(&chat.rooms).is_some() {
         sight.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
     }

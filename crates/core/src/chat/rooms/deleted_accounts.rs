@@ -63,6 +63,7 @@ impl Rooms {
         let request = request.as_ref().map(|(key, nick)| (*key, nick.as_str()));
         let renamed = self.names.on_account_deleted(account, request, last_used);
         self.accounts -= usize::from(self.registers.remove(&RegisterKey::Nick(account)).is_some());
+        self.identities.known.remove(&account);
         for feature in PERSONAL_FEATURES {
             let personal = RegisterKey::all_of(feature, RoomId::own(account));
             self.registers.extract_if(personal, |_, _| true).for_each(drop);
@@ -106,7 +107,7 @@ impl Rooms {
     }
 
     /// Chooses a room's heir among all its members, and returns whether that changed anything.
-    fn choose_heir(&mut self, room: RoomId) -> bool {
+    pub(super) fn choose_heir(&mut self, room: RoomId) -> bool {
         let heir = self.founder_deletion(room).and_then(|deletion| {
             self.members(room).filter_map(|member| self.candidate(room, member, deletion)).min()
         });

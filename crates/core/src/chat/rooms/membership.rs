@@ -1,6 +1,7 @@
 //! Room members and founders, taking into account bans and transfers, which are separate registers.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Rooms, bans, rules};
 use crate::bugs::bug;
@@ -9,24 +10,32 @@ use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
+/// Removes an entry from an index. No empty set stays, so the index does not depend on its past.
+fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: &V) {
+    if let Entry::Occupied(mut set) = index.entry(key) {
+        set.get_mut().remove(value);
+        if set.get().is_empty() {
+            set.remove();
+        }
+    }
+}
+
 impl Rooms {
     /// Updates the membership indexes. A member has joined an existing room and has not left or
     /// been kicked, banned or deleted since.
     pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
-        let member = self.registers.get(&RegisterKey::Member(room, account));
-        let Some(Register::Member { key, state }) = member else { return };
-        let is_in = *state == Membership::Joined
-            && !bans::overrides_join(self, (room, account), *key)
-            && !self.is_deleted(room)
-            && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins));
-        let members = self.members.entry(room).or_default();
-        let memberships = self.memberships.entry(account).or_default();
+        let is_in = self.membership(room, account).is_some_and(|(key, state)| {
+            *state == Membership::Joined
+                && !bans::overrides_join(self, (room, account), key)
+                && !self.is_deleted(room)
+                && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins))
+        });
         if is_in {
-            members.insert(account);
-            memberships.insert(room);
+            self.members.entry(room).or_default().insert(account);
+            self.memberships.entry(account).or_default().insert(room);
         } else {
-            members.remove(&account);
-            memberships.remove(&room);
+            remove_from(&mut self.members, room, &account);
+            remove_from(&mut self.memberships, account, &room);
         }
     }
 
@@ -44,18 +53,20 @@ impl Rooms {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
     }
 
-    /// The user who created a room.
+    /// The user who created a room, or who holds the imported identity that did.
     pub(super) fn creator(&self, room: RoomId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Room(room)) {
-            Some(Register::Room { founder, .. }) => Some(*founder),
+            Some(Register::Room { founder, .. }) => {
+                Some(self.identity_holder(*founder).unwrap_or(*founder))
+            }
             _ => None,
         }
     }
 
     /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
     /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension, a
-    /// deleted account or a new owner. Any feature that revokes read access must be listed here, or a
-    /// server that is catching up would show the user later messages.
+    /// deleted account, a reassigned identity or a new owner. Any feature that revokes read access must
+    /// be listed here, or a server that is catching up would show the user later messages.
     pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
         let least = RegisterKey::Member(room, AccountId::new(0));
         let members =
@@ -63,7 +74,8 @@ impl Rooms {
         let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
         let deletions = [kinds::DELETED_ACCOUNT, kinds::ERASED_ACCOUNT];
         let deletions = deletions.into_iter().filter(|_| !bug!(DeletionUnnamed));
-        let kept = (features.into_iter().chain(deletions))
+        let assignments = (!bug!(AssignmentUnnamed)).then_some(kinds::ASSIGNMENT);
+        let kept = (features.into_iter().chain(deletions).chain(assignments))
             .flat_map(|feature| self.registers.range(RegisterKey::all_of(feature, room)));
         let mut changes: BTreeMap<Log, Key> = BTreeMap::new();
         for (_, value) in members.chain(kept) {

@@ -167,11 +167,8 @@ impl Rooms {
             return BTreeSet::new();
         }
         if about == DELETED {
-            let members = self.members.get_mut(&room).map(std::mem::take).unwrap_or_default();
-            for account in members {
-                if let Some(rooms) = self.memberships.get_mut(&account) {
-                    rooms.remove(&room);
-                }
+            for account in Vec::from_iter(self.members(room)) {
+                self.reindex_member(room, account);
             }
         }
         self.reindex_names(room)

@@ -79,9 +79,9 @@ impl RoomRules {
     /// one.
     ///
     /// A group ID makes the room private by default, so it stays private even if its server crashes
-    /// after replicating only the room's creation.
+    /// after replicating only the room's creation. An imported room is public if it was imported so.
     pub fn of(rooms: &Rooms, room: RoomId) -> Self {
-        let is_shut = room.is_group() && !bug!(GroupsBeginOpen);
+        let is_shut = room.is_group() && !rooms.was_imported_public(room) && !bug!(GroupsBeginOpen);
         let mut door = if is_shut { Door::Invited } else { Door::Open };
         let (mut listing, mut writers) = (None, Writers::All);
         for (about, value, _) in rooms.features(ROOM, room) {

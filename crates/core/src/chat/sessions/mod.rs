@@ -124,7 +124,7 @@ pub(crate) struct Sessions {
     followers: Followers,
     pub(crate) subscriptions: Subscriptions,
     acks: PendingAcks,
-    uncommitted: Uncommitted,
+    pub(super) uncommitted: Uncommitted,
     rates: RateLimits,
     schedule: SessionSchedule,
 }

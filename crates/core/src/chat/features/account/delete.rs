@@ -1,7 +1,8 @@
 //! Deleting an account, with or without its messages.
 //!
 //! A deletion is one event, so no crash can leave half of it. `rooms/deleted_accounts.rs` and
-//! `store/deleted_accounts.rs` derive its effects.
+//! `store/deleted_accounts.rs` derive its effects. If its messages go too, each imported identity that
+//! it holds is first erased in the same way.
 //!
 //! The account's sessions end as each server receives the event, with [`DELETED`] or
 //! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that is the
@@ -18,6 +19,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Hlc;
 use crate::wire::session::Why;
 
 /// The reason with which a deleted account's sessions end and its tokens are refused.
@@ -77,13 +79,21 @@ impl FeatureHandler for DeleteAccount {
             context.require_owner()?;
         }
         let rooms = context.rooms();
+        let is_unerased = |id: &AccountId| self.messages && !rooms.is_account_erased(*id);
+        let identities = Vec::from_iter(rooms.identities_of(self.account).filter(is_unerased));
         if !rooms.is_account_deleted(self.account) {
             if !self.check_deletable(context)? {
                 return Ok(());
             }
-        } else if !self.messages || rooms.is_account_erased(self.account) {
+        } else if !is_unerased(&self.account) && identities.is_empty() {
             context.done();
             return Ok(());
+        }
+        for identity in identities {
+            // Without the change's ID, so that a retry is not taken for complete.
+            let by = (context.account(), None, Hlc::default());
+            let erasure = (ERASED_ACCOUNT, RoomId::cluster(), identity.bits());
+            context.change_as(by, erasure, Merge::First, &())?;
         }
         let feature = if self.messages { ERASED_ACCOUNT } else { DELETED_ACCOUNT };
         context.change(feature, RoomId::cluster(), self.account.bits(), Merge::First, &())?;

@@ -6,6 +6,7 @@ pub mod chat_name;
 pub mod file_status;
 pub mod free_name;
 pub mod health;
+pub mod identities;
 pub mod owner;
 pub mod server_list;
 pub mod suspend;

@@ -149,7 +149,7 @@ impl CreateGroup {
 
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
 /// the opposite direction to earlier ones are omitted.
-fn name_of(nicks: &[String], nth: usize) -> String {
+pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
     let end = if nth == 1 { String::new() } else { format!("-{nth}") };
     let most = ROOM_CHARS_MAX - SUFFIX_CHARS - end.len();
     let mut name = String::new();

@@ -126,7 +126,7 @@ impl FeatureHandler for EditMessage {
             // `CannotWrite` tells a client to give up on a message, which this is not.
             |(why, reason)| (if why == Why::CannotWrite { Why::Forbidden } else { why }, reason),
         )?;
-        if self.message.account != context.account() {
+        if !context.rooms().is_author(context.account(), self.message.account) {
             return Err((Why::Forbidden, "you can only edit your own messages".into()));
         }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
@@ -145,7 +145,7 @@ impl FeatureHandler for DeleteMessage {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (room, account) = (self.message.room, context.account());
-        let is_own = self.message.account == account;
+        let is_own = context.rooms().is_author(account, self.message.account);
         let permission = if is_own { Permission::Read } else { Permission::DeleteMessages };
         context.authorize_conversation(room, permission)?;
         if !is_own && context.rooms().direct_with(room, account).is_some() {

@@ -330,6 +330,7 @@ impl Chat {
             }
             RoomCreate::KIND => {
                 self.sessions.uncommitted.creating.remove(&room);
+                self.sessions.uncommitted.importing.remove(&room);
                 // A membership may have arrived before the room's name.
                 self.changed(now, room);
                 self.sessions.subscriptions.room_changed(room);

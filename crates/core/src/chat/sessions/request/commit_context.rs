@@ -91,6 +91,12 @@ impl<What> CommitContext<'_, What> {
         self.chat.sessions.subscriptions.room_changed(self.event.room);
     }
 
+    /// Marks any room's members as changed, for those who follow it or have it open.
+    pub(crate) fn members_changed(&mut self, room: RoomId) {
+        self.chat.changed(self.now, room);
+        self.chat.sessions.subscriptions.room_changed(room);
+    }
+
     /// Sends the author's account-wide state to their devices again.
     pub(crate) fn changed_for_own_devices(&mut self) {
         self.changed_for_devices_of(self.event.actor);

@@ -45,6 +45,8 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         return Err((Why::Invalid, "enter a word to search for; punctuation is ignored".into()));
     }
     let author = search.from.as_deref().map(|nick| context.account_named(nick)).transpose()?;
+    let identities = author.into_iter().flat_map(|author| context.rooms().identities_of(author));
+    let authors = identities.chain(author).collect();
     let (account, now_ms) = (context.account(), context.clock_ms());
     let mut rooms = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
@@ -62,7 +64,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     let query = Arc::new(SearchQuery {
         pattern,
         rooms,
-        author,
+        authors,
         keys: first_key_at(search.since_ms.unwrap_or(0))..until.min(search.before.unwrap_or(until)),
         limit: search.limit.clamp(1, HITS_MAX) as usize,
         within: Arc::clone(context.node.broadcast.durable()),

@@ -11,6 +11,8 @@ use crate::types::id::{AccountId, RoomId};
 pub(crate) struct Uncommitted {
     /// Rooms whose creation is not durable yet.
     pub(crate) creating: BTreeSet<RoomId>,
+    /// The names of those that are being imported.
+    pub(crate) importing: BTreeMap<RoomId, String>,
     /// Kicks that are not durable yet, by room and user.
     pub(crate) kicking: BTreeMap<(RoomId, AccountId), UncommittedKick>,
     pub(crate) claiming: UncommittedClaims,

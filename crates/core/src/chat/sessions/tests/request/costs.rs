@@ -32,7 +32,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |ask| ask.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
-        62, 101, 102, 103, 104, 107,
+        62, 70, 101, 102, 103, 104, 107,
     ];
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 102])),
@@ -40,7 +40,8 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         (
             10,
             BTreeSet::from([
-                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 105, 106, 108,
+                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 69, 105, 106,
+                108,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -55,7 +56,7 @@ fn long_responses_are_declared() {
     let long = by(&all_tries(), |ask| ask.has_long_response());
     assert_eq!(
         long[&true],
-        BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 105, 106, 108])
+        BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 69, 105, 106, 108])
     );
 }
 

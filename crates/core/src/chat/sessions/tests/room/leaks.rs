@@ -19,6 +19,7 @@ use crate::chat::features::admin::census::GetCensus;
 use crate::chat::features::admin::chat_name::{GetChatInfo, SetChatName};
 use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::health::GetHealth;
+use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
@@ -147,6 +148,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &SetChatName { name: name() }),
         asked(n, &GetChatInfo {}),
         asked(n, &GetHealth {}),
+        asked(n, &ListIdentities::default()),
+        asked(n, &AssignIdentity::new(secret.author, Some(eve.account))),
         asked(n, &MakeResetLink { account: eve.account }),
         asked(n, &ResetPassword { secret: password(), password: password(), device: name() }),
         asked(n, &CheckName { name: name() }),
