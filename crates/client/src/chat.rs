@@ -22,6 +22,7 @@ mod search;
 mod activities;
 mod task;
 mod updates;
+mod webhooks;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

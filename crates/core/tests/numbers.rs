@@ -94,6 +94,10 @@ const REQUESTS: Numbers = &[
     ("account::api_tokens::CreateApiToken", 60),
     ("account::api_tokens::ListApiTokens", 61),
     ("account::api_tokens::RevokeApiToken", 62),
+    ("room::webhooks::CreateWebhook", 64),
+    ("room::webhooks::ListWebhooks", 65),
+    ("room::webhooks::RevokeWebhook", 66),
+    ("room::webhooks::PostWebhook", 67),
     ("admin::identities::ListIdentities", 69),
     ("admin::identities::AssignIdentity", 70),
 ];
@@ -129,6 +133,8 @@ const UPDATES: Numbers = &[
     ("admin::file_status::FileStatus", 38),
     ("account::api_tokens::CreatedApiToken", 39),
     ("account::api_tokens::ApiTokenList", 40),
+    ("room::webhooks::CreatedWebhook", 41),
+    ("room::webhooks::WebhookList", 42),
     ("admin::identities::IdentityList", 43),
     ("admin::identities::OwnIdentities", 44),
 ];
@@ -161,6 +167,8 @@ const STORED: Numbers = &[
     ("PUSH_SUBSCRIPTION", 27),
     ("NOTIFY_ALL", 28),
     ("API_TOKEN", 29),
+    ("WEBHOOK", 30),
+    ("WEBHOOK_REVOKED", 31),
     ("IMPORTED_USER", 32),
     ("IMPORTED_MEMBERS", 33),
     ("IMPORTED_ROOM", 34),

@@ -127,6 +127,8 @@ deeds! {
     Appoint = "add or remove moderators": Op, Op;
     /// Set the retention policy.
     Keep = "set message retention": Op, Op;
+    /// Create, list and revoke its webhooks.
+    ManageWebhooks = "manage webhooks": Op, Op;
     /// Transfer ownership of the room.
     HandOver = "transfer it": Founder, Founder;
     /// Delete it.

@@ -56,6 +56,23 @@ impl Listeners {
         main_web_address(self.web.iter().filter_map(|(_, address)| address.as_deref()))
     }
 
+    /// The origins for a webhook's URLs, and whether they are as available as the cluster. An
+    /// origin that servers share is the cluster's public name, and makes the others unnecessary.
+    pub(crate) fn webhook_origins(&self) -> (Vec<&str>, bool) {
+        let mut origins = Vec::new();
+        for origin in self.web.iter().filter_map(|(_, address)| address.as_deref()) {
+            if origins.contains(&origin) {
+                return (vec![origin], true);
+            }
+            origins.push(origin);
+        }
+        // Without TLS, a server is only reachable from its own machine.
+        if origins.iter().any(|origin| origin.starts_with("https://")) {
+            origins.retain(|origin| origin.starts_with("https://"));
+        }
+        (origins, self.web.len() == 1)
+    }
+
     /// The event that describes this server to a new link, if there is anything to send.
     pub(crate) fn event_for_new_link(&self, me: &Slot) -> Option<RawEphemeral> {
         if self.web.is_empty() && !self.tcp.contains_key(me) {

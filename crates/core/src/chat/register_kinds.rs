@@ -46,6 +46,8 @@ kept! {
     PUSH_SUBSCRIPTION = 27 since 4,
     NOTIFY_ALL = 28 since 4,
     API_TOKEN = 29 since 4,
+    WEBHOOK = 30 since 4,
+    WEBHOOK_REVOKED = 31 since 4,
     IMPORTED_USER = 32 since 4,
     IMPORTED_MEMBERS = 33 since 4,
     IMPORTED_ROOM = 34 since 4,

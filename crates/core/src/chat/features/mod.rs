@@ -205,6 +205,10 @@ features! {
     60 => account::api_tokens::CreateApiToken,
     61 => account::api_tokens::ListApiTokens,
     62 => account::api_tokens::RevokeApiToken,
+    64 => room::webhooks::CreateWebhook,
+    65 => room::webhooks::ListWebhooks,
+    66 => room::webhooks::RevokeWebhook,
+    67 => room::webhooks::PostWebhook,
     69 => admin::identities::ListIdentities,
     70 => admin::identities::AssignIdentity,
 }
@@ -249,6 +253,8 @@ told! {
     38 => admin::file_status::FileStatus,
     39 => account::api_tokens::CreatedApiToken,
     40 => account::api_tokens::ApiTokenList,
+    41 => room::webhooks::CreatedWebhook,
+    42 => room::webhooks::WebhookList,
     43 => admin::identities::IdentityList,
     44 => admin::identities::OwnIdentities,
 }

@@ -7,3 +7,4 @@ pub(crate) mod open;
 pub mod policy;
 pub(crate) mod set_retention;
 pub(crate) mod topic;
+pub mod webhooks;

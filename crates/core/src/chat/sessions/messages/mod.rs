@@ -6,3 +6,4 @@ pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;
 pub(crate) mod send;
+pub(crate) mod webhook;

@@ -465,7 +465,7 @@ impl Chat {
 }
 
 /// The manner of a message, such as an action.
-fn manner_of(body: &Body) -> Manner {
+pub(super) fn manner_of(body: &Body) -> Manner {
     match body {
         Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => Manner::of(text).0,
         _ => Manner::Said,

@@ -14,6 +14,7 @@ use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
+use crate::chat::features::room::webhooks::PostWebhook;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
@@ -274,7 +275,8 @@ fn is_login(request: &Request) -> bool {
 
 /// Features that are queued and run like any other, but before the session has an account.
 fn precedes_attach(request: &Request) -> bool {
-    let numbers = [ResetPassword::NUMBER, CheckName::NUMBER, GetHealth::NUMBER];
+    let numbers =
+        [ResetPassword::NUMBER, CheckName::NUMBER, GetHealth::NUMBER, PostWebhook::NUMBER];
     matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
 }
 

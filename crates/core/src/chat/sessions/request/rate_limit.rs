@@ -121,7 +121,12 @@ impl RateLimits {
     }
 
     /// The bucket for an account's requests, which is `fresh` if the account has been idle.
-    fn account(&mut self, now: Time, account: AccountId, fresh: TokenBucket) -> &mut TokenBucket {
+    pub(crate) fn account(
+        &mut self,
+        now: Time,
+        account: AccountId,
+        fresh: TokenBucket,
+    ) -> &mut TokenBucket {
         if self.accounts.len() >= ACCOUNT_RATES_MAX {
             self.accounts.retain(|_, bucket| !bucket.is_full(now));
         }

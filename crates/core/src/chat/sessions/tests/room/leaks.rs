@@ -32,6 +32,9 @@ use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
+use crate::chat::features::room::webhooks::{
+    CreateWebhook, ListWebhooks, PostWebhook, RevokeWebhook,
+};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
@@ -173,6 +176,10 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &CreateApiToken::new("bot".into())),
         asked(n, &ListApiTokens {}),
         asked(n, &RevokeApiToken::new("1".parse().unwrap())),
+        asked(n, &CreateWebhook::new(room, name())),
+        asked(n, &ListWebhooks::new(room)),
+        asked(n, &RevokeWebhook::new(room, name())),
+        asked(n, &PostWebhook::new(password(), name(), None)),
         reply(&name()),
         reply("lobby"),
     ];

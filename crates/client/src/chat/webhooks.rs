@@ -1,0 +1,43 @@
+//! Creating, listing and revoking a room's incoming webhooks.
+
+use chatty_core::chat::features::room::webhooks::{
+    CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
+};
+use chatty_core::client::Failure;
+
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// Creates a webhook that posts in a room. An empty name gives it the default one. Its URLs
+    /// can't be requested again.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can do this.
+    pub async fn create_webhook(&self, room: &str, name: &str) -> Result<CreatedWebhook, Failure> {
+        let room = self.room_id(room).await?;
+        let request = CreateWebhook::new(room, name.to_owned());
+        let name = request.name_or_default().to_owned();
+        let is_ours = move |new: &CreatedWebhook| new.room == room && new.info.name == name;
+        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+    }
+
+    /// A room's webhooks, oldest first.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can do this.
+    pub async fn webhooks(&self, room: &str) -> Result<Vec<WebhookInfo>, Failure> {
+        let room = self.room_id(room).await?;
+        let is_ours = move |list: &WebhookList| list.room == room;
+        let list = self.query_matching(ListWebhooks::new(room), is_ours).await?.pop();
+        Ok(list.ok_or_else(unexpected_answer)?.webhooks)
+    }
+
+    /// Revokes a webhook permanently, by its [`WebhookInfo::id`]. Its messages stay.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can do this.
+    pub async fn revoke_webhook(&self, room: &str, id: &str) -> Result<(), Failure> {
+        let room = self.room_id(room).await?;
+        self.ask_feature(RevokeWebhook::new(room, id.to_owned())).await.map(drop)
+    }
+}

@@ -1,0 +1,131 @@
+//! A webhook's secret and registers, and whether it can post.
+//!
+//! Both registers are in the cluster's room, because a secret must not reveal its room. The first
+//! write wins and the revocation is a register of its own, so no order of arrival undoes it.
+
+use crate::chat::access;
+use crate::chat::features::admin::suspend;
+use crate::chat::features::kept::{WEBHOOK, WEBHOOK_REVOKED};
+use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::rooms::Rooms;
+use crate::store::register::RegisterKey;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::secret::Secret;
+use crate::types::token::TokenKey;
+use crate::wire::session::Why;
+
+/// The key derivation contexts of a secret's random part, its tag, and the hash that is stored.
+const SECRET_CONTEXT: &str = "chatty 1 webhook secrets";
+const TAG_CONTEXT: &str = "chatty 1 webhook tags";
+const HASH_CONTEXT: &str = "chatty 1 webhooks";
+
+/// The secret and account of the webhook that this request creates. A retry yields the same ones.
+pub(super) fn new_secret(context: &RequestContext<'_>) -> (Secret, AccountId) {
+    let key = context.token_key();
+    let random = key.sign(SECRET_CONTEXT, context.new_secret().reveal().as_bytes()).to_be_bytes();
+    (Secret::of(&[&random[..], &tag(key, &random)].concat()), account(key, &random))
+}
+
+/// The end of a secret. It grants nothing, but lets a server tell a mistyped URL from a webhook
+/// that it has not received yet.
+fn tag(key: &TokenKey, random: &[u8; 16]) -> [u8; 4] {
+    let [a, b, c, d, ..] = key.sign(TAG_CONTEXT, random).to_be_bytes();
+    [a, b, c, d]
+}
+
+fn account(key: &TokenKey, random: &[u8; 16]) -> AccountId {
+    AccountId::of_webhook(key.sign(HASH_CONTEXT, random))
+}
+
+/// A webhook and what its register says about it.
+#[derive(Clone, Debug)]
+pub(crate) struct StoredWebhook {
+    /// The author of its messages.
+    pub(crate) account: AccountId,
+    pub(crate) room: RoomId,
+    pub(super) name: String,
+    pub(super) creator: AccountId,
+}
+
+impl StoredWebhook {
+    fn decode((about, value, creator): (u128, &[u8], AccountId)) -> Option<Self> {
+        let ((room, name), _) = postcard::take_from_bytes(value).ok()?;
+        Some(Self { account: AccountId::new(about), room, name, creator })
+    }
+
+    pub(super) fn find(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let (value, creator) = rooms.feature(WEBHOOK, RoomId::cluster(), account.bits())?;
+        Self::decode((account.bits(), value, creator))
+    }
+
+    /// Every webhook that was ever created.
+    pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
+        rooms.features(WEBHOOK, RoomId::cluster()).filter_map(Self::decode)
+    }
+
+    /// A room's webhooks that are not revoked.
+    pub(super) fn active_in(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Self> + '_ {
+        Self::all(rooms).filter(move |webhook| webhook.room == room && !webhook.is_revoked(rooms))
+    }
+
+    /// Finds the webhook with this secret, if it can post.
+    ///
+    /// # Errors
+    /// `NotReady` if this server has not received it yet, so that the sender retries.
+    pub(super) fn authenticate(
+        rooms: &Rooms,
+        key: &TokenKey,
+        now_ms: u64,
+        secret: &Secret,
+    ) -> Result<Self, Refusal> {
+        let bytes = secret.bytes().unwrap_or_default();
+        let (random, _) = bytes
+            .split_first_chunk()
+            .filter(|(random, given)| **given == tag(key, random))
+            .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".to_owned()))?;
+        let (why, reason) = match Self::find(rooms, account(key, random)) {
+            Some(webhook) if webhook.is_revoked(rooms) => {
+                (Why::BadLink, "this webhook was revoked")
+            }
+            Some(webhook) if rooms.is_deleted(webhook.room) => {
+                (Why::NoSuchRoom, "this webhook's room was deleted")
+            }
+            Some(webhook) if webhook.is_paused(rooms, now_ms) => (
+                Why::Forbidden,
+                "this webhook is paused, because its creator was removed from the room or suspended",
+            ),
+            Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
+            // The tag proves that a server created it, and this one may be cut off without knowing.
+            _ => (
+                Why::NotReady,
+                "this server has not received this webhook yet; try again, or create a new one if \
+                 the cluster was restored from an older backup",
+            ),
+        };
+        Err((why, reason.into()))
+    }
+
+    /// The first 48 bits of its account.
+    pub(super) fn id(&self) -> String {
+        format!("{:012x}", self.account.bits() >> 80)
+    }
+
+    /// The author's name in its messages.
+    pub(crate) fn nick(&self) -> String {
+        format!("{}{}", self.name, super::NAME_SUFFIX)
+    }
+
+    pub(super) fn created_ms(&self, rooms: &Rooms) -> u64 {
+        let register = RegisterKey::Feature(WEBHOOK, RoomId::cluster(), self.account.bits());
+        rooms.written_by(&register).map_or(0, |key| key.hlc.ms())
+    }
+
+    pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
+        rooms.feature(WEBHOOK_REVOKED, RoomId::cluster(), self.account.bits()).is_some()
+    }
+
+    pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
+        access::removal_of(rooms, now_ms, (self.creator, self.room)).is_some()
+            || suspend::suspension(rooms, now_ms, self.creator).is_some()
+    }
+}

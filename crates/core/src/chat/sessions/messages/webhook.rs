@@ -1,0 +1,133 @@
+//! Sending a webhook's message. Its session has no account, and the room's rules on who can post
+//! don't apply, because a moderator created the webhook.
+
+use super::acks::AckWaiter;
+use super::mentions::mentions;
+use super::recent::MidLookup;
+use super::send::{content_hash, manner_of};
+use crate::chat::Chat;
+use crate::chat::features::room::webhooks::{RetryIds, StoredWebhook};
+use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::rate_limit::TokenBucket;
+use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
+use crate::store::{Query, is_before_cutoff};
+use crate::types::event::{Besides, Body, Identity, Msg};
+use crate::types::id::Mid;
+use crate::types::message::{Extras, MessageDetails};
+use crate::types::time::{Hlc, Key};
+use crate::wire::session::{Level, Why};
+
+/// A webhook's messages per second on one server.
+const RATE: u32 = 2;
+/// How many it can post at once, as it will when many alerts fire together.
+pub(crate) const WEBHOOK_BURST: u32 = 100;
+
+impl RequestContext<'_> {
+    /// Sends a webhook's message unless it is a duplicate, and responds or refuses.
+    pub(crate) fn send_as_webhook(
+        &mut self,
+        webhook: &StoredWebhook,
+        text: &str,
+        retry: Option<RetryIds>,
+    ) {
+        if retry.is_some_and(|ids| self.handle_duplicate(webhook, ids)) {
+            return;
+        }
+        if let Err(rejection) = self.append_as_webhook(webhook, text, retry.map(|ids| ids.current))
+        {
+            self.chat.refuse(self.node, self.id, rejection);
+        }
+    }
+
+    /// Responds to a duplicate, or starts a disk read after which the request runs again. Returns
+    /// false if the message is new.
+    fn handle_duplicate(&mut self, webhook: &StoredWebhook, ids: RetryIds) -> bool {
+        let mut uncached = Vec::new();
+        for mid in [ids.previous, ids.current] {
+            let message = Identity { room: webhook.room, account: webhook.account, mid };
+            match self.chat.sessions.recent.mids.lookup(&message) {
+                MidLookup::KnownMessage(known) => {
+                    self.acknowledge_when_safe(message, known.key);
+                    self.chat.check_acks(self.node, self.now);
+                    return true;
+                }
+                MidLookup::TooOld => uncached.push(message),
+                MidLookup::New => {}
+            }
+        }
+        match self.lookup {
+            MessageLookup::Found(_) | MessageLookup::Deleted => self.done(),
+            MessageLookup::Unknown if !uncached.is_empty() => {
+                let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
+                self.chat.sessions.read(self.node, self.id, purpose, Query::Lines(uncached));
+            }
+            MessageLookup::Unknown | MessageLookup::Missing => return false,
+        }
+        true
+    }
+
+    fn append_as_webhook(
+        &mut self,
+        webhook: &StoredWebhook,
+        text: &str,
+        mid: Option<Mid>,
+    ) -> Result<(), RequestRejection> {
+        let (room, account, clock_ms) = (webhook.room, webhook.account, self.clock_ms());
+        let (chat, node, now, request) = (&mut *self.chat, &mut *self.node, self.now, self.request);
+        // Senders give up when they are told to slow down, so `Busy` is only for rate limits.
+        let overloaded = || refusal(request, Why::NotReady, "this server is overloaded; try again");
+        match Chat::check_writable(node, request) {
+            Err(rejection) if rejection.why == Why::Busy => return Err(overloaded()),
+            Ok(()) if chat.sessions.acks.is_full() => return Err(overloaded()),
+            writable => writable?,
+        }
+        if mid.is_some_and(|mid| mid.unix_ms() > node.latest_id_ms(now)) {
+            return Err(refusal(request, Why::BadMid, "the message id's time is in the future"));
+        }
+        let rates = &mut chat.sessions.rates;
+        rates
+            .account(now.time, account, TokenBucket::with_burst(RATE, WEBHOOK_BURST))
+            .take(now.time, 1)
+            .map_err(|ms| busy(request, "this webhook is posting too many messages", ms))?;
+        rates
+            .room(now.time, room, node.config.limits.room_rate)
+            .take(now.time, 1)
+            .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
+        // A derived ID is minutes old, so retention may have passed it. A duplicate is better than
+        // a lost alert.
+        let mid = mid.filter(|mid| !is_before_cutoff(*mid, chat.rooms.cutoff_ms(room)));
+        let mid = mid.unwrap_or_else(|| Mid::at(clock_ms, node.rng.bits128()));
+
+        let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
+        let besides = Besides {
+            mentions: mentions(text, &chat.rooms, |user| chat.is_participant(room, *user)),
+            access: chat.withheld.newest_changes(&chat.rooms, node, Some(room)),
+            manner: manner_of(&body),
+        };
+        let details = MessageDetails::with_extras(chat.salts.next(), Extras::default());
+        let encoded = (body.kind(), details.encode_after(&body, &besides));
+        let key = node
+            .append_kind(now, Hlc::default(), (room, account, mid), encoded)
+            .map_err(|why| refusal(request, Why::Invalid, why))?;
+        chat.withheld.record_own(node, key.seq, besides.access);
+        let message = Identity { room, account, mid };
+        chat.sessions.recent.mids.record(message, key, || content_hash(&body));
+        self.acknowledge_when_safe(message, key);
+        Ok(())
+    }
+
+    fn acknowledge_when_safe(&mut self, message: Identity, key: Key) {
+        let waiter = AckWaiter {
+            session: self.id,
+            request: self.request,
+            mid: message.mid,
+            room: message.room,
+            key,
+            answer_at: Some(Level::Replicated),
+            late: false,
+            deadline: self.now.time + self.node.config.timing.ack_timeout,
+        };
+        self.chat.sessions.acks.wait(key.event(), waiter);
+    }
+}
