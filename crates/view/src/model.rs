@@ -9,6 +9,7 @@
 
 mod account;
 mod action;
+mod author;
 mod conversation;
 mod directory;
 mod entry;
@@ -24,12 +25,13 @@ pub use account::{
     RoomSummary, UserSummary,
 };
 pub use action::{Action, Viewport, Visibility};
+pub use author::{Author, author_label, author_tag};
 pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,
     Presence, Role,
 };
 pub use directory::{Directory, DirectoryRoom};
-pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
+pub use entry::{DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
 pub use file::{
     FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
 };

@@ -12,7 +12,7 @@ use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
     ActiveConversation, Author, ConversationId, ConversationSummary, DeliveryState, EntryId,
-    EntryKind, HistoryState, ServerStatus, Snapshot, TimelineEntry, Viewport,
+    EntryKind, HistoryState, ServerStatus, Snapshot, TimelineEntry, Viewport, author_tag,
 };
 use crate::text::{MentionMatcher, mentions_me, spans};
 use crate::view::View;
@@ -198,12 +198,12 @@ impl View {
     }
 
     pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
-        entry.who.as_ref().map(|(account, nick)| Author {
-            account: *account,
-            nick: nick.clone(),
+        entry.who.as_ref().map(|(account, nick)| {
             // An outgoing message is the user's own, even before a server has confirmed the
             // account.
-            is_me: Some(*account) == self.client.account() || entry.state == DeliveryState::Sending,
+            let is_me =
+                Some(*account) == self.client.account() || entry.state == DeliveryState::Sending;
+            Author::new(*account, nick.clone(), is_me)
         })
     }
 
@@ -232,7 +232,8 @@ impl View {
         let spoke = front.into_iter().flat_map(|c| c.lines.newest_first().take(200));
         let spoke = spoke.filter_map(|entry| entry.who.as_ref());
         let spoke =
-            spoke.filter(|(account, _)| *account != self.me()).map(|(_, nick)| nick.as_str());
+            spoke.filter(|(account, _)| *account != self.me() && author_tag(*account).is_none());
+        let spoke = spoke.map(|(_, nick)| nick.as_str());
         let there = front.into_iter().flat_map(|c| &c.members.people).map(|p| p.nick.as_str());
         let others =
             self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Person(_)));

@@ -153,6 +153,11 @@ account: string,
 nick: string,
 /** Whether it is the user. */
 is_me: boolean,
+/**
+ * `bot` for a webhook, and `imported` for a user of another chat. Show it wherever the nickname appears, because
+ * a real user may have the same one. Such an author can't be messaged.
+ */
+tag: string | null,
 };
 
 export type ChatNotification = {
@@ -160,7 +165,7 @@ export type ChatNotification = {
 conversation: ConversationId,
 /** The conversation's name. */
 name: string,
-/** The author's nickname. */
+/** The author's nickname, with any [tag](super::Author::tag). */
 author: string,
 /** The message, without markup. */
 text: string,
@@ -390,7 +395,7 @@ emoji: string,
 count: number,
 /** Whether the user is one of them. */
 is_mine: boolean,
-/** The nicknames of the first 10, earliest first. */
+/** The nicknames of the first 10 with any [tag](Author::tag), earliest first. */
 names: Array<string>,
 };
 

@@ -105,13 +105,8 @@ pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
     if entries.is_empty() {
         return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
     }
-    let one = |entry: &&RawEntry| {
-        format!(
-            "  {}: {}",
-            entry.who.as_ref().map_or("", |(_, nick)| nick),
-            entry.labelled(&entry.text)
-        )
-    };
+    let one =
+        |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.labelled(&entry.text));
     format!("pinned:\n{}", listed(entries.iter().map(one), entries.len()))
 }
 

@@ -11,7 +11,7 @@ use chatty_core::types::message_style::Manner;
 
 use crate::conversations::timeline::RawEntry;
 use crate::markup::Markup;
-use crate::model::{DeliveryState, EntryId, EntryKind};
+use crate::model::{DeliveryState, EntryId, EntryKind, author_label};
 
 /// The timeline entry for an event, or `None` if users do not see such events.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
@@ -27,7 +27,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         }
         body => {
             let (nick, text) = describe_event(body, event.is_ban())?;
-            let text = format!("{nick} {text}");
+            let text = format!("{} {text}", author_label(event.actor, &nick));
             (EntryKind::Event, nick, text)
         }
     };
@@ -59,6 +59,11 @@ impl RawEntry {
     /// The message that it shows, if a server has stored it.
     pub(crate) fn message(&self) -> Option<MessageRef> {
         self.key.and(Some(MessageRef::new(self.who.as_ref()?.0, self.mid?)))
+    }
+
+    /// Its author's name with any tag. Empty for a note.
+    pub(crate) fn author_label(&self) -> String {
+        self.who.as_ref().map(|(account, nick)| author_label(*account, nick)).unwrap_or_default()
     }
 
     /// A form of its text, after its file's label if it has one.

@@ -9,7 +9,7 @@ use crate::conversations::timeline::RawEntry;
 use crate::markup;
 use crate::model::{
     ComposerMode, ConversationId, DeliveryState, MessageStatus, Quote, ReactionSummary, Thread,
-    TimelineEntry,
+    TimelineEntry, author_label,
 };
 use crate::text::MentionMatcher;
 use crate::view::View;
@@ -31,7 +31,11 @@ impl View {
             emoji: reaction.emoji.clone(),
             count: u32::try_from(reaction.count()).unwrap_or(u32::MAX),
             is_mine: reaction.includes(self.me()),
-            names: reaction.users.iter().map(|(_, nick)| nick.clone()).collect(),
+            names: reaction
+                .users
+                .iter()
+                .map(|(account, nick)| author_label(*account, nick))
+                .collect(),
         };
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.identity(conv, message)));

@@ -1,10 +1,10 @@
 //! The entries of a conversation's timeline.
 
-use chatty_core::id::{AccountId, Mid};
+use chatty_core::id::Mid;
 use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
-use super::{FileStatus, FileSummary, Quote, ReactionSummary};
+use super::{Author, FileStatus, FileSummary, Quote, ReactionSummary};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
 #[derive(
@@ -82,20 +82,6 @@ impl TimelineEntry {
             state => state,
         };
     }
-}
-
-/// The author of a timeline entry.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
-#[non_exhaustive]
-pub struct Author {
-    /// Their account.
-    #[cfg_attr(feature = "ts", ts(type = "string"))]
-    pub account: AccountId,
-    /// Their nickname at the time.
-    pub nick: String,
-    /// Whether it is the user.
-    pub is_me: bool,
 }
 
 /// The kind of a timeline entry.

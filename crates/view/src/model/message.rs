@@ -47,7 +47,7 @@ pub struct ReactionSummary {
     pub count: u32,
     /// Whether the user is one of them.
     pub is_mine: bool,
-    /// The nicknames of the first 10, earliest first.
+    /// The nicknames of the first 10 with any [tag](Author::tag), earliest first.
     pub names: Vec<String>,
 }
 

@@ -110,7 +110,7 @@ pub struct Notification {
     pub conversation: ConversationId,
     /// The conversation's name.
     pub name: String,
-    /// The author's nickname.
+    /// The author's nickname, with any [tag](super::Author::tag).
     pub author: String,
     /// The message, without markup.
     pub text: String,

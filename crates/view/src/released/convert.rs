@@ -182,7 +182,7 @@ impl From<TimelineEntry> for Line {
             },
             who: entry.author.map(|Author { account, nick, is_me, .. }| Who {
                 account,
-                nick,
+                nick: crate::author_label(account, &nick),
                 is_me,
             }),
             time_ms: entry.time_ms,

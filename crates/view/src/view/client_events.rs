@@ -150,7 +150,7 @@ impl View {
             true if line.event.actor == me => self.own_by_text(conv, &entry.text),
             _ => own,
         };
-        let nick = entry.who.as_ref().map(|(_, nick)| nick.clone()).unwrap_or_default();
+        let nick = entry.author_label();
         let front = self.active;
         // While the front end is hidden its scroll position does not count, so a returning user
         // finds the newest entries.

@@ -21,6 +21,7 @@ impl View {
     pub(crate) fn go_to(&mut self, conv: ConversationId) {
         if let ConversationId::Person(account) = conv
             && account != self.me()
+            && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
             && let Some(nick) = self.nick_seen(account)
         {

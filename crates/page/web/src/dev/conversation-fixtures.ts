@@ -52,7 +52,7 @@ export function entry(
   return {
     id,
     kind,
-    author: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun" } : null,
+    author: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun", tag: null } : null,
     time_ms: NOW - minutesAgo * MINUTE,
     text: spans,
     delivery: "replicated",

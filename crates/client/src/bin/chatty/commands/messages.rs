@@ -150,6 +150,7 @@ pub async fn run(run: &CommandContext, command: &MessageCommand) -> Result<(), T
     };
     let (mid, author) = (message.mid.to_string(), message.account.to_string());
     run.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {
-        sanitize::one_line(&format!("{done} {}'s message in {}", message.nick, message.room))
+        let author = chatty_view::author_label(message.account, &message.nick);
+        sanitize::one_line(&format!("{done} {author}'s message in {}", message.room))
     })
 }

@@ -114,7 +114,9 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     let mut marks = Vec::new();
     if let Some(reply) = message.reply {
         marks.push(match listed.iter().find(|other| other.account == reply.parent.author) {
-            Some(other) => format!("reply to {}", other.nick),
+            Some(other) => {
+                format!("reply to {}", chatty_view::author_label(other.account, &other.nick))
+            }
             None => "reply".to_owned(),
         });
     }

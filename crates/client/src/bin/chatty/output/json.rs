@@ -39,6 +39,10 @@ pub struct MessageObject<'a> {
     replies: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<FileObject<'a>>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    bot: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    imported: bool,
 }
 
 /// A message's file.
@@ -94,6 +98,8 @@ impl<'a> MessageObject<'a> {
             }),
             replies: Some(message.replies).filter(|replies| *replies > 0),
             file: message.file.as_ref().map(|file| FileObject::new(file, message.caption())),
+            bot: message.account.is_webhook(),
+            imported: message.account.is_imported(),
         }
     }
 
@@ -458,6 +464,19 @@ mod tests {
             written,
             r#"{"room":"lobby","mid":"00000000-0000-0000-0000-000000000001","key":"000000000001000000000000000000000000000000000002-0000000000000003","nick":"ann","text":"hi\u001b","time":"1970-01-01T00:00:01.000Z","late":false,"account":"00000000-0000-0000-0000-000000000004","edited":null,"reply_to":null,"reactions":[]}"#
         );
+    }
+
+    #[test]
+    fn webhooks_and_imported_users_are_flagged_after_the_other_keys() {
+        for (account, end) in [
+            (AccountId::of_webhook(7), r#""reactions":[],"bot":true}"#),
+            (AccountId::imported("slack", "U1"), r#""reactions":[],"imported":true}"#),
+        ] {
+            let mut message = message();
+            message.message.account = account;
+            let written = chatty_client::sanitize::json(&MessageObject::of(&message)).unwrap();
+            assert!(written.ends_with(end), "{written}");
+        }
     }
 
     #[test]

@@ -8,6 +8,7 @@ use chatty_core::chat::features::room::naming::DELETED_REASON;
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
 use chatty_core::session::{ClosedWhy, RoomClosed};
+use chatty_view::author_label;
 
 use crate::Trouble;
 use crate::output::changes::marks;
@@ -140,7 +141,8 @@ fn message_line(paint: Paint, message: &Message) -> String {
     let time = paint.dim(&format_time(message.time_ms));
     let late = if message.late { paint.dim("(late) ") } else { String::new() };
     let room = sanitize::one_line(&message.room);
-    let (nick, text) = (paint.nick(&message.nick), sanitize::one_line(&message.text));
+    let nick = paint.nick(&author_label(message.account, &message.nick));
+    let text = sanitize::one_line(&message.text);
     format!("{time} {room} {late}{nick}: {text}")
 }
 
@@ -154,7 +156,7 @@ fn marked_line(paint: Paint, message: &DetailedMessage, listed: &[DetailedMessag
 
 /// Describes an event.
 pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
-    let nick = sanitize::one_line(&happening.nick);
+    let nick = sanitize::one_line(&author_label(happening.account, &happening.nick));
     let what = match &happening.what {
         What::Joined => format!("{nick} joined"),
         What::Left => format!("{nick} left"),

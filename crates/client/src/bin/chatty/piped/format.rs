@@ -67,7 +67,7 @@ pub fn message(message: &Message, label: RoomLabel) -> Vec<Span> {
     if label == RoomLabel::Shown {
         line.push(Span::new("36", format!("{} ", sanitize::one_line(&message.room))));
     }
-    line.push(name(&message.nick));
+    line.push(name(&chatty_view::author_label(message.account, &message.nick)));
     line.push(Span::new("", format!(": {}", sanitize::one_line(&message.text))));
     line
 }

@@ -306,8 +306,8 @@ impl Session {
 
     /// Records a user's nickname at a timeline position, or their current one.
     fn remember(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
-        // Room creation events have no nickname.
-        if !nick.is_empty() {
+        // Room creation events have no nickname. A webhook or an imported user doesn't hold theirs.
+        if !nick.is_empty() && chatty_view::author_tag(account).is_none() {
             self.users.learn(account, at, nick);
         }
         if let Some(name) = self.users.name(account) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use chatty_client::sanitize::one_line;
-use chatty_view::{FileStatus, FileSummary, ReactionSummary, TimelineEntry};
+use chatty_view::{Author, FileStatus, FileSummary, ReactionSummary, TimelineEntry};
 
 use crate::output::clock::format_time;
 use crate::transfers::{RESUME_HINT, percent};
@@ -111,8 +111,8 @@ fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<Stri
     }
 }
 
-fn nick(entry: &TimelineEntry) -> &str {
-    entry.author.as_ref().map_or("", |author| &author.nick)
+fn nick(entry: &TimelineEntry) -> String {
+    entry.author.as_ref().map(Author::label).unwrap_or_default()
 }
 
 /// The start of a message.
@@ -125,7 +125,7 @@ pub fn excerpt(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_view::{Author, TextSpan};
+    use chatty_view::TextSpan;
 
     use super::*;
 

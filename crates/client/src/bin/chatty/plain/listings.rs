@@ -98,7 +98,7 @@ fn results(search: &SearchState, printed: usize, paint: Paint) -> Vec<String> {
             let bold = if matches!(span, TextSpan::Highlight(_)) { "1" } else { "" };
             paint.text(bold, &one_line(&span.to_plain()))
         });
-        let (nick, text) = (paint.nick(&hit.author.nick), text.collect::<String>());
+        let (nick, text) = (paint.nick(&hit.author.label()), text.collect::<String>());
         format!("{number}. {} {nick} in {place}: {text}", paint.dim(&time))
     });
     if !search.hits.is_empty() {

@@ -237,8 +237,8 @@ pub fn label(id: ConversationId, name: &str) -> String {
 pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
     let text = entry.plain_text() + &notes(entry);
     let time = paint.dim(&format_time(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
-    let nick = entry.author.as_ref().map(|author| author.nick.as_str());
-    let nick = paint.nick(nick.filter(|nick| !nick.is_empty()).unwrap_or("you"));
+    let nick = entry.author.as_ref().map(chatty_view::Author::label);
+    let nick = paint.nick(nick.as_deref().filter(|nick| !nick.is_empty()).unwrap_or("you"));
     vec![match entry.kind {
         EntryKind::Info => return text.lines().map(one_line).collect(),
         EntryKind::Error => format!("! {}", one_line(&text)),
@@ -253,7 +253,7 @@ pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
 fn replying_to(entry: &TimelineEntry) -> String {
     let Some(quote) = &entry.quote else { return String::new() };
     match &quote.author {
-        Some(author) => format!(", replying to {}'s \"{}\"", author.nick, excerpt(&quote.text)),
+        Some(author) => format!(", replying to {}'s \"{}\"", author.label(), excerpt(&quote.text)),
         None => ", replying to an earlier message".to_owned(),
     }
 }

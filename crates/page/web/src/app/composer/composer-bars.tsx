@@ -1,6 +1,7 @@
 // The lines above and below a composer's text: what the draft edits or replies to, and who is typing.
 
 import type { Author } from "../../types";
+import { AuthorName } from "../components/author-name";
 import { Icon, IconButton } from "../components/icon";
 
 export function EditBar({ onCancel }: { onCancel: () => void }) {
@@ -28,10 +29,7 @@ export function ReplyBar({
     <div class="composer-mode">
       <Icon name="reply" />
       <p role="status">
-        <b>
-          Replying to <bdi>{author?.nick ?? "a message"}</bdi>
-        </b>{" "}
-        <bdi>{text}</bdi>
+        <b>Replying to {author ? <AuthorName author={author} /> : "a message"}</b> <bdi>{text}</bdi>
       </p>
       <IconButton icon="close" label="Cancel reply" keepsFocus onClick={onCancel} />
     </div>

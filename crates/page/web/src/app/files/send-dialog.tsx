@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ActiveConversation } from "../../types";
+import { labelOf } from "../components/author-name";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { IconButton } from "../components/icon";
@@ -67,7 +68,8 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
     onSent();
   });
   const { composer_mode: mode } = conversation;
-  const parent = !isInThread && mode && "reply" in mode ? mode.reply.author?.nick : undefined;
+  const parent =
+    !isInThread && mode && "reply" in mode ? mode.reply.author && labelOf(mode.reply.author) : null;
   return (
     <Dialog name="Send files" variant="middle send-files" onClose={() => setList([])}>
       <h2 tabIndex={-1} autofocus>

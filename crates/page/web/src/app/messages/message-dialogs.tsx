@@ -2,6 +2,7 @@
 
 import { useEffect } from "preact/hooks";
 import type { ActiveConversation, TimelineEntry } from "../../types";
+import { AuthorName } from "../components/author-name";
 import type { ChatSession } from "../chat-session";
 import { Confirm } from "../components/confirm";
 import { Dialog } from "../components/dialog";
@@ -61,10 +62,7 @@ export function MessageDialogs(props: Props) {
           onClose={onClose}
         >
           <span class="quote">
-            <b>
-              <bdi>{entry.author?.nick}</bdi>
-            </b>{" "}
-            <bdi>{summaryOf(entry)}</bdi>
+            <b>{entry.author && <AuthorName author={entry.author} />}</b> <bdi>{summaryOf(entry)}</bdi>
           </span>
           It is removed for everyone. You can't undo this.
         </Confirm>

@@ -3,6 +3,7 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Action, SearchMatch, SearchState, Snapshot } from "../../types";
+import { AuthorName } from "../components/author-name";
 import { SidePanel } from "../components/side-panel";
 import { MessageText } from "../timeline/message-text";
 import { nickColorClass } from "../util/nick-color";
@@ -206,7 +207,9 @@ function Hit({
 }) {
   return (
     <div>
-      <bdi class={`who ${nickColorClass(author.nick)}`}>{author.nick}</bdi>{" "}
+      <span class={`who ${nickColorClass(author.nick)}`}>
+        <AuthorName author={author} />
+      </span>{" "}
       <small>
         {"room" in conversation ? "in " : "in your messages with "}
         <bdi>{name}</bdi> ·{" "}

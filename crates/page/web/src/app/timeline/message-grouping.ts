@@ -40,5 +40,7 @@ export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): b
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
   const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < GROUP_MS;
-  return isOneSpeaker && isSoon && entry.quote === null;
+  // One bot can post under several names.
+  const isOneName = !entry.author?.tag || before.author?.nick === entry.author.nick;
+  return isOneSpeaker && isOneName && isSoon && entry.quote === null;
 }

@@ -2,6 +2,7 @@
 
 import { Component, createRef } from "preact";
 import type { TimelineEntry, Author, Quote } from "../../types";
+import { AuthorName, labelOf, nickOf } from "../components/author-name";
 import { ConfirmButton } from "../components/confirm";
 import { AttachmentSlot } from "../files/slot";
 import { longPress } from "../input/long-press";
@@ -14,7 +15,6 @@ import {
 } from "../messages/message-actions";
 import { Reactions } from "../messages/reactions";
 import { nickColorClass } from "../util/nick-color";
-import { localSettings } from "../local-settings";
 import { deepEqual } from "../util/deep-equal";
 import { MessageText, directionOf } from "./message-text";
 import { formatIso, formatTime, formatDateTime } from "../util/time-format";
@@ -95,7 +95,7 @@ export class MessageRow extends Component<Props, State> {
       >
         {layout === "said" ? (
           <>
-            <Avatar nick={author ? nameOf(author) : "?"} />
+            <Avatar nick={author ? nickOf(author) : "?"} />
             <div class="head-line">
               {name}
               <Time ms={entry.time_ms} />
@@ -104,7 +104,7 @@ export class MessageRow extends Component<Props, State> {
         ) : (
           <Time ms={entry.time_ms} />
         )}
-        {layout === "more" && <span class="unseen">{author && nameOf(author)}: </span>}
+        {layout === "more" && <span class="unseen">{author && labelOf(author)}: </span>}
         {quote && <QuoteLine quote={quote} tabIndex={tabIndex} />}
         {hasText && (
           <div class="text" dir={directionOf(entry.text)}>
@@ -154,18 +154,15 @@ function QuoteLine({ quote: { author, text, link }, tabIndex }: { quote: Quote; 
       class={`quote ${nickColorClass(author.nick)}`}
       href={`#${link}`}
       tabIndex={tabIndex}
-      aria-label={`In reply to ${author.nick}: ${text}`}
+      aria-label={`In reply to ${labelOf(author)}: ${text}`}
     >
       <b>
-        <bdi>{author.nick}</bdi>
+        <AuthorName author={author} />
       </b>{" "}
       <bdi>{text}</bdi>
     </a>
   );
 }
-
-/** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
-const nameOf = (who: Author) => who.nick || localSettings.name;
 
 /** The first letter of a nickname, in its color. */
 export function Avatar({ nick }: { nick: string }) {
@@ -178,14 +175,14 @@ export function Avatar({ nick }: { nick: string }) {
 }
 
 function Name({ who, actions }: { who: Author; actions: MessageActions }) {
+  const style = `who ${nickColorClass(nickOf(who))}`;
+  const name = <AuthorName author={who} />;
+  // A webhook or an imported user has no card: they can't be messaged or moderated.
+  if (who.tag) return <span class={style}>{name}</span>;
   // Not a Tab stop, or every message would add one. Keyboard users open user cards from the member list.
   return (
-    <button
-      class={`who ${nickColorClass(nameOf(who))}`}
-      tabIndex={-1}
-      onClick={(event) => actions.openUserCard(who, event.currentTarget)}
-    >
-      <bdi>{nameOf(who)}</bdi>
+    <button class={style} tabIndex={-1} onClick={(event) => actions.openUserCard(who, event.currentTarget)}>
+      {name}
     </button>
   );
 }

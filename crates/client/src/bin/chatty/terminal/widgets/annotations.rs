@@ -12,7 +12,7 @@ const GAP: &str = "  ";
 /// `ann: the start of the message`, or a placeholder if the message is not there.
 pub fn quote_text(quote: &Quote) -> String {
     match &quote.author {
-        Some(author) => format!("{}: {}", author.nick, quote.text),
+        Some(author) => format!("{}: {}", author.label(), quote.text),
         None => quote.text.clone(),
     }
 }

@@ -93,7 +93,7 @@ fn heading<'h>(
     let time = format!("  {} {}", zone.day(hit.time_ms), zone.minute(hit.time_ms));
     let place = if is_selected { theme.selected } else { theme.dim };
     vec![
-        StyledSpan::new(&hit.author.nick, theme.author(&hit.author.nick)),
+        StyledSpan::new(hit.author.label(), theme.author(&hit.author.nick)),
         StyledSpan::new(format!(" in {mark}{}", hit.name), place),
         StyledSpan::new(time, theme.dim),
     ]

@@ -155,7 +155,8 @@ impl NamePlacement {
             return Self::Above;
         }
         let names = front.entries.iter().filter_map(|line| line.author.as_ref());
-        let longest = names.map(|who| text_width(&who.nick)).max().unwrap_or_default().min(width);
+        let widths = names.map(|who| text_width(&who.nick).max(who.tag.map_or(0, text_width)));
+        let longest = widths.max().unwrap_or_default().min(width);
         let most = (width / 20 * 4).min(16);
         Self::Beside(longest.next_multiple_of(4).clamp(4, most))
     }
@@ -242,17 +243,23 @@ impl TimelineLayout<'_> {
             _ => (None, None),
         };
         let between = if line.kind == EntryKind::Notice { ": " } else { " " };
-        let mut lead: Row<'l> = lead
-            .into_iter()
-            .flat_map(|name| [name, StyledSpan::new(between, Style::new())])
-            .collect();
+        let is_named = line.kind == EntryKind::Message && before.is_none();
+        let tag = who.and_then(|who| who.tag).map(|tag| StyledSpan::new(format!("({tag})"), soft));
+        let space = || StyledSpan::new(" ", Style::new());
+        let mut lead: Row<'l> = Vec::from_iter(lead);
+        if !lead.is_empty() {
+            lead.extend(tag.iter().flat_map(|tag| [space(), tag.clone()]));
+            lead.push(StyledSpan::new(between, Style::new()));
+        } else if is_named && matches!(self.names, NamePlacement::Beside(_)) {
+            // The name column is too narrow for a tag, so it starts the text.
+            lead.extend(tag.iter().flat_map(|tag| [tag.clone(), space()]));
+        }
         if let Some(file) = &line.file {
             lead.push(attachment::label(file, self.theme));
-            lead.extend((!line.text.is_empty()).then(|| StyledSpan::new(" ", Style::new())));
+            lead.extend((!line.text.is_empty()).then(space));
         }
         let edited = line.is_edited.then(|| StyledSpan::new("(edited)", soft));
         let notes = edited.into_iter().chain(self.delivery_note(line));
-        let is_named = line.kind == EntryKind::Message && before.is_none();
         let part = if line.kind == EntryKind::Message && !is_named {
             RowKind::Continuation
         } else {
@@ -271,8 +278,9 @@ impl TimelineLayout<'_> {
                     time.map(|time| StyledSpan::new(time, soft)).into_iter().collect();
                 let mut strips = Vec::new();
                 if let Some(who) = who.filter(|_| is_named) {
-                    let mut above =
-                        vec![self.author_span(who, self.width / 2), StyledSpan::new("  ", soft)];
+                    let mut above = vec![self.author_span(who, self.width / 2)];
+                    above.extend(tag.into_iter().flat_map(|tag| [space(), tag]));
+                    above.push(StyledSpan::new("  ", soft));
                     above.append(&mut time);
                     strips.push(ScreenRow { part: RowKind::First, parts: vec![(0, above)] });
                 }
@@ -304,8 +312,7 @@ impl TimelineLayout<'_> {
         {
             let rest = rest.trim_start().to_owned();
             first.text = Cow::Owned(rest);
-            let name = StyledSpan::new(truncate(&who.nick, names), soft)
-                .clickable(ClickTarget::Person(who.account));
+            let name = name_span(who, names, soft);
             beside = self.gutter(names, None, Some(name));
         }
         let column = TIME_WIDTH + names + 1;
@@ -362,8 +369,7 @@ impl TimelineLayout<'_> {
     }
 
     fn author_span(&self, who: &Author, room: u16) -> StyledSpan<'static> {
-        let name = StyledSpan::new(truncate(&who.nick, room), self.theme.author(&who.nick));
-        name.clickable(ClickTarget::Person(who.account))
+        name_span(who, room, self.theme.author(&who.nick))
     }
 
     /// The time and name to the left of a message.
@@ -385,7 +391,12 @@ impl TimelineLayout<'_> {
     fn top_gutter(&self, line: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
         match (self.names, &line.author, line.kind) {
             (NamePlacement::Beside(names), Some(who), EntryKind::Message) => {
-                self.gutter(names, self.time(line), Some(self.author_span(who, names)))
+                // Without the tag, which is off screen, the name would pass for a real user's.
+                let name = match who.tag {
+                    Some(tag) => StyledSpan::new(truncate(tag, names), self.theme.dim),
+                    None => self.author_span(who, names),
+                };
+                self.gutter(names, self.time(line), Some(name))
             }
             _ => Vec::new(),
         }
@@ -448,6 +459,12 @@ impl TimelineLayout<'_> {
     }
 }
 
+/// An author's name. A click opens direct messages, if the author can receive them.
+fn name_span(who: &Author, room: u16, style: Style) -> StyledSpan<'static> {
+    let name = StyledSpan::new(truncate(&who.nick, room), style);
+    if who.tag.is_some() { name } else { name.clickable(ClickTarget::Person(who.account)) }
+}
+
 /// Places rows of text at a column, with `beside` to the left of the first.
 fn stacked<'l>(
     part: RowKind,
@@ -466,7 +483,10 @@ fn stacked<'l>(
 
 /// Whether a message is grouped with the one before it, without repeating the name.
 fn continues(before: &TimelineEntry, line: &TimelineEntry) -> bool {
-    let who = |line: &TimelineEntry| line.author.as_ref().map(|who| who.account);
+    // One bot can post under several names.
+    let who = |line: &TimelineEntry| {
+        line.author.as_ref().map(|who| (who.account, who.tag.map(|_| who.nick.clone())))
+    };
     before.kind == EntryKind::Message
         && line.kind == EntryKind::Message
         && who(before) == who(line)

@@ -267,3 +267,27 @@ fn file_is_shown_with_its_caption_and_state() {
         assert!(cells.contains(&format!("[file: deck.jpg, 1.2 MB] at dawn{note}   ")), "{cells}");
     }
 }
+
+#[test]
+fn bot_is_tagged_in_every_layout_and_cannot_be_messaged() {
+    let bot = AccountId::of_webhook(7);
+    let mut alert = message("cook", (16, 3), vec![text("Fire in the galley")]);
+    let author = alert.author.as_mut().unwrap();
+    (author.account, author.tag) = (bot, Some("bot"));
+    let reply = fixture!(TimelineEntry {
+        quote: Some(quote_of(&alert)),
+        ..message("bosun", (16, 4), vec![text("On my way")])
+    });
+    let screen =
+        ship_with(vec![message("cook", (16, 3), vec![text("Soup")]), alert.clone(), reply]);
+    for (size, heading) in [((80, 20), "cook  (bot) Fire"), ((30, 20), "cook (bot)  16:03")] {
+        let (buffer, layout) = drawn(size, &screen, |_| {});
+        let seen = picture(&buffer);
+        assert!(seen.contains(heading) && seen.contains("╭ cook (bot): Fire"), "{seen}");
+        assert!(layout.hits.iter().all(|(_, target)| *target != ClickTarget::Person(bot)));
+    }
+
+    alert.text = vec![text(&"Fire\n".repeat(30))];
+    let seen = picture(&drawn((80, 12), &ship_with(vec![alert]), |_| {}).0);
+    assert!(seen.contains("bot  Fire") && !seen.contains("cook  Fire"), "{seen}");
+}

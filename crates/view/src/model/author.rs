@@ -1,0 +1,52 @@
+//! Who wrote a message, and how webhooks and imported users are told apart from real users.
+
+use chatty_core::id::AccountId;
+use serde::Serialize;
+
+/// The author of a timeline entry.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Author {
+    /// Their account.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub account: AccountId,
+    /// Their nickname at the time.
+    pub nick: String,
+    /// Whether it is the user.
+    pub is_me: bool,
+    /// `bot` for a webhook, and `imported` for a user of another chat. Show it wherever the nickname appears, because
+    /// a real user may have the same one. Such an author can't be messaged.
+    pub tag: Option<&'static str>,
+}
+
+impl Author {
+    pub(crate) const fn new(account: AccountId, nick: String, is_me: bool) -> Self {
+        Self { account, nick, is_me, tag: author_tag(account) }
+    }
+
+    /// The nickname with its tag. See [`author_label`].
+    pub fn label(&self) -> String {
+        author_label(self.account, &self.nick)
+    }
+}
+
+/// The [`Author::tag`] of an account.
+pub const fn author_tag(account: AccountId) -> Option<&'static str> {
+    if account.is_webhook() {
+        Some("bot")
+    } else if account.is_imported() {
+        Some("imported")
+    } else {
+        None
+    }
+}
+
+/// An author's name in plain text: `ann`, `ann (bot)` or `ann (imported)`. Nicknames have no spaces, so no user can
+/// imitate a tag.
+pub fn author_label(account: AccountId, nick: &str) -> String {
+    match author_tag(account) {
+        Some(tag) => format!("{nick} ({tag})"),
+        None => nick.to_owned(),
+    }
+}

@@ -1,0 +1,25 @@
+//! Webhooks and imported users, whose names may be those of real users.
+
+use super::*;
+
+#[test]
+fn tagged_author_is_not_treated_as_the_user_with_that_name() {
+    for (account, tag) in
+        [(AccountId::of_webhook(7), "bot"), (AccountId::imported("slack", "U1"), "imported")]
+    {
+        let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+        face.hears(room("deck"), account, "soup", Mid::new(1));
+        let author = face.screen().active.unwrap().entries.pop().unwrap().author.unwrap();
+        assert_eq!((author.tag, author.label()), (Some(tag), format!("cook ({tag})")));
+        assert_eq!(face.view.complete("@co"), [""; 0]);
+        face.act(Action::Open(ConversationId::Person(account)));
+        assert_eq!(face.screen().active.unwrap().id, room("deck"));
+
+        face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
+        face.hears(room("deck"), account, "@bosun soup", Mid::new(2));
+        assert_eq!(face.calls, [format!("cook ({tag}): @bosun soup")]);
+
+        face.hears(room("deck"), COOK, "soup", Mid::new(3));
+        assert_eq!(face.view.complete("@co").len(), 1);
+    }
+}
