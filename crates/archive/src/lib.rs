@@ -1,7 +1,13 @@
 //! Chat history outside a cluster: chatty's export format, and Slack's exports and messages.
 //!
-//! Every format is converted to the same [`record`]s. This crate knows nothing about servers.
+//! An [`Archive`] converts every format to the same [`record`]s. This
+//! crate knows nothing about servers.
 
+mod read;
 pub mod record;
+pub mod slack;
+mod tally;
 
+pub use read::{Archive, Catalog, Error, Format, Limits, Messages};
 pub use record::Timestamp;
+pub use tally::Tally;

@@ -10,6 +10,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The name of the JSON Lines file in an export's folder.
 pub const RECORDS_FILE: &str = "export.jsonl";
+/// The folder beside it that holds the files of messages.
+pub const FILES_FOLDER: &str = "files";
 /// The version of the format that this program writes.
 pub const VERSION: u32 = 1;
 

@@ -1,0 +1,153 @@
+//! Splits a file into JSON records without parsing them, so that a bad one costs only itself and a
+//! long file needs little memory.
+
+use std::io::{self, BufRead, BufReader, Read};
+
+use serde::de::DeserializeOwned;
+
+/// The maximum size of a record. A room with 100,000 members fits.
+pub(crate) const RECORD_BYTES_MAX: usize = 8 << 20;
+const BUFFER_BYTES: usize = 64 << 10;
+
+/// How a file separates its records.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Layout {
+    /// One on each line.
+    Lines,
+    /// The elements of an array.
+    Array,
+}
+
+/// Calls `visit` with each record and its number: its line, or its position from 1. A record above
+/// [`RECORD_BYTES_MAX`] is cut a byte after it. Malformed JSON is passed on for the parser to reject.
+pub(crate) fn split(
+    file: &mut dyn Read,
+    layout: Layout,
+    mut visit: impl FnMut(u64, &[u8]),
+) -> io::Result<()> {
+    let mut file = decode(file)?;
+    let (mut record, mut number, mut nesting) = (Vec::new(), 1, Nesting::default());
+    loop {
+        let buffer = file.fill_buf()?;
+        let is_end = buffer.is_empty();
+        let separator = buffer.iter().position(|byte| match layout {
+            Layout::Lines => *byte == b'\n',
+            Layout::Array => nesting.is_separator(*byte),
+        });
+        let length = separator.unwrap_or(buffer.len());
+        record.extend(&buffer[..length.min(RECORD_BYTES_MAX + 1 - record.len())]);
+        file.consume(length + usize::from(separator.is_some()));
+        if separator.is_some() || is_end {
+            let is_blank = record.trim_ascii().is_empty();
+            if !is_blank {
+                visit(number, &record);
+            }
+            number += u64::from(!is_blank || layout == Layout::Lines);
+            record.clear();
+        }
+        if is_end {
+            return Ok(());
+        }
+    }
+}
+
+/// A position in a JSON text.
+#[derive(Default)]
+struct Nesting {
+    depth: usize,
+    is_in_string: bool,
+    is_escaped: bool,
+}
+
+impl Nesting {
+    /// Advances by a byte. Returns whether it is a bracket or a comma of the outermost array.
+    const fn is_separator(&mut self, byte: u8) -> bool {
+        if self.is_in_string {
+            // A string has no line breaks, so a missing quote affects only its own line.
+            self.is_in_string = byte != b'\n' && (self.is_escaped || byte != b'"');
+            self.is_escaped = !self.is_escaped && byte == b'\\';
+            return false;
+        }
+        match byte {
+            b'"' => self.is_in_string = true,
+            b'[' | b'{' => self.depth += 1,
+            b']' | b'}' => self.depth = self.depth.saturating_sub(1),
+            _ => {}
+        }
+        matches!((byte, self.depth), (b'[' | b',', 1) | (b']', 0))
+    }
+}
+
+/// Skips a byte order mark, and converts the UTF-16 that Windows PowerShell writes.
+fn decode(file: &mut dyn Read) -> io::Result<Box<dyn BufRead + '_>> {
+    let mut head = Vec::new();
+    (&mut *file).take(3).read_to_end(&mut head)?;
+    let (mark, unit): (usize, Option<ToUnit>) = match head.as_slice() {
+        [0xef, 0xbb, 0xbf] => (3, None),
+        [0xff, 0xfe, ..] => (2, Some(u16::from_le_bytes)),
+        [0xfe, 0xff, ..] => (2, Some(u16::from_be_bytes)),
+        _ => (0, None),
+    };
+    let rest = io::Cursor::new(head.split_off(mark)).chain(file);
+    let rest = BufReader::with_capacity(BUFFER_BYTES, rest);
+    Ok(match unit {
+        Some(unit) => Box::new(BufReader::new(Utf16 { bytes: rest, unit })),
+        None => Box::new(rest),
+    })
+}
+
+type ToUnit = fn([u8; 2]) -> u16;
+
+/// Reads UTF-16 as UTF-8, a character at a time. A buffer must hold at least four bytes.
+struct Utf16<R> {
+    bytes: R,
+    unit: ToUnit,
+}
+
+impl<R: BufRead> Read for Utf16<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.bytes.fill_buf()?.is_empty() {
+            return Ok(0);
+        }
+        let mut next = || -> io::Result<u16> {
+            let mut bytes = [0; 2];
+            self.bytes.read_exact(&mut bytes).map(|()| (self.unit)(bytes))
+        };
+        let first = next()?;
+        let second = if (0xd800..0xdc00).contains(&first) { Some(next()?) } else { None };
+        let decoded = char::decode_utf16([first].into_iter().chain(second)).next();
+        Ok(decoded.and_then(Result::ok).unwrap_or('\u{fffd}').encode_utf8(buffer).len())
+    }
+}
+
+/// Why a record can't be parsed: a fixed reason, and the details.
+pub(crate) type Malformed = (&'static str, String);
+
+/// Parses a record.
+pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> {
+    if record.len() > RECORD_BYTES_MAX {
+        return Err(("larger than 8 MiB", String::new()));
+    }
+    let text = str::from_utf8(record).map_err(|_| ("not UTF-8", String::new()))?;
+    serde_json::from_str(text)
+        .or_else(|_| serde_json::from_str(&without_lone_surrogates(text)))
+        .map_err(|error| ("malformed", error.to_string()))
+}
+
+/// Replaces the escapes of half an emoji, which JavaScript programs leave when they shorten a text.
+fn without_lone_surrogates(json: &str) -> String {
+    let unit = |text: &str| u16::from_str_radix(text.strip_prefix("\\u")?.get(..4)?, 16).ok();
+    let (mut repaired, mut rest) = (String::new(), json);
+    while let Some(at) = rest.find('\\') {
+        let (before, escape) = rest.split_at(at);
+        let (kept, length) = match (unit(escape), escape.get(6..).and_then(unit)) {
+            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => (&escape[..12], 12),
+            (Some(0xd800..=0xdfff), _) => ("\u{fffd}", 6),
+            _ if escape.starts_with("\\\\") => ("\\\\", 2),
+            _ => ("\\", 1),
+        };
+        repaired.extend([before, kept]);
+        rest = &escape[length..];
+    }
+    repaired + rest
+}

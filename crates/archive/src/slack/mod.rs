@@ -1,0 +1,37 @@
+//! Slack's formats. Webhook payloads and exported messages have the same shape.
+//!
+//! - `mrkdwn.rs`: its markup
+//! - `layout.rs`: blocks and attachments
+//! - `emoji.rs`: its names for emoji
+//! - `export.rs`: the files of a workspace's export
+
+mod emoji;
+pub(crate) mod export;
+mod layout;
+mod mrkdwn;
+
+use serde_json::Value;
+
+/// Flattens a message's `text`, `blocks` and `attachments` to chatty's Markdown. It ignores what it
+/// doesn't understand, so the result may be empty. It may also be longer than a message.
+pub fn payload_text(payload: &Value) -> String {
+    mrkdwn::Converter::new(&mrkdwn::Names::default()).message(payload)
+}
+
+/// A field's text. Empty if it is missing or not a string.
+fn text<'a>(object: &'a Value, key: &str) -> &'a str {
+    object[key].as_str().unwrap_or_default()
+}
+
+/// The first of these fields that has text.
+fn first_text<'a>(object: &'a Value, keys: &[&str]) -> &'a str {
+    keys.iter().map(|key| text(object, key)).find(|text| !text.is_empty()).unwrap_or_default()
+}
+
+/// A field's elements. None if it is missing or not an array.
+fn list<'a>(object: &'a Value, key: &str) -> &'a [Value] {
+    object[key].as_array().map_or(&[], Vec::as_slice)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,230 @@
+//! Converts Slack's markup, *mrkdwn*, to chatty's Markdown.
+//!
+//! Many senders write ordinary Markdown or don't escape `<`, so whatever is not clearly mrkdwn stays
+//! as it is.
+
+use std::collections::BTreeMap;
+
+use super::emoji;
+
+/// The longest name of an emoji, in bytes.
+const EMOJI_NAME_BYTES_MAX: usize = 64;
+const FENCE: &str = "```";
+
+/// The names of users and public channels, by ID.
+#[derive(Default)]
+pub(super) struct Names {
+    pub(super) users: BTreeMap<String, String>,
+    pub(super) channels: BTreeMap<String, String>,
+}
+
+/// Converts the texts of one message.
+pub(super) struct Converter<'a> {
+    names: &'a Names,
+    /// The IDs of the known users who were mentioned.
+    pub(super) mentions: Vec<String>,
+    /// Whether Slack's preview of a link was left out.
+    pub(super) has_preview: bool,
+}
+
+impl<'a> Converter<'a> {
+    pub(super) const fn new(names: &'a Names) -> Self {
+        Self { names, mentions: Vec::new(), has_preview: false }
+    }
+
+    pub(super) fn mrkdwn(&mut self, text: &str) -> String {
+        let mut out = String::with_capacity(text.len());
+        let mut emphasis = Emphasis::default();
+        let mut rest = text;
+        while let Some(c) = rest.chars().next() {
+            let before = text[..text.len() - rest.len()].chars().next_back();
+            let starts_word = !before.is_some_and(char::is_alphanumeric);
+            let token = match c {
+                '`' => self.code(rest, out.is_empty() || out.ends_with('\n')),
+                '<' => self.reference(rest, false),
+                '&' => entity(rest),
+                ':' if starts_word => emoji_at(rest),
+                'h' if starts_word => bare_url(rest),
+                _ => None,
+            };
+            if let Some((converted, length)) = token {
+                out += &converted;
+                rest = &rest[length..];
+                continue;
+            }
+            rest = &rest[c.len_utf8()..];
+            emphasis.observe(out.len(), (before, c, rest.chars().next()));
+            out.push(c);
+        }
+        block_quote(emphasis.apply(&out))
+    }
+
+    /// The code at the start of a text, and its length there.
+    fn code(&mut self, text: &str, starts_line: bool) -> Option<(String, usize)> {
+        let mark = if text.starts_with(FENCE) { FENCE } else { "`" };
+        let inside = &text[mark.len()..];
+        let code = &inside[..inside.find(mark)?];
+        let length = code.len() + 2 * mark.len();
+        if !code.contains('\n') {
+            return Some((format!("{mark}{}{mark}", self.literal(code)), length));
+        }
+        // Markdown would take the first line of a block for the name of its language.
+        let before = if starts_line { "" } else { "\n" };
+        let after = if text[length..].chars().next().is_none_or(|c| c == '\n') { "" } else { "\n" };
+        let code = (mark == FENCE).then(|| self.literal(code.trim_matches('\n')))?;
+        Some((format!("{before}{FENCE}\n{code}\n{FENCE}{after}"), length))
+    }
+
+    /// Code as it was typed. Slack escapes it, and marks the links in it.
+    fn literal(&mut self, mut code: &str) -> String {
+        let mut out = String::new();
+        while let Some(at) = code.find('<') {
+            let (text, length) = self.reference(&code[at..], true).unwrap_or(("<".into(), 1));
+            out.extend([unescape(&code[..at]), text]);
+            code = &code[at + length..];
+        }
+        out + &unescape(code)
+    }
+
+    /// The link or mention in angle brackets at the start of a text, and its length there.
+    fn reference(&mut self, text: &str, is_in_code: bool) -> Option<(String, usize)> {
+        let length = text[1..].find(['<', '>']).filter(|at| text[1 + at..].starts_with('>'))?;
+        let inside = &text[1..=length];
+        let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
+        let (target, label) = (unescape(target), unescape(label));
+        let or = |otherwise: &str| if label.is_empty() { otherwise } else { &label }.to_owned();
+        let converted = match target.split_at_checked(1)? {
+            ("!", command) if command.starts_with("date^") => label,
+            ("!", command @ ("here" | "channel" | "everyone")) => format!("@{command}"),
+            ("!", command) if command.starts_with("subteam^") => or("@group"),
+            _ if target.contains(char::is_whitespace) => return None,
+            ("@", id) => self.user(id, &label),
+            ("#", id) => self.channel(id, &label),
+            _ if !is_url(&target) => return None,
+            _ if is_in_code => or(&target),
+            _ => link(&label, &target),
+        };
+        Some((converted, length + 2))
+    }
+
+    pub(super) fn user(&mut self, id: &str, label: &str) -> String {
+        let known = self.names.users.get(id);
+        self.mentions.extend(known.map(|_| id.to_owned()));
+        format!("@{}", known.map_or(if label.is_empty() { id } else { label }, String::as_str))
+    }
+
+    pub(super) fn channel(&self, id: &str, label: &str) -> String {
+        let known = self.names.channels.get(id).map(String::as_str);
+        format!("#{}", known.unwrap_or(if label.is_empty() { "private-channel" } else { label }))
+    }
+}
+
+/// Finds the `*` and `~` that mark bold and strikethrough, which Markdown writes twice.
+#[derive(Default)]
+struct Emphasis {
+    /// The positions of the marks that are open on this line.
+    open: [Option<usize>; 2],
+    paired: Vec<usize>,
+}
+
+impl Emphasis {
+    fn observe(&mut self, at: usize, (before, c, after): (Option<char>, char, Option<char>)) {
+        let open = match c {
+            '*' => &mut self.open[0],
+            '~' => &mut self.open[1],
+            '\n' => return self.open = [None; 2],
+            _ => return,
+        };
+        let is_outside =
+            |side: Option<char>| !side.is_some_and(|it| it.is_alphanumeric() || it == '/');
+        let is_inside = |side: Option<char>| side.is_some_and(|it| !it.is_whitespace());
+        if before == Some(c) || after == Some(c) {
+            return;
+        }
+        if let Some(start) = open.take_if(|_| is_inside(before) && is_outside(after)) {
+            self.paired.extend([start, at]);
+        } else if is_outside(before) && is_inside(after) && after != Some('/') {
+            *open = Some(at);
+        }
+    }
+
+    fn apply(mut self, text: &str) -> String {
+        self.paired.sort_unstable();
+        let (mut out, mut from) = (String::with_capacity(text.len() + self.paired.len()), 0);
+        for at in self.paired {
+            out += &text[from..=at];
+            from = at;
+        }
+        out + &text[from..]
+    }
+}
+
+/// `>>>` at the start quotes the whole text.
+fn block_quote(text: String) -> String {
+    text.strip_prefix(">>>").map(|quoted| quote(quoted.trim_start())).unwrap_or(text)
+}
+
+pub(super) fn quote(text: &str) -> String {
+    text.lines().map(|line| format!("> {line}")).collect::<Vec<_>>().join("\n")
+}
+
+const ENTITIES: [(&str, &str); 3] = [("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
+
+fn entity(text: &str) -> Option<(String, usize)> {
+    let (entity, c) = ENTITIES.into_iter().find(|(entity, _)| text.starts_with(entity))?;
+    Some((c.to_owned(), entity.len()))
+}
+
+pub(super) fn unescape(text: &str) -> String {
+    ENTITIES.into_iter().fold(text.to_owned(), |text, (entity, c)| text.replace(entity, c))
+}
+
+fn emoji_at(text: &str) -> Option<(String, usize)> {
+    const TONE: &str = "::skin-tone-";
+    let is_in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_+-".contains(byte);
+    let mut end =
+        1 + text.bytes().skip(1).take(EMOJI_NAME_BYTES_MAX).take_while(is_in_name).count();
+    if text[end..].starts_with(TONE) {
+        end += TONE.len() + 1;
+    }
+    text.get(end..)?.starts_with(':').then_some(())?;
+    Some((emoji::by_name(&text[1..end])?.to_owned(), end + 1))
+}
+
+/// A URL is copied, so that nothing in it counts as markup.
+fn bare_url(text: &str) -> Option<(String, usize)> {
+    (text.starts_with("http://") || text.starts_with("https://")).then_some(())?;
+    let url = text.split(|c: char| c.is_whitespace() || c == '<').next()?;
+    let url = url.trim_end_matches(['*', '~', '_']);
+    Some((unescape(url), url.len()))
+}
+
+fn is_url(target: &str) -> bool {
+    ["mailto:", "tel:"].iter().any(|scheme| target.starts_with(scheme))
+        || target
+            .split_once("://")
+            .is_some_and(|(scheme, _)| scheme.bytes().all(|b| b.is_ascii_alphanumeric()))
+}
+
+/// A link in Markdown. Either part may be empty.
+pub(super) fn link(label: &str, url: &str) -> String {
+    let label = label.split_whitespace().collect::<Vec<_>>().join(" ");
+    // Slack turns a typed address into a link that is labelled with it.
+    let is_typed =
+        ["mailto:", "tel:"].iter().any(|scheme| url.strip_prefix(scheme) == Some(&label));
+    if url.is_empty() || is_typed {
+        return label;
+    }
+    let url = url.replace(char::is_whitespace, "%20");
+    if label.is_empty() || label == url {
+        return url;
+    }
+    let depth = label.chars().try_fold(0_usize, |depth, c| match c {
+        '[' => Some(depth + 1),
+        ']' => depth.checked_sub(1),
+        _ => Some(depth),
+    });
+    let is_balanced = depth == Some(0) && !label.contains("](");
+    let label = if is_balanced { label } else { label.replace('[', "(").replace(']', ")") };
+    format!("[{label}]({})", url.replace('(', "%28").replace(')', "%29"))
+}

@@ -1,0 +1,100 @@
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::json;
+
+use super::*;
+
+fn converted(text: &str) -> String {
+    payload_text(&json!({ "text": text }))
+}
+
+#[test]
+fn mrkdwn_becomes_markdown() {
+    for (mrkdwn, markdown) in [
+        ("*bold* _italic_ ~gone~", "**bold** _italic_ ~~gone~~"),
+        ("*a ~b~ <https://a.test|c>*", "**a ~~b~~ [c](https://a.test)**"),
+        ("<https://a.test/?x=1&amp;y=(2)|a &lt; b>", "[a < b](https://a.test/?x=1&y=%282%29)"),
+        ("<https://a.test> <mailto:a@b.test|a@b.test>", "https://a.test a@b.test"),
+        ("<https://a.test|x](https://b.test)>", "[x)(https://b.test)](https://a.test)"),
+        ("<!here> <@U1|ann> <#C1|deck> <#C2|>", "@here @ann #deck #private-channel"),
+        ("<!date^1^{date} at {time}|Jan 1> <!subteam^S1|@crew>", "Jan 1 @crew"),
+        ("&gt; quoted &amp;lt;", "> quoted &lt;"),
+        ("&gt;&gt;&gt; one\ntwo", "> one\n> two"),
+        (":tada::+1::skin-tone-6: :thinking_face: :flag-jp:", "🎉👍🏿 🤔 🇯🇵"),
+        ("`*a* &lt; <http://b.test|b.test> :tada:`", "`*a* < b.test :tada:`"),
+        ("run ```a\nb``` now", "run \n```\na\nb\n```\n now"),
+    ] {
+        assert_eq!(converted(mrkdwn), markdown);
+    }
+}
+
+#[test]
+fn other_text_stays_as_typed() {
+    for text in [
+        "**bold** and [a link](https://a.test/~x/*/:tada:)",
+        "2*3*4, a * b * c, ~/bin or ~/lib, /*/*/",
+        "a < b > c, <b>html</b>, Vec<T>, <>, <!-- -->",
+        "12:100:30 a:b:c :no_such_emoji: AT&T",
+        "*one\ntwo* `open",
+    ] {
+        assert_eq!(converted(text), text);
+    }
+}
+
+#[test]
+fn attachments_are_flattened() {
+    let payload = json!({"text": null, "attachments": [
+        {"title": "[FIRING:1] Disk", "title_link": "http://a.test/#/alerts", "text": "90 % *full*",
+         "fallback": "unused", "fields": [{"title": "Count", "value": 3, "short": 1}], "footer": "ops",
+         "actions": [{"type": "button", "text": "Runbook", "url": "https://b.test"}]},
+        {"fallback": "only a fallback"},
+        {"from_url": "https://c.test", "title": "a preview"},
+        {"is_share": true, "from_url": "https://c.test", "author_name": "ann", "text": "shared"},
+        7,
+    ]});
+    let lines = [
+        "**[[FIRING:1] Disk](http://a.test/#/alerts)**",
+        "90 % **full**",
+        "**Count:** 3",
+        "[Runbook](https://b.test)",
+        "ops",
+        "only a fallback",
+        "> ann\n> shared",
+    ];
+    assert_eq!(payload_text(&payload), lines.join("\n"));
+}
+
+#[test]
+fn blocks_replace_the_fallback_text() {
+    let plain = |text| json!({"type": "plain_text", "text": text});
+    let blocks = json!([
+        {"type": "header", "text": plain("Down")},
+        {"type": "divider"},
+        {"type": "section", "fields": [{"type": "mrkdwn", "text": "*Why*\ntimeout"}]},
+        {"type": "actions", "elements": [
+            {"type": "button", "text": plain("Open"), "url": "https://a.test"},
+            {"type": "button", "text": plain("Acknowledge")},
+        ]},
+    ]);
+    let flattened = "**Down**\n**Why**\ntimeout\n[Open](https://a.test)";
+    assert_eq!(payload_text(&json!({"text": "fallback", "blocks": blocks})), flattened);
+    assert_eq!(payload_text(&json!({"attachments": [{"blocks": blocks}]})), flattened);
+    assert_eq!(payload_text(&json!({"text": "used", "blocks": [{"type": "divider"}]})), "used");
+}
+
+#[test]
+fn rich_text_is_used_only_without_text() {
+    let item = json!({"elements": [{"type": "text", "text": "a ", "style": {"bold": true}}, {"type": "emoji", "name": "tada"}]});
+    let blocks = json!([{"type": "rich_text", "elements": [{"type": "rich_text_list", "style": "ordered", "elements": [item]}]}]);
+    assert_eq!(payload_text(&json!({"blocks": blocks})), "1. **a** 🎉");
+    assert_eq!(payload_text(&json!({"text": "typed", "blocks": blocks})), "typed");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn conversion_keeps_every_word(text in "([*~_`<>|&:\n 東]|```|::skin-tone-|&lt;|http://|語){0,30}") {
+        prop_assert_eq!(converted(&text).matches('語').count(), text.matches('語').count());
+    }
+}

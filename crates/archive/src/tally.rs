@@ -1,0 +1,27 @@
+//! Counts what was left out, by reason.
+
+use std::collections::BTreeMap;
+
+/// How often each reason applied, with its first example.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub struct Tally(BTreeMap<String, (u64, String)>);
+
+impl Tally {
+    /// Counts one case. The reason must not contain input, so that the number of reasons is bounded.
+    pub fn add(&mut self, reason: &str, example: impl FnOnce() -> String) {
+        match self.0.get_mut(reason) {
+            Some((count, _)) => *count += 1,
+            None => drop(self.0.insert(reason.to_owned(), (1, example()))),
+        }
+    }
+
+    /// The number of cases.
+    pub fn total(&self) -> u64 {
+        self.0.values().map(|(count, _)| count).sum()
+    }
+
+    /// Each reason with its count and its first example.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, u64, &str)> {
+        self.0.iter().map(|(reason, (count, example))| (reason.as_str(), *count, example.as_str()))
+    }
+}
