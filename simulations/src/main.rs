@@ -7,7 +7,7 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
-use chatty_simulations::scenarios::{annotations, files, membership, push};
+use chatty_simulations::scenarios::{annotations, files, imports, membership, push};
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
@@ -31,6 +31,15 @@ enum Command {
     Annotations {
         /// Run only this script.
         #[arg(value_parser = PossibleValuesParser::new(annotations::SCRIPTS.iter().map(|it| it.name)))]
+        script: Option<String>,
+        /// How many seeds.
+        #[arg(long, default_value_t = 20)]
+        seeds: u64,
+    },
+    /// Run the scripts on imports, with many seeds each.
+    Imports {
+        /// Run only this script.
+        #[arg(value_parser = PossibleValuesParser::new(imports::SCRIPTS.iter().map(|it| it.name)))]
         script: Option<String>,
         /// How many seeds.
         #[arg(long, default_value_t = 20)]
@@ -121,6 +130,10 @@ fn main() -> ExitCode {
     match cli.command {
         Command::Annotations { script, seeds } => {
             let scripts = annotations::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
+            run_scripts(scripts, script.as_deref(), seeds)
+        }
+        Command::Imports { script, seeds } => {
+            let scripts = imports::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
             run_scripts(scripts, script.as_deref(), seeds)
         }
         Command::Push { script, seeds } => {

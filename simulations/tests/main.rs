@@ -5,6 +5,7 @@ mod load_balancing;
 mod clock_reset;
 mod cost;
 mod files;
+mod imports;
 mod retention;
 mod overload;
 mod data_loss;

@@ -346,6 +346,32 @@ mod chosen {
         PushMuted = "push-muted",
         /// A room's messages are pushed after the user has turned that off.
         PushUnwanted = "push-unwanted",
+        /// An imported message is pushed.
+        ImportPushed = "import-pushed",
+        /// Imported messages are delivered like new ones.
+        ImportShownLive = "import-shown-live",
+        /// An imported message that was withheld is delivered when it is released.
+        ImportReleasedLive = "import-released-live",
+        /// Imported messages count as unread.
+        ImportUnread = "import-unread",
+        /// A returning client is sent the imported messages that it missed.
+        ImportReplayed = "import-replayed",
+        /// A server that lacks imported events is behind, and refuses clients.
+        ImportIsLag = "import-is-lag",
+        /// Clocks follow the timestamps of imported events.
+        ImportMovesClock = "import-moves-clock",
+        /// A message that is dated in the future is imported.
+        FutureImported = "future-imported",
+        /// An import does not wait for slow servers.
+        ImportUnpaced = "import-unpaced",
+        /// An imported message is written before its edit and its reactions.
+        ImportedMessageFirst = "imported-message-first",
+        /// A second import writes a deleted message again.
+        DeletedImportedAgain = "deleted-imported-again",
+        /// Imported messages name no access changes.
+        ImportUnguarded = "import-unguarded",
+        /// Imported events that only a damaged disk had are rewritten as new ones.
+        ImportRecoveredAsNew = "import-recovered-as-new",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

@@ -3,8 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::store::{Batch, Committed, Query, Rows};
-use crate::types::event::Event;
+use crate::store::{Batch, Committed, Entry, Query, Rows};
 use crate::types::id::{
     Generation, LinkId, Origin, PersistToken, ReadToken, ServerId, SessionId, Slot,
 };
@@ -83,7 +82,7 @@ pub enum Input {
     /// The disk is too full for client writes (with the reason), or has space again.
     DiskSpace(Result<(), String>),
     /// Events recovered from a damaged disk that no server has now.
-    Recovered(Vec<Arc<Event>>),
+    Recovered(Vec<Entry>),
     /// The answer to a read.
     ReadDone(ReadToken, Rows),
     /// The result of a password operation.

@@ -12,6 +12,7 @@ mod inspect;
 mod api;
 mod erasure;
 mod files;
+mod import_log;
 mod monitoring;
 mod push;
 mod room_import;
@@ -40,6 +41,8 @@ use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame};
 use crate::wire::session::ServerState;
+
+pub use import_log::ImportBlocked;
 
 /// The state machine of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -173,6 +173,7 @@ const STORED: Numbers = &[
     ("IMPORTED_MEMBERS", 33),
     ("IMPORTED_ROOM", 34),
     ("ASSIGNMENT", 35),
+    ("IMPORTS_USED", 36),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

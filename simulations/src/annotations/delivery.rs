@@ -93,6 +93,9 @@ impl Delivery<'_> {
             if cause.is_some_and(|cause| self.is_hidden(cause)) {
                 return Err("an update to a user who was removed before its cause".into());
             }
+            if update.message.account.is_imported() {
+                return Ok(()); // an import wrote its annotations, and its script checks them
+            }
             return self.check_state(&update.message, &update.annotations);
         }
         if !self.world.ledger.is_annotated() {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-use chatty_core::event::{Event, Identity};
+use chatty_core::event::Identity;
 use chatty_core::id::{EventId, Log, RoomId};
 use chatty_core::io::Standing;
 use chatty_core::kit;
@@ -99,13 +99,13 @@ impl Disk {
 
     /// The events of a damaged disk that the server would write again to this one. `behind` are
     /// those that follow the damage.
-    pub(crate) fn missing_from(&self, damaged: &Self, mut behind: Vec<Entry>) -> Vec<Arc<Event>> {
+    pub(crate) fn missing_from(&self, damaged: &Self, mut behind: Vec<Entry>) -> Vec<Entry> {
         behind.retain(|entry| entry.event.seq > self.upto(entry.log));
         let mut state =
             DamagedState::new(|message: &Identity| is_gone(&damaged.written, message) == Ok(true));
         behind.iter().for_each(|entry| state.add(entry));
         behind.retain(|entry| state.is_missing(&self.written, entry) == Ok(true));
-        behind.into_iter().map(|entry| entry.event).collect()
+        behind
     }
 
     /// Builds a new disk from each log's prefix before its first corrupted event.

@@ -9,6 +9,7 @@ mod admission;
 pub mod annotations;
 mod conversation_lists;
 pub mod files;
+pub mod imports;
 mod retries;
 mod room_access;
 mod invitations;

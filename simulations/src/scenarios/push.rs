@@ -36,6 +36,7 @@ pub const SCRIPTS: &[Script] = &[
     script("removed", recipients::a_removed_user_gets_nothing),
     script("message-before-ban", recipients::a_message_overtakes_a_ban),
     script("logged-out", recipients::a_subscription_ends_with_its_login),
+    script("imported", recipients::an_imported_message_is_not_pushed),
     script("first-killed", delivery::the_first_server_is_killed),
     script("first-offline", delivery::the_first_server_has_no_internet),
     script("outage", delivery::the_push_service_is_down),

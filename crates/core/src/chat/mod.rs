@@ -8,6 +8,7 @@ mod away_status;
 pub(crate) mod balance;
 pub mod features;
 pub(crate) mod handover;
+pub mod imported_messages;
 pub(crate) mod invitation_uses;
 mod login_cache;
 mod account_cache;
@@ -17,7 +18,7 @@ mod nicknames;
 pub mod presence;
 mod problems;
 pub mod push;
-mod register_kinds;
+pub(crate) mod register_kinds;
 pub(crate) mod retention;
 pub mod room_import;
 pub mod rooms;
@@ -29,6 +30,7 @@ pub(crate) mod ephemeral;
 
 use std::time::Duration;
 
+use crate::bugs::bug;
 use crate::config::Limits;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
@@ -157,6 +159,10 @@ impl Chat {
             self.on_compacted(node, tidied);
         }
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
+            if entry.log.origin.is_import() && !bug!(ImportShownLive) {
+                imported_messages::on_persisted(self, node, now, (entry, *outcome), committed);
+                continue;
+            }
             let read = self.merged_read_state(&entry.event);
             let applied = self.rooms.apply(entry.log, &entry.event);
             // A thread's update goes first, because its reply advances the client's cursor.

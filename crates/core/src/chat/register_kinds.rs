@@ -52,6 +52,7 @@ kept! {
     IMPORTED_MEMBERS = 33 since 4,
     IMPORTED_ROOM = 34 since 4,
     ASSIGNMENT = 35 since 4,
+    IMPORTS_USED = 36 since 4,
 }
 
 // The store interprets these.

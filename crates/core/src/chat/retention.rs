@@ -210,7 +210,7 @@ impl Chat {
         }
     }
 
-    fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
+    pub(crate) fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
         if self.rooms.is_deleted(room) {
             // Messages that arrived after the deletion are from users who did not know of it.
             return Retention { age_ms: 1, messages: 0 };

@@ -61,6 +61,8 @@ impl Client {
         // A server that lacked the event when this client attached has now received it.
         if self.rooms.was_delivered(line.event.room, line.key().event(), &self.attached_with)
             || self.updates.is_deleted(&line)
+            // A refetch reads the history, which includes imported messages.
+            || line.origin.is_import()
         {
             return;
         }

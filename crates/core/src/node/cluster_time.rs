@@ -116,7 +116,7 @@ impl ClusterTime {
         let saved = loaded.time.unwrap_or_else(|| {
             // Older releases and backups have no saved time. Any log may end with a wrong clock's timestamp, but if all
             // of them end in the future, it is this clock that is wrong.
-            let ends = || loaded.logs.iter().map(|log| log.hlc.ms());
+            let ends = || loaded.last_stamps().map(|stamp| stamp.ms());
             let is_behind = ends().all(|ms| ms > now.wall_ms.saturating_add(max_skew_ms));
             let ms = ends().max().filter(|_| is_behind).unwrap_or(0);
             SavedTime { agreed_ms: ms, stamped_ms: ms, confirmed_ms: 0 }

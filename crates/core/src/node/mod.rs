@@ -8,6 +8,7 @@ pub mod broadcast;
 pub mod clock;
 pub mod files;
 pub mod health;
+pub mod import_log;
 pub mod membership;
 mod recovery;
 mod roster;
@@ -42,6 +43,7 @@ use cluster_time::{Basis, ClusterTime};
 pub use date::DateConfirmation;
 use date::DateGuard;
 use health::Health;
+use import_log::ImportLog;
 use membership::Membership;
 pub(crate) use roster::Departure;
 use settle::Settling;
@@ -81,6 +83,8 @@ pub(crate) struct Node {
     drained: Vector,
     drained_files: BTreeSet<FileKey>,
     pub(crate) certificate_ends_ms: Option<u64>,
+    /// The log that takes imported events which only a damaged disk had.
+    recovered_imports: Option<ImportLog>,
     out: VecDeque<Output>,
 }
 
@@ -108,8 +112,7 @@ impl Node {
         let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
         let max_skew_ms = config.timing.max_skew_ms;
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
-        let stamps = loaded.logs.iter().map(|log| log.hlc);
-        let clock = Clock::load(stamps, max_skew_ms, time.now(now.time));
+        let clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
         let start = Startup::new(&broadcast.members, now.time);
         Self {
             started: now.time,
@@ -134,6 +137,7 @@ impl Node {
             drained: Vector::new(),
             drained_files: BTreeSet::new(),
             certificate_ends_ms: None,
+            recovered_imports: None,
             config: Arc::new(config),
             rng,
         }
@@ -399,7 +403,7 @@ impl Node {
     /// Whether all servers are linked and everything that they claim is durable here, so that there
     /// is nothing to wait for.
     pub(crate) fn is_fully_synced(&self) -> bool {
-        self.all_peers_announced() && self.broadcast.durable().covers_all(&self.broadcast.claimed())
+        self.all_peers_announced() && self.broadcast.has_all_claimed()
     }
 
     /// What this server can do now.

@@ -5,9 +5,10 @@
 //! writes them again with their old ids and times, so that they are not duplicated if a client
 //! resends them or a disk with the original comes back.
 
-use std::sync::Arc;
-
 use super::Node;
+use super::import_log::ImportLog;
+use crate::bugs::bug;
+use crate::store::Entry;
 use crate::types::event::{Change, Event};
 use crate::types::time::{Hlc, Now};
 
@@ -15,8 +16,8 @@ impl Node {
     /// Rewrites events that no server has. Does nothing while writes are rejected, and the caller
     /// later checks what is still missing. It also skips feature changes that some server does not
     /// support yet, because writing one would cut off all older servers.
-    pub(crate) fn rewrite_recovered(&mut self, now: Now, events: &[Arc<Event>]) {
-        for event in events {
+    pub(crate) fn rewrite_recovered(&mut self, now: Now, entries: &[Entry]) {
+        for Entry { log, event, .. } in entries {
             if self.writable().is_err() {
                 return;
             }
@@ -24,10 +25,22 @@ impl Node {
             if is_change && self.check_feature(Change::feature_of(&event.body)).is_err() {
                 continue;
             }
+            if log.origin.is_import() && !bug!(ImportRecoveredAsNew) {
+                self.rewrite_imported(event);
+                continue;
+            }
             let about = (event.room, event.actor, event.mid);
             let what = (event.kind, event.body.clone());
             // Other servers have accepted this body before.
             let _ = self.append_with_time(now, event.wall_ms, Hlc::default(), about, what);
         }
+    }
+
+    /// An imported event keeps its timestamp too, so it goes to an import log.
+    fn rewrite_imported(&mut self, event: &Event) {
+        let current = self.recovered_imports.take().filter(|log| log.accepts(event.hlc));
+        let mut log = current.unwrap_or_else(|| ImportLog::new(self));
+        log.append(self, event.clone());
+        self.recovered_imports = Some(log);
     }
 }

@@ -49,7 +49,7 @@ impl Node {
         if let Startup::AwaitingPeers(until) = self.start
             && (self.broadcast.all_announced() || until <= now.time)
         {
-            self.start = Startup::Fetching(self.broadcast.claimed(), None);
+            self.start = Startup::Fetching(self.broadcast.claimed().without_imports(), None);
         }
         if let Startup::Fetching(target, lost) = &mut self.start {
             let (durable, broadcast) = (self.broadcast.durable(), &self.broadcast);

@@ -35,7 +35,8 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         Query::Select { room, selection, within } => select(view, *room, selection, within)?,
         Query::Search(query) => Rows::Searched(search::scan(view, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
-            since(view, cursor, within, rooms, (*scan_max, *bytes_max))?
+            let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
+            since(view, cursor, news, rooms, (*scan_max, *bytes_max))?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
             let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };

@@ -9,6 +9,7 @@
 pub mod annotations;
 pub mod deleted_accounts;
 pub mod files;
+pub mod imports;
 pub mod register;
 pub mod salvage;
 pub mod scrub;
@@ -431,6 +432,11 @@ pub struct LoadedState {
 }
 
 impl LoadedState {
+    /// The last timestamp of each log that a server's clock has stamped.
+    pub fn last_stamps(&self) -> impl Iterator<Item = Hlc> {
+        self.logs.iter().filter(|log| !log.log.origin.is_import()).map(|log| log.hlc)
+    }
+
     /// The feature number of every feature register, with repetitions.
     pub fn features(&self) -> impl Iterator<Item = u16> {
         self.registers.iter().filter_map(|(name, _)| match name {

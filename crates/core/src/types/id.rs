@@ -229,6 +229,17 @@ impl Origin {
     pub const fn at(unix_ms: u64, random: u128) -> Self {
         Self(uuid_v7(unix_ms, random))
     }
+
+    /// The origin of a new import log. It sorts after those of all runs, so that work which goes
+    /// through the logs in order gets to new messages first.
+    pub const fn of_import(random: u128) -> Self {
+        Self(uuid_v8(random | 0xff << 120, b'i'))
+    }
+
+    /// Whether it was made by [`Self::of_import`].
+    pub const fn is_import(self) -> bool {
+        is_uuid_v8(self.0, b'i')
+    }
 }
 
 /// The last four bytes of a guest account whose name can expire, which spell `free`. Older accounts

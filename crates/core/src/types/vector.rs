@@ -64,6 +64,12 @@ impl Vector {
         self.0.iter().map(|(log, upto)| (*log, *upto))
     }
 
+    /// The part that covers the servers' own logs.
+    #[must_use]
+    pub fn without_imports(&self) -> Self {
+        self.iter().filter(|(log, _)| !log.origin.is_import()).collect()
+    }
+
     /// The number of logs.
     pub fn len(&self) -> usize {
         self.0.len()

@@ -139,7 +139,8 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
 
 /// Whether this server has become a full member and accepts clients.
 fn readiness(replica: &Replica) -> Progress {
-    let (lag, has_links) = (replica.broadcast().lag(), replica.broadcast().links_announced() > 0);
+    let broadcast = replica.broadcast();
+    let (lag, has_links) = (broadcast.lag_with_imports(), broadcast.links_announced() > 0);
     let is_changing =
         replica.membership().saved().is_some_and(|it| it.view.roster.next_voters.is_some());
     let files = replica.membership().marked_files();

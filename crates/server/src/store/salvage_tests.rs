@@ -49,7 +49,7 @@ fn rewrite_salvaged(begun: &mut OpenedStore, aside: &Path) -> u64 {
     let anew = Log::of(Origin::new(100));
     let (reader, mut seq, mut chain) = (begun.store.reader(), 0, 0);
     let said = salvage_events(aside, &reader, |events| {
-        let entries = events.into_iter().map(|event| {
+        let entries = events.into_iter().map(|Entry { event, .. }| {
             seq += 1;
             // It keeps its wall time but gets a new position in the order.
             let event = Event { seq, hlc: Hlc::at_ms(9_000_000 + seq), ..(*event).clone() };

@@ -15,6 +15,7 @@ use chatty_core::types::secret::Secret;
 
 use super::steps::PushScenario;
 use crate::scenarios::ScenarioResult;
+use crate::scenarios::imports::Import;
 use crate::scenarios::names::{PASSWORD, register};
 use crate::scenarios::privacy::attach;
 
@@ -158,4 +159,14 @@ pub(super) fn a_subscription_ends_with_its_login(it: &mut PushScenario<'_>) -> S
     it.change(it.bob.id, &ChangePassword { old, new })?;
     it.direct("changed")?;
     it.expect(&[]).map(drop)
+}
+
+/// An imported mention is not pushed, even if it is only a second old.
+pub(super) fn an_imported_message_is_not_pushed(scenario: &mut PushScenario<'_>) -> ScenarioResult {
+    scenario.run(2)?;
+    let mut messages = Import::archive(scenario.room, scenario.stage.wall_ms() - 1000, 1);
+    messages[0].mentions = vec![scenario.bob.account];
+    scenario.stage.import(scenario.ranked[0], &messages)?;
+    scenario.mention("new")?;
+    scenario.expect(&["new"]).map(drop)
 }

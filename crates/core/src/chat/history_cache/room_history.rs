@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use super::Reader;
+use crate::bugs::bug;
 use crate::chat::features::timeline::conversations::{
     LastMessage, PREVIEW_BYTES_MAX, UNREAD_COUNT_MAX,
 };
@@ -132,9 +133,11 @@ impl RoomHistory {
     ) -> Unread {
         let is_read = |said: &MessageSummary| said.key <= since || said.is_covered(seen);
         let mut unread = Unread::default();
-        for said in
-            self.lines.iter().filter(|said| reader.counts_messages_from(said.by) && !is_read(said))
-        {
+        let counts = |said: &&MessageSummary| {
+            reader.counts_messages_from(said.by)
+                && (!said.key.origin.is_import() || bug!(ImportUnread))
+        };
+        for said in self.lines.iter().filter(counts).filter(|said| !is_read(said)) {
             unread.lines = UNREAD_COUNT_MAX.min(unread.lines + 1);
             let is_named = said.mentions.contains(&reader.account);
             let calls = u8::from(is_named || reader.is_highlighted_by(&said.words, room));

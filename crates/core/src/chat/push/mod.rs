@@ -172,7 +172,7 @@ pub(crate) fn on_persisted(
     for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
         let Some(message) = entry.event.identity() else { continue };
         let line = Line { origin: entry.log.origin, event: entry.event.clone() };
-        if *outcome == Outcome::New {
+        if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
             schedule(chat, node, now, message, line);
         } else if let Some(pending) = chat.pushes.messages.get_mut(&message)
             && pending.keys.len() < KEYS_MAX

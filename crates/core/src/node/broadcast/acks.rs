@@ -264,6 +264,11 @@ impl Broadcast {
         claimed.filter(|(log, _)| self.logs.get(log).is_none_or(|state| !state.forked)).collect()
     }
 
+    /// Whether all of that is on this disk, apart from imports, on which no decision depends.
+    pub(crate) fn has_all_claimed(&self) -> bool {
+        self.durable.covers_all(&self.claimed().without_imports())
+    }
+
     /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
     pub fn claims(&self, log: Log) -> u64 {
         if self.is_forked(log) { 0 } else { self.most_held(log) }

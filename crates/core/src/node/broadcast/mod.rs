@@ -201,17 +201,18 @@ impl Broadcast {
     /// Appends an event to the server's own log. It is pushed and written at the end of the tick.
     /// The caller assigns strictly increasing timestamps.
     pub fn append(&mut self, event: Event) -> Entry {
-        let own = self.own;
-        let Some(state) = self.logs.get_mut(&own) else {
-            unreachable!("the own log is made with the state")
-        };
+        self.append_to(self.own, event)
+    }
+
+    /// The same for any log that only this run writes.
+    pub(super) fn append_to(&mut self, log: Log, event: Event) -> Entry {
+        let state = self.logs.entry(log).or_insert_with(|| LogState::new(None));
         debug_assert_eq!(event.seq, state.next, "own events are numbered without holes");
-        let limits = &self.limits;
-        let entry = Entry { log: own, chain: event.chain(state.chain), event: Arc::new(event) };
-        state.append(entry.clone(), limits.tail_events, &mut self.tails_bytes);
+        let entry = Entry { log, chain: event.chain(state.chain), event: Arc::new(event) };
+        state.append(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
         self.trim_caches();
         self.writing.add(entry.clone());
-        self.push_later(own, entry.clone(), 0, None);
+        self.push_later(log, entry.clone(), 0, None);
         entry
     }
 

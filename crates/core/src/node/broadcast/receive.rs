@@ -146,7 +146,9 @@ impl Broadcast {
         let Some(state) = self.logs.get_mut(&log) else { return };
         state.append(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
         self.trim_caches();
-        self.received.push(entry.event.hlc);
+        if !log.origin.is_import() || bug!(ImportMovesClock) {
+            self.received.push(entry.event.hlc);
+        }
         self.writing.add(entry.clone());
         self.push_later(log, entry, hops, Some(from));
     }

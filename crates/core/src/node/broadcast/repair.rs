@@ -350,8 +350,14 @@ impl Broadcast {
         }
     }
 
-    /// Events that live links hold and that are not on this server's disk.
+    /// Events that live links hold and that are not on this server's disk. Imported ones don't count,
+    /// because a server that lacks them can still serve its clients.
     pub fn lag(&self) -> u64 {
+        self.sum_claimed(|log, upto| self.lag_of(log, upto))
+    }
+
+    /// The same with imported events.
+    pub fn lag_with_imports(&self) -> u64 {
         self.sum_claimed(|log, upto| self.unsaved_of(log, upto))
     }
 
@@ -371,15 +377,19 @@ impl Broadcast {
         most.iter().fold(0, |sum, (log, upto)| sum.saturating_add(of(*log, *upto)))
     }
 
-    /// Events that one link holds and that are not on this server's disk.
+    /// The [lag](Self::lag) behind one link.
     pub fn behind(&self, link: LinkId) -> u64 {
         let has = self.links.get(&link).map(|link| &link.has);
-        let lacking = has.into_iter().flatten().map(|(log, upto)| self.unsaved_of(*log, *upto));
+        let lacking = has.into_iter().flatten().map(|(log, upto)| self.lag_of(*log, *upto));
         lacking.fold(0, u64::saturating_add)
     }
 
     pub(super) fn lacking(&self, log: Log, upto: u64) -> u64 {
         self.behind_by(log, upto, LogState::held)
+    }
+
+    fn lag_of(&self, log: Log, upto: u64) -> u64 {
+        if log.origin.is_import() && !bug!(ImportIsLag) { 0 } else { self.unsaved_of(log, upto) }
     }
 
     fn unsaved_of(&self, log: Log, upto: u64) -> u64 {

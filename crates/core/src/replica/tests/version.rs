@@ -248,7 +248,9 @@ fn unknown_features_changes_are_kept_for_upgrade() {
 fn recovered_change_disconnects_no_older_server() {
     let mut replica = linked_with(&[(2, OLD), (3, NEW)]);
     let other = Event { kind: 60_000, body: Vec::new(), ..changed() };
-    let set_aside = vec![Arc::new(changed()), Arc::new(other)];
+    let log = crate::types::id::Log::of(peer(3, NEW).origin);
+    let entry = |event| crate::store::Entry { log, event: Arc::new(event), chain: 0 };
+    let set_aside = vec![entry(changed()), entry(other)];
     replica.handle(at(3), Input::Recovered(set_aside));
     // The log's boot event and the event that is not a change.
     assert_eq!(replica.node.broadcast.next_seq() - 1, 2);
@@ -256,6 +258,6 @@ fn recovered_change_disconnects_no_older_server() {
 
     replica.handle(at(3), Input::LinkDown(LinkId(2)));
     replica.handle(at(3), Input::LinkUp(LinkId(4), peer(2, NEW)));
-    replica.handle(at(3), Input::Recovered(vec![Arc::new(changed())]));
+    replica.handle(at(3), Input::Recovered(vec![entry(changed())]));
     assert_eq!((replica.uses_changes(), replica.node.broadcast.next_seq() - 1), (true, 3));
 }

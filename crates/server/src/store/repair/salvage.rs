@@ -6,11 +6,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
-use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use chatty_core::event::{Event, Identity};
+use chatty_core::event::Identity;
 use chatty_core::id::Log;
 use chatty_core::store::salvage::{DamagedState, is_gone};
 use chatty_core::store::{Entry, StoreError};
@@ -36,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub fn salvage_events(
     aside: &Path,
     now: &FjallReader,
-    mut give: impl FnMut(Vec<Arc<Event>>),
+    mut give: impl FnMut(Vec<Entry>),
 ) -> Result<u64, StoreError> {
     let old = guarded("opening it", || Tables::open(aside, 0))?;
     let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
@@ -63,7 +62,7 @@ pub fn salvage_events(
         }
         let Some(last) = piece.last().cloned() else { return Ok(count) };
         count += piece.len() as u64;
-        give(piece.into_iter().map(|entry| entry.event).collect());
+        give(piece);
         let until = Instant::now() + WRITE_TIMEOUT;
         while is_missing(&last)? && Instant::now() < until {
             thread::sleep(POLL_INTERVAL);

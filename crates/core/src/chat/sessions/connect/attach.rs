@@ -120,6 +120,7 @@ impl Chat {
                     return self.reject_session(node, id, no);
                 }
                 attach.token = Vec::new();
+                let need = need.without_imports();
                 let until = now.time + node.config.timing.attach_wait;
                 let Some(session) = self.sessions.all.get_mut(&id) else { return };
                 (session.account, session.credentials.given) = (account, given);

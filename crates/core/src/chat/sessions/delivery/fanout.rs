@@ -144,14 +144,16 @@ impl Chat {
         }
     }
 
-    /// Delivers an entry that was withheld.
+    /// Delivers an entry that was withheld, unless it is an imported message.
     pub(crate) fn show_released(
         &mut self,
         node: &mut Node,
         now: Now,
         (line, from): (Line, Option<Key>),
     ) {
-        self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(line) });
+        if !line.origin.is_import() || line.event.is_update() || bug!(ImportReleasedLive) {
+            self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(line) });
+        }
     }
 
     fn show_now(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {

@@ -95,6 +95,6 @@ impl RequestContext<'_> {
         let mut linked = self.node.links.values().filter(counts);
         broadcast.not_replicated(&of) == 0
             && linked.all(|peer| broadcast.missing_on(&peer.slot, &of) == 0)
-            && broadcast.durable().covers_all(&broadcast.claimed())
+            && broadcast.has_all_claimed()
     }
 }

@@ -90,7 +90,7 @@ impl Chat {
             _ => Key::MIN,
         };
         let seen = self.marks.read_state(&self.rooms, (reader.account, room));
-        let (since, seen) = (since.max(seen.since()), seen.to_vector());
+        let (since, seen) = (since.max(seen.since()), seen.to_vector().without_imports());
         let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
         Some((unread, since, seen))
     }

@@ -1,0 +1,73 @@
+//! Writes import logs: logs of messages that keep their original times.
+//!
+//! Timestamps increase within a log, so old messages can't enter a server's own. Each import has a
+//! log of its own instead, which is stored and replicated like any other. Its
+//! [origin](Origin::is_import) tells all servers that its events are not news.
+
+use std::collections::VecDeque;
+
+use super::Node;
+use crate::bugs::bug;
+use crate::types::event::Event;
+use crate::types::id::{Log, Origin};
+use crate::types::time::Hlc;
+use crate::types::vector::Vector;
+
+/// How far an import may be ahead of the slowest linked server. New messages queue behind this many
+/// bytes, on the links and on the disks.
+pub const IMPORT_WINDOW_BYTES: usize = 512 * 1024;
+
+/// The writer of an import log. A log has one writer, and ends when that is dropped.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ImportLog {
+    log: Log,
+    last: Hlc,
+    /// The number of events before the window.
+    before_window: u64,
+    /// The sizes of the newest events, and their sum.
+    window: VecDeque<usize>,
+    window_bytes: usize,
+}
+
+impl ImportLog {
+    pub(crate) fn new(node: &mut Node) -> Self {
+        Self {
+            log: Log::of(Origin::of_import(node.rng.bits128())),
+            last: Hlc::default(),
+            before_window: 0,
+            window: VecDeque::new(),
+            window_bytes: 0,
+        }
+    }
+
+    /// The events written so far.
+    pub fn written(&self) -> Vector {
+        Vector::from_iter([(self.log, self.before_window + self.window.len() as u64)])
+    }
+
+    /// The events that all linked servers must have before more are written.
+    pub(crate) fn due(&self) -> Vector {
+        Vector::from_iter([(self.log, self.before_window)])
+    }
+
+    /// Whether an event with this timestamp can follow and still sort in its own millisecond.
+    pub(crate) const fn accepts(&self, stamp: Hlc) -> bool {
+        stamp.ms() >= self.last.ms()
+    }
+
+    /// Appends an event. It gets the next number, and a later timestamp if its own is not the newest.
+    pub(crate) fn append(&mut self, node: &mut Node, event: Event) {
+        self.last = event.hlc.max(self.last.next());
+        self.window.push_back(event.cost());
+        self.window_bytes += event.cost();
+        while self.window_bytes > IMPORT_WINDOW_BYTES
+            && !bug!(ImportUnpaced)
+            && let Some(bytes) = self.window.pop_front()
+        {
+            self.window_bytes -= bytes;
+            self.before_window += 1;
+        }
+        let seq = node.broadcast.held_of(self.log) + 1;
+        node.broadcast.append_to(self.log, Event { seq, hlc: self.last, ..event });
+    }
+}

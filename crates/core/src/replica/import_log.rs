@@ -1,0 +1,151 @@
+//! Lets the driver import messages.
+//!
+//! The driver calls [`Replica::begin_import`], and waits until the servers have
+//! [stored](Replica::check_stored) the [events so far](Replica::held_events). It then
+//! passes the messages that its disk [lacks](crate::store::imports::look_up) to
+//! [`Replica::import_messages`], oldest first, and finally waits until those are stored.
+
+use super::Replica;
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::chat::imported_messages::{ImportedMessage, to_events};
+use crate::chat::register_kinds::IMPORTS_USED;
+use crate::node::Unwritable;
+use crate::node::import_log::ImportLog;
+use crate::store::imports::ImportOutcome;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RequestId, RoomId, Slot};
+use crate::types::time::{Hlc, Now};
+use crate::types::vector::Vector;
+use crate::wire::session::ServerState;
+
+/// Why an import can't proceed now. Nothing was written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ImportBlocked {
+    /// This server's disk is behind. Try again.
+    Disk,
+    /// These linked servers are behind. Try again.
+    Servers(Vec<Slot>),
+    /// A majority of the servers is not reachable. That may pass.
+    Quorum,
+    /// The import must end, for this reason.
+    Refused(String),
+}
+
+impl Replica {
+    /// Starts an import log. The first import writes a marker that keeps older servers away from the
+    /// cluster and its data, because they would deliver its messages as new.
+    ///
+    /// # Errors
+    /// This server can't write, or another is too old.
+    pub fn begin_import(&mut self, now: Now) -> Result<ImportLog, ImportBlocked> {
+        let now = self.node.tick(now);
+        self.check_import()?;
+        let Self { node, chat } = self;
+        // An earlier run on another server may have written messages that this disk lacks.
+        if node.broadcast.lag_with_imports() > node.broadcast.lag() {
+            return Err(ImportBlocked::Disk);
+        }
+        let (nobody, refused) = (AccountId::new(0), |(_, why)| ImportBlocked::Refused(why));
+        if chat.rooms.feature(IMPORTS_USED, RoomId::cluster(), 0).is_none() {
+            let (by, marker) =
+                ((nobody, None, Hlc::default()), (IMPORTS_USED, RoomId::cluster(), 0));
+            chat.write_change(node, now, by, marker, Merge::First, &()).map_err(refused)?;
+        }
+        chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
+        Ok(ImportLog::new(node))
+    }
+
+    /// Checks that this server can import now.
+    ///
+    /// # Errors
+    /// Why not.
+    pub fn check_import(&self) -> Result<(), ImportBlocked> {
+        let node = &self.node;
+        match node.state() {
+            ServerState::Stopping => {
+                return Err(ImportBlocked::Refused("the server is stopping".into()));
+            }
+            ServerState::CatchingUp => return Err(ImportBlocked::Disk),
+            _ if node.writable() == Err(Unwritable::Behind) => return Err(ImportBlocked::Disk),
+            _ if !node.has_quorum() => return Err(ImportBlocked::Quorum),
+            _ => {}
+        }
+        Chat::check_writable(node, RequestId(0)).map_err(|rejection| {
+            let (_, why) = Refusal::from(rejection);
+            ImportBlocked::Refused(why)
+        })?;
+        node.check_feature(IMPORTS_USED).map_err(ImportBlocked::Refused)
+    }
+
+    /// The events that this server holds, except those of other logs that are forked and so can't be
+    /// copied.
+    pub fn held_events(&self, import: Option<&ImportLog>) -> Vector {
+        let broadcast = &self.node.broadcast;
+        let held = broadcast.held();
+        let mut events: Vector =
+            held.iter().filter(|(log, _)| !broadcast.is_forked(*log)).collect();
+        import.iter().for_each(|log| events.join(&log.written()));
+        events
+    }
+
+    /// Checks that these events are on this disk, on those of all linked servers and on a quorum.
+    ///
+    /// # Errors
+    /// What they still wait for.
+    pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
+        let (broadcast, behind) = (&self.node.broadcast, self.servers_behind(events));
+        if events.iter().any(|(log, _)| broadcast.is_forked(log)) {
+            Err(ImportBlocked::Refused("a server is running twice (its machine was cloned)".into()))
+        } else if !broadcast.durable().covers_all(events) {
+            Err(ImportBlocked::Disk)
+        } else if !behind.is_empty() {
+            Err(ImportBlocked::Servers(behind))
+        } else if broadcast.not_replicated(events) > 0 {
+            Err(ImportBlocked::Quorum)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Writes messages to an import log, oldest first, and returns the outcome of each. Without a log,
+    /// it only returns what the outcomes would be.
+    ///
+    /// A file counts towards the storage limits once its message is on disk, so wait for that before
+    /// passing the next file.
+    ///
+    /// # Errors
+    /// The import is too far ahead of a server, or can't go on.
+    pub fn import_messages(
+        &mut self,
+        now: Now,
+        mut log: Option<&mut ImportLog>,
+        messages: &[ImportedMessage],
+    ) -> Result<Vec<ImportOutcome>, ImportBlocked> {
+        let now = self.node.tick(now);
+        if let Some(log) = &log {
+            self.check_import()?;
+            self.check_stored(&log.due())?;
+        }
+        let Self { node, chat } = self;
+        let mut import = |message: &ImportedMessage| {
+            let events = to_events(chat, node, now, message)?;
+            let Some(log) = &mut log else { return Ok(()) };
+            if !log.accepts(Hlc::at_ms(message.identity.mid.unix_ms())) {
+                return Err(ImportOutcome::Invalid(
+                    "it is older than the message before it".into(),
+                ));
+            }
+            events.into_iter().for_each(|event| log.append(node, event));
+            Ok(())
+        };
+        Ok(messages.iter().map(|it| import(it).err().unwrap_or(ImportOutcome::Added)).collect())
+    }
+
+    /// How many more messages a room retains, if its policy limits their number.
+    pub fn retention_capacity(&self, room: RoomId) -> Option<u64> {
+        let limit = self.chat.retention_of(&self.node, room).messages;
+        (limit > 0).then(|| limit.saturating_sub(self.chat.rooms.sum(room).messages))
+    }
+}

@@ -1,0 +1,13 @@
+//! The scripts on imports.
+
+use chatty_simulations::scenarios::imports::SCRIPTS;
+
+#[test]
+fn every_import_script_ends_as_it_must() {
+    let failure = |script: &chatty_simulations::scenarios::membership::Script| {
+        let failure = script.run(1).err()?;
+        Some(format!("{}: {} at {:?}", script.name, failure.what, failure.at))
+    };
+    let failures = Vec::from_iter(SCRIPTS.iter().filter_map(failure));
+    assert!(failures.is_empty(), "{failures:#?}");
+}
