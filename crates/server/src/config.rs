@@ -37,6 +37,7 @@ pub use monitoring::Monitoring;
 pub use proxies::Proxies;
 pub use push::Push;
 use reader::{Section, Source, describe_value};
+pub(crate) use sizes::parse_size;
 use sizes::size;
 pub(crate) use template::{Sections, member_template, template};
 use web::ListedServer;

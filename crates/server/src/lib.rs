@@ -25,6 +25,7 @@ mod gateway;
 mod monitoring;
 pub mod control;
 mod operator;
+mod import;
 mod purge;
 mod push;
 pub mod identity;

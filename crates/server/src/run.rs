@@ -30,6 +30,7 @@ use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
 use crate::identity::owner_link::OwnerLinks;
+use crate::import::ImportService;
 use crate::links::{Gates, GreetError, Greeter, Links, dial_all};
 use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
@@ -306,6 +307,12 @@ impl RunningServer {
             files: files.clone(),
         };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
+        let import = ImportService {
+            inbox: doors.clone(),
+            store: reader.clone(),
+            files: files.clone(),
+            search: search.clone(),
+        };
         let counts = monitor.push_counts();
         let pushes =
             PushSender::new(&config, &proof.token_key, &mut replica, doors.clone(), counts)?;
@@ -339,6 +346,7 @@ impl RunningServer {
             web: page,
             ownership,
             purge: PurgeCommand::new(purges, cluster.clone()),
+            import,
         };
         let enrolments = Enrolments::new(renewer.clone(), doors.clone());
         sources.spawn(renewer.clone().run());

@@ -8,6 +8,7 @@ mod cluster_script;
 mod configuration;
 mod files;
 mod health;
+mod import;
 mod local_cluster;
 mod maintenance;
 mod membership;

@@ -204,6 +204,16 @@ enum Command {
         #[command(flatten)]
         server: AnyServer,
     },
+    /// Add the history of a Slack workspace, or of another chatty cluster, to a running cluster.
+    ///
+    /// Messages keep their times and authors, and notify nobody. Users can keep chatting. Running it again adds only
+    /// what is missing, so an interrupted import can be resumed.
+    Import {
+        #[command(flatten)]
+        options: crate::import::ImportArgs,
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Restore a backup into the empty data folder of a new server.
     Restore {
         /// The file that `backup` wrote.
@@ -366,6 +376,7 @@ fn execute(command: Command) -> CommandResult {
             drain(&server.config()?, Duration::from_secs(limit.into()), otherwise)
         }
         Command::Backup { server, out } => backup(&server.config()?, &out),
+        Command::Import { options, server } => crate::import::run(&options, &server.first()?),
         Command::Purge { server } => purge(&server),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
         Command::ResetClock { server } => reset_clock(&server.config()?),

@@ -31,6 +31,11 @@ pub(super) fn size(
     }
 }
 
+/// Reads a size on the command line.
+pub(crate) fn parse_size(text: &str) -> Result<u64, &'static str> {
+    parse(text).ok_or("use a number and a unit, such as 500MB or 20GiB")
+}
+
 fn parse(text: &str) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
     let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());

@@ -197,7 +197,16 @@ pub(crate) fn listen_address(config: &Config) -> Result<Option<SocketAddr>, Cont
 /// # Errors
 /// See [`ControlError`].
 pub fn backup(config: &Config) -> Result<impl Read + use<>, ControlError> {
-    let mut asked = PendingCommand::send(&config.data, &Command::Backup)?;
+    open_stream(config, &Command::Backup)
+}
+
+/// Returns the connection for an import through a running server.
+pub(crate) fn import(config: &Config) -> Result<BufReader<UnixStream>, ControlError> {
+    open_stream(config, &Command::Import)
+}
+
+fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {
+    let mut asked = PendingCommand::send(&config.data, command)?;
     match asked.reply()? {
         Reply::Bytes => Ok(asked.0),
         _ => Err(ControlError::Refused("unexpected response from the server".into())),

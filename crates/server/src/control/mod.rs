@@ -4,7 +4,7 @@
 //!
 //! Each connection carries one command, a JSON line such as `{"do":"drain"}`. The replies are JSON
 //! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
-//! the first reply, until the end of the stream.
+//! the first reply, until the end of the stream. So do the requests and responses of an import.
 
 mod client;
 mod socket;
@@ -16,7 +16,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
-pub(crate) use client::{listen_address, roster};
+pub(crate) use client::{import, listen_address, roster};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -44,6 +44,8 @@ pub(crate) enum Command {
     Backup,
     /// Remove deleted text from the files of all linked servers.
     Purge,
+    /// Start the protocol in `import/protocol.rs`.
+    Import,
     /// Create a link to the `/live` dashboard.
     Live,
     /// Make a link for a new owner of the cluster.

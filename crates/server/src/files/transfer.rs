@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::event::Identity;
 use chatty_core::store::files::FileLookup;
 use chatty_core::types::file::{Attachment, FileState, Part};
 use chatty_core::types::file_ticket::{Bearer, FileTicket};
@@ -59,6 +60,14 @@ impl Files {
         let invalid = || TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid");
         self.authorize(FileTicket::open(sealed, &self.0.services.token_key).ok_or_else(invalid)?)
             .await
+    }
+
+    /// Opens a message's file for the operator's import.
+    pub(crate) async fn open_for_import(
+        &self,
+        message: Identity,
+    ) -> Result<Transfer, TransferRefusal> {
+        self.authorize(FileTicket::new(Bearer::Server, message, 0)).await
     }
 
     async fn authorize(&self, ticket: FileTicket) -> Result<Transfer, TransferRefusal> {
@@ -154,6 +163,12 @@ impl Transfer {
                 "only its sender can upload a file",
             ));
         }
+        self.store(part, bytes).await
+    }
+
+    /// Like [`Self::write`], for a caller that may act as the author.
+    pub(crate) async fn store(&self, part: Part, bytes: Vec<u8>) -> Result<(), TransferRefusal> {
+        let message = self.ticket.message;
         self.reauthorize().await?;
         self.files.store((self.file.clone(), self.attachment.clone()), part, bytes).await?;
         self.files

@@ -20,6 +20,7 @@ use crate::files::folder::FileFolder;
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::owner_link::{self, OwnerLinks};
+use crate::import::ImportService;
 use crate::purge::PurgeCommand;
 use crate::runtime::inbox::{DiskSnapshot, InboxSender};
 use crate::runtime::reload::reload_all;
@@ -42,6 +43,7 @@ pub(crate) struct OperatorContext {
     pub(crate) web: web::WebGateway,
     pub(crate) ownership: OwnerLinks,
     pub(crate) purge: PurgeCommand,
+    pub(crate) import: ImportService,
 }
 
 /// Takes commands until the task is aborted.
@@ -115,6 +117,10 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
             link.reply(&outcome.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Backup => send_backup(link, door).await,
+        Command::Import => {
+            link.reply(&Reply::Bytes).await?;
+            door.import.serve(&mut link.stream).await
+        }
         Command::Purge => {
             let done = door.purge.execute(&mut link.stream).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await

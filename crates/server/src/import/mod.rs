@@ -1,0 +1,21 @@
+//! `chatty-server import`: adds the history of another chat to a running cluster.
+//!
+//! The command reads the archive, so that the server never parses one, and sends it over the control
+//! socket in bounded batches.
+//!
+//! - `command`: the command's steps and its progress bar
+//! - `convert`: turning the archive's records into the core's messages
+//! - `attachments`: reading and checking the archive's files
+//! - `summary`: what the command reports
+//! - `protocol`: the requests and responses between the two
+//! - `service`: the server's side
+
+mod attachments;
+mod command;
+mod convert;
+mod protocol;
+mod service;
+mod summary;
+
+pub(crate) use command::{ImportArgs, run};
+pub(crate) use service::ImportService;

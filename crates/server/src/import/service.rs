@@ -1,0 +1,318 @@
+//! The server's side of an import: executes the command's requests, at the pace of the slowest linked
+//! server.
+
+use std::collections::VecDeque;
+use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use chatty_core::chat::imported_messages::ImportedMessage;
+use chatty_core::chat::room_import::{ImportError, ImportPreview, ImportedRoom, ImportedUser};
+use chatty_core::event::Identity;
+use chatty_core::id::{RoomId, Slot};
+use chatty_core::node::import_log::ImportLog;
+use chatty_core::replica::{ImportBlocked, Replica};
+use chatty_core::store::imports::{ImportOutcome, look_up};
+use chatty_core::time::Now;
+use chatty_core::types::file::{Attachment, FileState};
+use chatty_core::wire::transfer::{RefusalCode, TransferRefusal};
+use tokio::io::BufReader;
+use tokio::net::UnixStream;
+
+use super::protocol::{Request, Response, VERSION};
+use crate::files::{Files, Transfer};
+use crate::runtime::inbox::InboxSender;
+use crate::search::{SearchIndex, UNINDEXED_MAX};
+use crate::store::FjallReader;
+
+/// How often a blocked step is tried again.
+const RETRY_INTERVAL: Duration = Duration::from_millis(4);
+/// How often the command is told what it waits for. This also detects that it has exited.
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// How long an import waits for a majority of the servers.
+const QUORUM_LIMIT: Duration = Duration::from_secs(10);
+/// How long it waits for a search index that makes no progress.
+const INDEX_STALL_LIMIT: Duration = Duration::from_secs(30);
+/// How many files are checked in one call to the replica.
+const FILES_PER_CHECK: usize = 1024;
+
+/// What imports need from the rest of the server.
+#[derive(Clone)]
+pub(crate) struct ImportService {
+    pub(crate) inbox: InboxSender,
+    pub(crate) store: FjallReader,
+    pub(crate) files: Files,
+    pub(crate) search: SearchIndex,
+}
+
+/// The part of an import's state that calls to the replica use.
+#[derive(Default)]
+struct ImportState {
+    source: String,
+    /// `None` in a dry run.
+    log: Option<ImportLog>,
+    preview: ImportPreview,
+    /// The files that are not known to be replicated. The cluster's limit on files bounds them.
+    files: VecDeque<Identity>,
+}
+
+/// Why a step can't be taken yet, or at all.
+enum Obstacle {
+    Blocked(ImportBlocked),
+    /// It waits for this.
+    Other(String),
+}
+
+impl From<ImportBlocked> for Obstacle {
+    fn from(blocked: ImportBlocked) -> Self {
+        Self::Blocked(blocked)
+    }
+}
+
+impl From<ImportError> for Obstacle {
+    fn from(error: ImportError) -> Self {
+        match error {
+            ImportError::Busy => Self::Other("the servers to store the rooms".into()),
+            ImportError::Refused(why) => Self::Blocked(ImportBlocked::Refused(why)),
+        }
+    }
+}
+
+struct Session<'a> {
+    service: &'a ImportService,
+    stream: &'a mut BufReader<UnixStream>,
+    state: Arc<Mutex<ImportState>>,
+    upload: Option<Transfer>,
+}
+
+impl ImportService {
+    /// Executes requests until the import has ended or the command disconnects.
+    pub(crate) async fn serve(&self, stream: &mut BufReader<UnixStream>) -> io::Result<()> {
+        let mut session = Session { service: self, stream, state: Arc::default(), upload: None };
+        loop {
+            let request = Request::receive(session.stream).await?;
+            let is_last = matches!(request, Request::Finish);
+            match session.execute(request).await {
+                Ok(response) => response.send(session.stream).await?,
+                Err(why) => {
+                    tracing::warn!("an import has stopped: {why}");
+                    return Response::Failed(why.to_string()).send(session.stream).await;
+                }
+            }
+            if is_last {
+                return Ok(());
+            }
+        }
+    }
+}
+
+impl Session<'_> {
+    async fn execute(&mut self, request: Request) -> io::Result<Response> {
+        match request {
+            Request::Begin { version: VERSION, source, is_dry_run } => {
+                self.begin(source, is_dry_run).await?;
+            }
+            Request::Begin { .. } => {
+                let why = "this chatty-server is a different version from the running one";
+                return Err(io::Error::other(why));
+            }
+            Request::User(user) => return self.user(user).await,
+            Request::Room(room) => return self.room(room).await,
+            Request::Sync => self.sync().await?,
+            Request::Messages(messages) => return self.messages(messages).await,
+            Request::File(message, file) => return self.file(message, &file).await,
+            Request::Part(part, bytes) => {
+                let upload =
+                    self.upload.as_ref().ok_or_else(|| io::Error::other("no file is open"))?;
+                unless_deleted(upload.store(part, bytes).await)?;
+            }
+            Request::Finish => self.finish().await?,
+        }
+        Ok(Response::Done)
+    }
+
+    /// Runs a step in the replica's task, and repeats it while it is blocked.
+    async fn retry<T: Send + 'static>(
+        &mut self,
+        step: impl Fn(&mut Replica, Now, &mut ImportState) -> Result<T, Obstacle>
+        + Send
+        + Sync
+        + 'static,
+    ) -> io::Result<T> {
+        let step = Arc::new(step);
+        let (mut reported_at, mut had_quorum_at) = (Instant::now(), Instant::now());
+        loop {
+            let (step, state) = (step.clone(), self.state.clone());
+            let result = self.service.inbox.ask(move |replica, now| {
+                step(replica, now, &mut state.lock().unwrap_or_else(PoisonError::into_inner))
+            });
+            let obstacle = match result.await {
+                Some(Ok(done)) => return Ok(done),
+                Some(Err(obstacle)) => obstacle,
+                None => return Err(io::Error::other("the server is stopping")),
+            };
+            if !matches!(obstacle, Obstacle::Blocked(ImportBlocked::Quorum)) {
+                had_quorum_at = Instant::now();
+            } else if had_quorum_at.elapsed() >= QUORUM_LIMIT {
+                return Err(io::Error::other("a majority of the servers must be running"));
+            }
+            let awaited = match obstacle {
+                Obstacle::Blocked(ImportBlocked::Refused(why)) => {
+                    return Err(io::Error::other(why));
+                }
+                Obstacle::Blocked(ImportBlocked::Servers(names)) => {
+                    Vec::from_iter(names.iter().map(Slot::as_str)).join(" and ")
+                }
+                Obstacle::Blocked(ImportBlocked::Quorum) => "a majority of the servers".into(),
+                Obstacle::Blocked(_) => "this server to catch up".into(),
+                Obstacle::Other(what) => what,
+            };
+            if reported_at.elapsed() >= REPORT_INTERVAL {
+                reported_at = Instant::now();
+                Response::Waiting(awaited).send(self.stream).await?;
+            }
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    fn is_dry_run(&self) -> bool {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).log.is_none()
+    }
+
+    async fn begin(&mut self, source: String, is_dry_run: bool) -> io::Result<()> {
+        self.retry(move |replica, now, state| {
+            replica.check_import()?;
+            state.source.clone_from(&source);
+            state.log = (!is_dry_run).then(|| replica.begin_import(now)).transpose()?;
+            Ok(())
+        })
+        .await?;
+        if !is_dry_run {
+            tracing::info!("an import has started");
+        }
+        self.sync().await
+    }
+
+    async fn user(&mut self, user: ImportedUser) -> io::Result<Response> {
+        self.retry(move |replica, now, ImportState { source, log, preview, .. }| {
+            Ok(Response::Needed(match log {
+                Some(_) => replica.import_user(now, source, &user)?,
+                None => replica.preview_import_user(now, source, &user, preview)?,
+            }))
+        })
+        .await
+    }
+
+    async fn room(&mut self, room: ImportedRoom) -> io::Result<Response> {
+        self.retry(move |replica, now, ImportState { source, log, preview, .. }| {
+            let outcome = if log.is_some() {
+                replica.check_import()?;
+                replica.import_room(now, source, &room)?
+            } else {
+                replica.preview_import_room(now, source, &room, preview)?
+            };
+            let capacity = replica.retention_capacity(RoomId::imported(source, &room.id));
+            Ok(Response::Room { outcome, capacity })
+        })
+        .await
+    }
+
+    async fn sync(&mut self) -> io::Result<()> {
+        if self.is_dry_run() {
+            return Ok(());
+        }
+        let events = self.retry(|replica, _, state| Ok(replica.held_events(state.log.as_ref())));
+        let events = events.await?;
+        self.retry(move |replica, _, _| Ok(replica.check_stored(&events)?)).await
+    }
+
+    async fn messages(&mut self, messages: Vec<ImportedMessage>) -> io::Result<Response> {
+        let store = self.service.store.clone();
+        let identities = Vec::from_iter(messages.iter().map(|message| message.identity));
+        let lookups = tokio::task::spawn_blocking(move || {
+            store.with_view(|view| identities.iter().map(|it| look_up(view, it)).collect())
+        });
+        let known: Vec<Option<ImportOutcome>> = lookups.await?.map_err(io::Error::other)?;
+        let new = messages.into_iter().zip(&known).filter(|(_, known)| known.is_none());
+        let new = Vec::from_iter(new.map(|(message, _)| message));
+        let written = self.retry(move |replica, now, state| {
+            Ok(replica.import_messages(now, state.log.as_mut(), &new)?)
+        });
+        let mut written = written.await?.into_iter();
+        let outcomes = known.into_iter().filter_map(|known| known.or_else(|| written.next()));
+        Ok(Response::Messages(outcomes.collect()))
+    }
+
+    async fn file(&mut self, message: Identity, file: &Attachment) -> io::Result<Response> {
+        // A server stores bytes only for a message that is on its disk.
+        self.retry(|replica, _, state| {
+            replica.check_import()?;
+            let mut written = state.log.iter().map(ImportLog::written);
+            let is_durable = written.all(|events| replica.durable().covers_all(&events));
+            is_durable.then_some(()).ok_or(ImportBlocked::Disk.into())
+        })
+        .await?;
+        // An earlier import may have stored the message without this file.
+        if !self.retry(move |replica, _, _| Ok(replica.files().is_live(&message))).await? {
+            return Ok(Response::Needed(false));
+        }
+        let upload = unless_deleted(self.service.files.open_for_import(message).await)?;
+        self.upload = upload.filter(|upload| upload.attachment() == file);
+        if self.upload.is_none() {
+            return Ok(Response::Needed(false));
+        }
+        self.retry(move |replica, now, state| {
+            state.files.push_back(message);
+            let stored = replica.file_state(now, &message);
+            Ok(Response::Needed(stored.is_some_and(|(state, _)| state < FileState::Stored)))
+        })
+        .await
+    }
+
+    async fn finish(&mut self) -> io::Result<()> {
+        if self.is_dry_run() {
+            return Ok(());
+        }
+        self.sync().await?;
+        self.retry(|replica, now, ImportState { files, .. }| {
+            let is_done = |message: &&Identity| {
+                let stored = replica.file_state(now, message);
+                stored.is_none_or(|(state, _)| state == FileState::Replicated)
+            };
+            let done = files.iter().take(FILES_PER_CHECK).take_while(is_done).count();
+            files.drain(..done);
+            match files.len() {
+                0 => Ok(()),
+                _ if !replica.has_quorum() => Err(ImportBlocked::Quorum.into()),
+                left => Err(Obstacle::Other(format!("copies of the files ({left} left)"))),
+            }
+        })
+        .await?;
+        tracing::info!("an import has finished");
+        self.wait_for_index().await
+    }
+
+    /// Until the index is nearly complete, a search only scans the newest messages.
+    async fn wait_for_index(&mut self) -> io::Result<()> {
+        let (mut least, mut progress_at) = (u64::MAX, Instant::now());
+        while let Some(lag) = self.service.search.lag().filter(|lag| *lag > UNINDEXED_MAX / 4)
+            && progress_at.elapsed() < INDEX_STALL_LIMIT
+        {
+            if lag < least {
+                (least, progress_at) = (lag, Instant::now());
+            }
+            Response::Waiting("the search index".into()).send(self.stream).await?;
+            tokio::time::sleep(REPORT_INTERVAL).await;
+        }
+        Ok(())
+    }
+}
+
+/// A message may be deleted while its file is imported, which is no reason to stop.
+fn unless_deleted<T>(result: Result<T, TransferRefusal>) -> io::Result<Option<T>> {
+    match result {
+        Ok(done) => Ok(Some(done)),
+        Err(refusal) if refusal.code == RefusalCode::Deleted => Ok(None),
+        Err(refusal) => Err(io::Error::other(refusal.to_string())),
+    }
+}
