@@ -131,6 +131,8 @@ pub struct View {
     pub(crate) settings: Vec<Setting>,
     /// The rooms in which the user wants to be notified of every message.
     pub(crate) notify_all: Vec<RoomId>,
+    /// The imported identities whose messages are the user's own.
+    pub(crate) own_identities: Vec<AccountId>,
     pub(crate) push: crate::push::Push,
     pub(crate) servers: Vec<ServerReachability>,
     pub(crate) connection: ConnectionTracker,
@@ -214,6 +216,7 @@ impl View {
             awaited: BTreeSet::new(),
             settings: Vec::new(),
             notify_all: Vec::new(),
+            own_identities: Vec::new(),
             push: Default::default(),
             servers: Vec::new(),
             connection: ConnectionTracker::default(),

@@ -4,6 +4,7 @@ mod account_deletion;
 mod accounts;
 mod conversations;
 mod files;
+mod identities;
 mod invitations;
 mod messages;
 mod ownership;

@@ -46,13 +46,17 @@ impl View {
         message.in_room(room_of(conv, self.me()))
     }
 
+    fn is_own(&self, message: MessageRef) -> bool {
+        message.author == self.me() || self.own_identities.contains(&message.author)
+    }
+
     pub(crate) fn can_edit(&self, conv: ConversationId, message: MessageRef) -> bool {
-        message.author == self.me() && self.read_only_reason(conv).is_none()
+        self.is_own(message) && self.read_only_reason(conv).is_none()
     }
 
     pub(crate) fn can_delete(&self, conv: ConversationId, message: MessageRef) -> bool {
         let is_moderator = self.conversations.get(&conv).is_some_and(|c| c.rank >= Some(Rank::Op));
-        (message.author == self.me() || is_moderator) && self.removal_reason(conv).is_none()
+        (self.is_own(message) || is_moderator) && self.removal_reason(conv).is_none()
     }
 
     pub(super) fn editable(&self, id: EntryId) -> Option<(ConversationId, MessageRef)> {

@@ -16,6 +16,7 @@ pub(crate) mod thread;
 pub(crate) mod typing;
 
 use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::files::FileTickets;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
@@ -94,6 +95,8 @@ impl View {
             self.on_message_update(&update);
         } else if let Some(stale) = MessagesStale::read(fact) {
             self.on_messages_stale(stale);
+        } else if let Some(own) = OwnIdentities::read(fact) {
+            self.own_identities = own.identities;
         } else if let Some(typing) = Typing::read(fact) {
             self.on_typing(typing);
         } else if let Some(results) = SearchResults::read(fact) {

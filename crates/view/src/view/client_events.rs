@@ -96,6 +96,7 @@ impl View {
             AccountState { status: self.account_state.status.clone(), ..AccountState::default() };
         self.settings.clear();
         self.notify_all.clear();
+        self.own_identities.clear();
         self.push.reset_for_new_account();
         self.requests.clear();
         self.saying.clear();

@@ -332,6 +332,9 @@ pub enum Command {
         #[arg(long)]
         rooms: bool,
     },
+    /// List imported users, or hand one's rooms and messages to an account.
+    #[command(subcommand)]
+    Identity(crate::commands::identities::IdentityCommand),
     /// Suspend a user from the cluster. Their messages remain.
     Suspend {
         /// The user's nickname.

@@ -24,7 +24,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Managing the cluster (for its owner)",
-        &["own", "chat-name", "people", "appoint", "suspend", "reset-password", "free"],
+        &["own", "chat-name", "people", "identity", "appoint", "suspend", "reset-password", "free"],
     ),
     ("Servers", &["status", "health", "verify", "bench"]),
 ];

@@ -52,7 +52,8 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
     let nick = user.map_or_else(|| chat.state().nick, str::to_owned);
     let name = sanitize::one_line(&nick);
     let deletion = Deletion::new(Some(name), *messages);
-    if !yes && !confirm(format!("{}. You can't undo it.", deletion.effect())).await? {
+    let warning = format!("{}. You can't undo it.", deletion.effect());
+    if !yes && !confirm(warning, "Delete it?").await? {
         return Err(Trouble::Say("nothing was deleted".into()));
     }
     chat.delete_account(user, *messages).await?;
@@ -61,9 +62,9 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
 }
 
 /// Asks on the terminal, in another thread so that the session stays alive.
-async fn confirm(warning: String) -> Result<bool, Trouble> {
+pub async fn confirm(warning: String, question: &'static str) -> Result<bool, Trouble> {
     let ask = move || -> io::Result<bool> {
-        write!(io::stderr(), "{warning}\nDelete it? [y/N] ")?;
+        write!(io::stderr(), "{warning}\n{question} [y/N] ")?;
         let mut answer = String::new();
         io::stdin().read_line(&mut answer)?;
         Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))

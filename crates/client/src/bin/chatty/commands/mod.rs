@@ -5,6 +5,7 @@ pub(crate) mod admin;
 pub(crate) mod delete_account;
 pub(crate) mod download;
 pub(crate) mod health;
+pub(crate) mod identities;
 pub(crate) mod invitations;
 pub(crate) mod line_reader;
 pub(crate) mod links;

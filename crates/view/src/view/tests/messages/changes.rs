@@ -1,5 +1,6 @@
 //! Changing messages, and keeping their copies current.
 
+use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
@@ -117,6 +118,19 @@ fn quote_is_looked_up_and_asked_for_again_at_the_next_server() {
     face.reads_back(std::slice::from_ref(&parent), false);
     face.updates(&parent, edited(1, "stew"));
     assert_eq!(face.entry("which?").quote.unwrap().text, "stew");
+}
+
+#[test]
+fn imported_message_can_be_changed_while_its_identity_is_the_users() {
+    let author = AccountId::imported("slack", "U1");
+    let mut face = in_deck(&[message(1, author, "soup", None)]);
+    for is_held in [true, false] {
+        let mut own = OwnIdentities::default();
+        own.identities.extend(is_held.then_some(author));
+        face.item(Item::Fact(own.to_fact()));
+        let entry = face.entry("soup");
+        assert_eq!([entry.can_edit, entry.can_delete], [is_held; 2]);
+    }
 }
 
 #[test]

@@ -1,0 +1,206 @@
+//! `identity`: lists the users of imported chats, and assigns them to accounts.
+
+use std::io::{self, IsTerminal as _};
+
+use chatty_client::sanitize::one_line;
+use chatty_core::chat::features::admin::census::{Kind, Resident};
+use chatty_core::chat::features::admin::identities::ImportedIdentity;
+use chatty_core::types::strings::name::fold;
+use clap::Subcommand;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::delete_account::confirm;
+use crate::commands::run::CommandContext;
+use crate::output::printer::{count, note};
+
+#[derive(Debug, Subcommand)]
+pub enum IdentityCommand {
+    /// List the imported identities, and who holds each.
+    List,
+    /// Give an imported identity's rooms and messages to an account.
+    ///
+    /// The user joins its rooms, including private rooms and direct conversations, owns those that it owned, and can
+    /// edit and delete its messages. Whoever held the identity before loses all that.
+    Assign {
+        /// The identity: its name, its ID in the other chat, or its `id` in `identity list --json`.
+        imported: String,
+        /// The user's nickname.
+        #[arg(value_name = "NICK")]
+        whom: String,
+        /// Don't ask for confirmation. Required without a terminal.
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Take an imported identity away from the account that holds it.
+    Unassign {
+        /// The identity: its name, its ID in the other chat, or its `id` in `identity list --json`.
+        imported: String,
+    },
+}
+
+/// The JSON of an identity.
+#[derive(Serialize)]
+struct IdentityObject<'a> {
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    kind: Option<&'static str>,
+    id: String,
+    name: &'a str,
+    source: &'a str,
+    source_id: &'a str,
+    bot: bool,
+    public_rooms: u32,
+    private_rooms: u32,
+    nick: Option<&'a str>,
+    account: Option<String>,
+}
+
+impl<'a> IdentityObject<'a> {
+    fn of(identity: &'a ImportedIdentity, kind: Option<&'static str>) -> Self {
+        let (profile, holder) = (&identity.profile, identity.holder.as_ref());
+        Self {
+            kind,
+            id: identity.id.to_string(),
+            name: &profile.name,
+            source: &profile.source,
+            source_id: &profile.source_id,
+            bot: profile.is_bot,
+            public_rooms: identity.public_rooms,
+            private_rooms: identity.private_rooms,
+            nick: holder.map(|(_, nick)| nick.as_str()),
+            account: holder.map(|(account, _)| account.to_string()),
+        }
+    }
+}
+
+pub async fn run(run: &CommandContext, command: &IdentityCommand) -> Result<(), Trouble> {
+    match command {
+        IdentityCommand::List => list(run).await,
+        IdentityCommand::Assign { imported, whom, yes } => assign(run, imported, whom, *yes).await,
+        IdentityCommand::Unassign { imported } => unassign(run, imported).await,
+    }
+}
+
+async fn list(run: &CommandContext) -> Result<(), Trouble> {
+    let mut identities = run.connect(Answers::ThatServer).await?.imported_identities().await?;
+    if identities.is_empty() {
+        note("There are no imported identities. `chatty-server import` adds them.");
+    }
+    identities.sort_by_cached_key(|identity| fold(&identity.profile.name));
+    for identity in &identities {
+        run.out.print(&IdentityObject::of(identity, None), |_| {
+            let (name, id) = (&identity.profile.name, &identity.profile.source_id);
+            let holder = match &identity.holder {
+                Some((_, nick)) => format!("assigned to {nick}"),
+                None => "unassigned".into(),
+            };
+            let bot = if identity.profile.is_bot { "bot, " } else { "" };
+            one_line(&format!("{name:<20} {id:<12} {bot}{}, {holder}", rooms_of(identity)))
+        })?;
+    }
+    Ok(())
+}
+
+async fn assign(
+    run: &CommandContext,
+    imported: &str,
+    nick: &str,
+    yes: bool,
+) -> Result<(), Trouble> {
+    if !yes && !io::stdin().is_terminal() {
+        let why = "this lets the user read the identity's private rooms; pass --yes to confirm";
+        return Err(Trouble::Usage(why.into()));
+    }
+    let chat = run.connect(Answers::Anywhere).await?;
+    let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
+    let (nick, users) = (nick.trim_start_matches('@'), chat.people_of_cluster().await?);
+    let Some(user) = users.into_iter().find(|user| fold(&user.nick) == fold(nick)) else {
+        return Err(Trouble::Say(format!("no user is named {nick:?}; they must join first")));
+    };
+    if !yes && !confirm(warning(&identity, &user), "Assign it?").await? {
+        return Err(Trouble::Say("nothing was assigned".into()));
+    }
+    chat.assign_identity(identity.id, Some(user.account)).await?;
+    let (name, rooms) = (&identity.profile.name, rooms_of(&identity));
+    let done = format!("assigned the imported {name} to {}, with {rooms}", user.nick);
+    identity.holder = Some((user.account, user.nick));
+    run.out.print(&IdentityObject::of(&identity, Some("identity-assigned")), |_| one_line(&done))
+}
+
+async fn unassign(run: &CommandContext, imported: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
+    chat.assign_identity(identity.id, None).await?;
+    identity.holder = None;
+    run.out.print(&IdentityObject::of(&identity, Some("identity-unassigned")), |_| {
+        one_line(&format!("the imported {} is unassigned", identity.profile.name))
+    })
+}
+
+/// The only identity with this name or ID.
+fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdentity, String> {
+    let (id, name) = (typed.parse().ok(), fold(typed.trim_start_matches('@')));
+    if all.iter().any(|it| Some(it.id) == id) {
+        all.retain(|it| Some(it.id) == id);
+    } else {
+        all.retain(|it| it.profile.source_id == typed || fold(&it.profile.name) == name);
+    }
+    if all.len() > 1 {
+        let describe = |it: &ImportedIdentity| {
+            format!("{} ({} in {})", it.id, it.profile.source_id, it.profile.source)
+        };
+        let choices = one_line(&Vec::from_iter(all.iter().map(describe)).join(", "));
+        return Err(format!("several imported identities match {typed:?}; use one of {choices}"));
+    }
+    let none = || format!("no imported identity matches {typed:?}; see `chatty identity list`");
+    all.pop().ok_or_else(none)
+}
+
+fn rooms_of(identity: &ImportedIdentity) -> String {
+    let private = count(identity.private_rooms.into(), "private room", "private rooms");
+    format!("{} public and {private}", identity.public_rooms)
+}
+
+/// What an assignment grants, and to whom.
+fn warning(identity: &ImportedIdentity, user: &Resident) -> String {
+    let (nick, name, id) = (&user.nick, &identity.profile.name, &identity.profile.source_id);
+    let mut text = format!(
+        "{nick} will take the place of the imported {name} ({id}) in {}, including direct \
+         conversations, and can read them and edit or delete {name}'s messages.",
+        rooms_of(identity)
+    );
+    if let Some((_, holder)) = identity.holder.as_ref().filter(|(it, _)| *it != user.account) {
+        text += &format!(" {holder} will lose that access.");
+    }
+    let kind = if user.kind == Kind::Guest { "a guest account" } else { "this account" };
+    one_line(&format!("{text} Anyone can choose a name, so check who uses {kind}."))
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_client::AccountId;
+
+    use super::*;
+
+    fn identity(source: &str, id: &str, name: &str) -> ImportedIdentity {
+        let mut identity = ImportedIdentity::default();
+        identity.id = AccountId::imported(source, id);
+        (identity.profile.source, identity.profile.source_id) = (source.into(), id.into());
+        identity.profile.name = name.into();
+        identity
+    }
+
+    #[test]
+    fn identity_is_found_by_name_or_either_id_unless_that_is_ambiguous() {
+        let all =
+            [identity("a", "U1", "Ann"), identity("a", "U2", "bob"), identity("b", "U3", "bob")];
+        let found = |typed: &str| find(all.to_vec(), typed);
+        for typed in ["ann", "@ANN", "U1", &all[0].id.to_string()] {
+            assert_eq!(found(typed).as_ref(), Ok(&all[0]), "{typed}");
+        }
+        let ambiguous = found("bob").unwrap_err();
+        assert!(ambiguous.contains(&format!("{} (U3 in b)", all[2].id)), "{ambiguous}");
+        assert!(found("cleo").unwrap_err().contains("see `chatty identity list`"));
+    }
+}
