@@ -12,6 +12,7 @@ pub mod files;
 pub mod imports;
 mod retries;
 mod room_access;
+mod identities;
 mod invitations;
 pub mod membership;
 mod names;
@@ -151,6 +152,12 @@ scenes! {
     DeletedAcrossCut = "deleted-across-cut": account_deletion::an_account_is_used_across_a_partition,
     /// A private message reaches a server before the deletion of a member's account does.
     MessageBeforeDeletion = "message-before-deletion": account_deletion::a_message_overtakes_a_deletion,
+    /// An imported identity is assigned to different accounts on the two sides of a partition.
+    IdentityAcrossCut = "identity-across-cut": identities::an_identity_is_assigned_on_both_sides,
+    /// A private message reaches a server before the correction of an identity's assignment does.
+    MessageBeforeReassignment = "message-before-reassignment": identities::a_message_overtakes_a_reassignment,
+    /// Private rooms are imported whose names are taken, whose owner had left, or that were public.
+    PrivateImport = "private-import": identities::private_rooms_are_imported,
 }
 
 /// A scenario that is scheduled in a world.

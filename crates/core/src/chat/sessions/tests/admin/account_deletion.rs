@@ -1,9 +1,6 @@
 //! Deleting accounts in a cluster of three servers.
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use super::owner::pass;
+use super::cluster::{Cluster, User, facts};
 use crate::chat::features::account::delete::{DELETED, DELETED_WITH_MESSAGES, DeleteAccount};
 use crate::chat::features::account::devices::RevokeDevice;
 use crate::chat::features::account::login::Login;
@@ -12,43 +9,23 @@ use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::account::reset::{MakeResetLink, ResetLink, ResetPassword};
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::appoint::Appoint;
-use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::invite::{InvitationIs, Invite, UseInvitation};
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, History, Nick, Open, Role, Tell, Who};
-use crate::chat::rooms::Rooms;
+use crate::chat::features::{Close, Nick, Open, Role, Who};
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::{WALL_MS, guest};
-use crate::io::{Input, PasswordDone, PasswordWork};
-use crate::kit::{self, Disk, Servers};
-use crate::store::Batch;
+use crate::io::{PasswordDone, PasswordWork};
+use crate::kit;
 use crate::types::event::Rank;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
-use crate::wire::session::{
-    Attach, CLIENT_MINOR, CloseMode, Item, Level, Mode, Request, Send, Target,
-};
+use crate::wire::session::{Attach, CloseMode, Item, Mode, Request, Target};
 
 const PASSWORDS: [&str; 3] = ["first password", "second password", "third password"];
-
-#[derive(Clone)]
-struct User {
-    server: usize,
-    session: SessionId,
-    account: AccountId,
-    token: Vec<u8>,
-}
-
-struct Cluster {
-    servers: Servers,
-    last_id: u64,
-    /// What the last request received.
-    received: Vec<Arc<Item>>,
-}
 
 fn tea() -> RoomId {
     RoomId::public("tea")
@@ -63,90 +40,6 @@ fn refused(reason: &str) -> String {
 }
 
 impl Cluster {
-    /// Three linked servers, and their owner at the first.
-    fn new() -> (Self, User) {
-        let configs = (1..=3).map(|n| kit::config(n, 3)).collect();
-        let mut servers = Servers::new(configs, &Disk::default());
-        servers.link_all();
-        let mut cluster = Self { servers, last_id: 0, received: Vec::new() };
-        cluster.pass(1500);
-        let owner = cluster.guest(0, "olga");
-        cluster.succeeds(&owner, &ClaimOwnership { secret: pass(0) });
-        (cluster, owner)
-    }
-
-    fn pass(&mut self, ms: u64) {
-        (0..ms / 50).for_each(|_| self.servers.advance(Duration::from_millis(50)));
-        self.servers.replicas.iter().flatten().for_each(|replica| replica.assert_invariants());
-    }
-
-    fn next_id(&mut self) -> u64 {
-        self.last_id += 1;
-        self.last_id
-    }
-
-    /// Opens a session that has no account yet.
-    fn connect(&mut self, server: usize) -> User {
-        let session = SessionId(self.next_id());
-        self.servers.input(server, Input::SessionUp(session));
-        User { server, session, account: AccountId::new(0), token: Vec::new() }
-    }
-
-    fn take(&mut self, user: &User) -> Vec<Arc<Item>> {
-        let mut items = Vec::new();
-        for delivered in &mut self.servers.delivered {
-            if delivered.sessions.contains(&user.session) {
-                delivered.sessions.retain(|session| *session != user.session);
-                items.push(delivered.item.clone());
-            }
-        }
-        items
-    }
-
-    /// Sends a request, retrying while the server is busy. Returns its response or the refusal of
-    /// the session, as text.
-    fn request(&mut self, user: &User, request: impl Fn(RequestId, Mid) -> Request) -> String {
-        let id = self.next_id();
-        let mid = Mid::at(self.servers.now.wall_ms, id.into());
-        for _ in 0..20 {
-            self.servers
-                .input(user.server, Input::Request(user.session, request(RequestId(id), mid)));
-            self.servers.settle();
-            self.pass(300);
-            self.received = self.take(user);
-            let is_answer = |item: &&Arc<Item>| {
-                item.request().0 == id || matches!(***item, Item::Refused(_) | Item::Welcome(_))
-            };
-            let answer = self.received.iter().rfind(is_answer).map(show).unwrap_or_default();
-            let answer = answer.trim_start_matches(&format!("#{id} "));
-            if !answer.starts_with("Busy") {
-                return answer.to_owned();
-            }
-        }
-        panic!("the server stays busy")
-    }
-
-    fn ask(&mut self, user: &User, feature: &impl Feature) -> String {
-        self.request(user, |request, mid| kit::feature_request(request, mid, feature))
-    }
-
-    #[track_caller]
-    fn succeeds(&mut self, user: &User, feature: &impl Feature) {
-        assert_eq!(self.ask(user, feature), "done");
-    }
-
-    fn fact<T: Tell>(&self) -> T {
-        facts(&self.received).pop().expect("the update was sent")
-    }
-
-    fn guest(&mut self, server: usize, nick: &str) -> User {
-        let user = self.connect(server);
-        let attach = |_, _| Request::Attach(Attach { minor: CLIENT_MINOR, ..guest(nick) });
-        assert_eq!(self.request(&user, attach), format!("welcome {nick}"));
-        let Item::Welcome(welcome) = &*self.received[0] else { panic!("{:?}", self.received) };
-        User { account: welcome.account, token: welcome.token.clone(), ..user }
-    }
-
     fn registered(&mut self, server: usize, nick: &str) -> User {
         let user = self.guest(server, nick);
         let (name, password) = (nick.into(), Secret::new(PASSWORDS[0]));
@@ -189,64 +82,11 @@ impl Cluster {
         assert_eq!(self.request(by, role), "done");
     }
 
-    fn send(&mut self, user: &User, to: &Target, text: &str) -> String {
-        self.request(user, |request, mid| {
-            let (to, text) = (to.clone(), text.into());
-            Request::Send(Send { request, to, mid, text, level: Level::Stored })
-        })
-    }
-
-    fn history(&mut self, user: &User, of: &Target) -> String {
-        self.request(user, |request, _| {
-            History { request, of: of.clone(), before: None, limit: 9 }.into()
-        })
-    }
-
     #[track_caller]
     fn delete_own(&mut self, user: &User, messages: bool) {
         let reason = if messages { DELETED_WITH_MESSAGES } else { DELETED };
         assert_eq!(self.ask(user, &DeleteAccount::new(user.account, messages)), refused(reason));
     }
-
-    fn isolate_third(&mut self) {
-        self.servers.unlink(2);
-        self.pass(100);
-    }
-
-    fn heal(&mut self) {
-        [0, 1].into_iter().for_each(|n| self.servers.link(2, n));
-        self.pass(3000);
-    }
-
-    /// The state that all servers have, also after a restart and after a wipe.
-    fn converged(&mut self) -> Rooms {
-        self.pass(3000);
-        let mut wiped = Disk::default();
-        for entries in self.servers.disks[0].logs.values().rev() {
-            wiped.commit(&Batch { entries: entries.clone(), ..Batch::default() });
-        }
-        let loaded =
-            self.servers.disks.iter().chain([&wiped]).map(|disk| Rooms::load(&disk.load()));
-        let running = self.servers.replicas.iter().flatten().map(|replica| replica.rooms().clone());
-        let mut all = running.chain(loaded).map(|rooms| rooms.without_empty_conversations());
-        let first = all.next().unwrap();
-        all.enumerate().for_each(|(nth, other)| assert_eq!(first, other, "{nth}"));
-        first
-    }
-
-    /// Whether any event or register on any disk contains this text.
-    fn is_stored(&self, text: &str) -> bool {
-        let has = |bytes: &[u8]| bytes.windows(text.len()).any(|part| part == text.as_bytes());
-        self.servers.disks.iter().any(|disk| {
-            disk.logs.values().flatten().any(|entry| has(&entry.event.body))
-                || has(&crate::types::to_bytes(&disk.registers))
-        })
-    }
-}
-
-fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
-    let read = |item: &Arc<Item>| if let Item::Fact(fact) = &**item { T::read(fact) } else { None };
-    items.iter().filter_map(read).collect()
 }
 
 fn hash(password: &str) -> String {

@@ -2,8 +2,10 @@
 
 mod account_deletion;
 pub(crate) mod census;
+mod cluster;
 pub(crate) mod cluster_roles;
 pub(crate) mod free_name;
+mod identities;
 pub(crate) mod owner;
 pub(crate) mod revocation;
 pub(crate) mod suspension;
