@@ -4,7 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use chatty_tests::{LONG, TestCluster, eventually, programs, random_file, repository, text, texts};
+use chatty_tests::{
+    LONG, Release, TestCluster, eventually, programs, random_file, repository, text, texts,
+};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
@@ -265,4 +267,51 @@ fn deleted_messages_stay_deleted_after_their_author_is_assigned() {
     ann.ok(&["delete-account", "--messages", "--yes"]);
     assert_eq!(counts(&import(&cluster, "s1", &export)), [0, 0, 2]);
     assert_eq!(owner.history(ROOM), [""; 0]);
+}
+
+#[test]
+fn import_waits_for_the_upgrade_and_released_clients_read_it() {
+    let cluster = TestCluster::down(2);
+    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let _servers = cluster.start_all_of(&released);
+    let upgrade = |server: &str| {
+        cluster.ok(&["stop", server]);
+        cluster.ok(&["start", server]);
+        cluster.wait_linked();
+    };
+    let details = json!({"reply_to": "0", "edited": "2020-02-01T00:00:00Z"});
+    let messages = [message(0, "question", &Value::Null), message(1, "answer", &details)];
+    let export = write_export(&cluster, &messages);
+
+    upgrade("s1");
+    let refused = command(&cluster, "s1", "chatty", &export).output().expect("chatty-server runs");
+    let why = String::from_utf8_lossy(&refused.stderr);
+    assert!(why.contains("s2 runs an older version of chatty-server; upgrade it"), "{why}");
+    upgrade("s2");
+    assert_eq!(counts(&import(&cluster, "s1", &export)), [2, 0, 0]);
+
+    for release in Release::ALL {
+        let programs = release.programs(&cluster.folder().join("clients")).expect("they run here");
+        let bot = cluster.person(&format!("bot{}", release.commit())).with_programs(&programs);
+        assert_eq!(bot.history(ROOM), ["question", "answer"]);
+    }
+}
+
+#[test]
+fn restored_backup_has_the_import() {
+    let cluster = TestCluster::up(1);
+    let export = write_export(&cluster, &[message(0, "hello", &Value::Null)]);
+    import(&cluster, "s1", &export);
+    let history = cluster.history("s1", ROOM);
+    let [backup, dir] = [cluster.folder().join("backup"), cluster.dir()];
+    let [backup, dir] = [&backup, &dir].map(|path| path.to_str().expect("a readable path"));
+    cluster.run_server_command_on("s1", "backup", &["--out", backup]).expect("a backup");
+    cluster.ok(&["down"]);
+    fs::remove_dir_all(cluster.server("s1").data()).expect("the folder is ours");
+    let restored =
+        cluster.run_server_command_on("s1", "restore", &["--from", backup, "--dir", dir]);
+    restored.expect("it is restored");
+    cluster.start_all();
+    assert_eq!(cluster.history("s1", ROOM), history);
+    assert_eq!(counts(&import(&cluster, "s1", &export)), [0, 1, 0]);
 }

@@ -211,3 +211,17 @@ fn busy_refetch_is_retried() {
     client.handle_timeout(at(304));
     assert!(matches!(requests(&mut client)[..], [Request::History(_)]));
 }
+
+#[test]
+fn refetch_delivers_no_imported_messages() {
+    let (mut client, conn) = gapped(1);
+    let request = asked(&mut client).expect("the room is read again");
+    let origin = crate::types::id::Origin::of_import(1);
+    let lines = vec![line(1, 9000, 9000, "missed"), Line { origin, ..line(1, 9001, 9001, "old") }];
+    client.handle(at(4), Input::Item(conn, page(request, lines, false)));
+    let delivered = drain(&mut client).into_iter().filter_map(|output| match output {
+        Output::Emit(ClientEvent::Line { line, .. }) => line.event.text().map(str::to_owned),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(delivered), ["missed"]);
+}
