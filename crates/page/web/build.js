@@ -88,21 +88,27 @@ const common = {
   write: false,
 };
 
+/** The scripts that the app imports after it has started. Each is `src/app/NAME/NAME.tsx`. */
+const DEFERRED = ["files", "settings"];
+
 /**
  * esbuild moves the modules that a deferred script shares with the app into a third script, and those compress 2 KB worse
- * apart. If the deferred one imports the whole app, the app stays in one piece.
+ * apart. If each deferred one imports the whole app, the app stays in one piece.
  */
 const keep_app_whole = {
   name: "keep-app-whole",
   setup(build) {
-    build.onLoad({ filter: /app.files.files\.tsx$/ }, ({ path }) => ({
-      contents: `import "../main";\n${readFileSync(path, "utf8")}`,
-      loader: "tsx",
-    }));
+    build.onLoad(
+      { filter: new RegExp(`app.(${DEFERRED.map((name) => `${name}.${name}`).join("|")})\\.tsx$`) },
+      ({ path }) => ({
+        contents: `import "../main";\n${readFileSync(path, "utf8")}`,
+        loader: "tsx",
+      }),
+    );
   },
 };
 
-/** Builds one HTML page with its scripts and style sheet. The app imports `files.js` after it has started. */
+/** Builds one HTML page with its scripts and style sheet. */
 async function build_page(name, machine, emoji) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles } = await build({
@@ -118,17 +124,18 @@ async function build_page(name, machine, emoji) {
   });
   const outputs = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
   // Where there is a `chunk.js`, it is the app, and `main.js` only imports it.
-  const {
-    "main.css": style,
-    "main.js": entry,
-    "chunk.js": script = entry,
-    "files.js": deferred = "",
-  } = outputs;
-  // The two scripts name each other, so they share a hash.
-  const [own, other] = [`${name}.js`, "files.js"].map((file) => hashed(file, script + deferred));
-  if (deferred) write(other, deferred.replaceAll('"./chunk.js"', `"./${own}"`));
+  const { "main.css": style, "main.js": entry, "chunk.js": script = entry } = outputs;
+  const deferred = DEFERRED.map((name) => `${name}.js`).filter((file) => file in outputs);
+  // The scripts name each other, so they share a hash.
+  const all = script + deferred.map((file) => outputs[file]).join("");
+  const own = hashed(`${name}.js`, all);
+  let linked = script;
+  for (const file of deferred) {
+    write(hashed(file, all), outputs[file].replaceAll('"./chunk.js"', `"./${own}"`));
+    linked = linked.replaceAll(`"./${file}"`, `"./${hashed(file, all)}"`);
+  }
   const tags = [
-    `<script type="module" src="${write(own, script.replaceAll('"./files.js"', `"./${other}"`))}"></script>`,
+    `<script type="module" src="${write(own, linked)}"></script>`,
     `<link rel="stylesheet" href="${write(hashed(`${name}.css`, style), style)}" />`,
   ];
   if (name === "index") {
@@ -164,7 +171,7 @@ async function build_worker(emoji) {
   write("worker.js", outputFiles[0].contents);
 }
 
-/** The size budget after brotli. `/live`, the emoji data and `files.js` don't count: the app starts without them. */
+/** The size budget after brotli. `/live`, the emoji data and deferred scripts don't count: the app starts without them. */
 const BYTES_MAX = 400_000;
 /** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
 const MACHINE = {
@@ -183,7 +190,7 @@ function compress() {
       write(`${file}.gz`, gz);
     }
     console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
-    if (/^(live|emoji|files)/.test(file)) continue;
+    if (["live", "emoji", ...DEFERRED].some((name) => file.startsWith(name))) continue;
     sizes.br += br.length;
     sizes.gz += gz.length;
   }

@@ -5,6 +5,8 @@
 pub mod deletion;
 pub mod user_commands;
 pub(crate) mod cluster_rooms;
+mod credentials;
+mod identities;
 
 use chatty_core::chat::features::account::delete::DeleteAccount;
 use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
@@ -17,6 +19,7 @@ use chatty_core::chat::features::admin::census::{CensusPage, GetCensus};
 use chatty_core::chat::features::admin::chat_name::SetChatName;
 use chatty_core::chat::features::admin::free_name::FreeName;
 use chatty_core::chat::features::admin::health::HealthReport;
+use chatty_core::chat::features::admin::identities::{AssignIdentity, IdentityList};
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
@@ -41,6 +44,8 @@ pub(crate) enum Refresh {
     People,
     Rooms,
     Invitations,
+    Credentials(Option<RoomId>),
+    Identities,
 }
 
 /// The conversation ID for requests that belong to no conversation.
@@ -145,6 +150,20 @@ impl View {
             AccountAction::LoadAccount => self.refresh(Refresh::Account),
             AccountAction::LoadUsers => self.refresh(Refresh::People),
             AccountAction::LoadRooms => self.refresh(Refresh::Rooms),
+            AccountAction::LoadCredentials(room) => {
+                (self.account_state.credentials, self.account_state.new_credential) = (None, None);
+                // Not in the background, because the user must learn why the list is missing.
+                credentials::load(self, room, RequestPurpose::AccountRequest(Refresh::Nothing));
+            }
+            AccountAction::CreateCredential(room, name) => credentials::create(self, room, name),
+            AccountAction::RevokeCredential(room, id) => credentials::revoke(self, room, id),
+            AccountAction::LoadIdentities => self.refresh(Refresh::Identities),
+            AccountAction::AssignIdentity(identity, account) => {
+                self.send_account_request(
+                    &AssignIdentity::new(identity, account),
+                    Refresh::Identities,
+                );
+            }
         }
     }
 
@@ -156,6 +175,8 @@ impl View {
     fn refresh(&mut self, what: Refresh) {
         match what {
             Refresh::Nothing => {}
+            Refresh::Credentials(room) => credentials::load(self, room, RequestPurpose::Background),
+            Refresh::Identities => identities::load(self, AccountId::new(0)),
             Refresh::Invitations => {
                 self.request_feature(
                     NO_CONVERSATION,
@@ -192,11 +213,14 @@ impl View {
         let affairs = &mut self.account_state;
         if crate::commands::invitations::store(affairs, fact)
             || crate::passwords::store(affairs, fact)
+            || credentials::store(affairs, fact)
         {
             return;
         }
         if let Some(DeviceList { devices }) = DeviceList::read(fact) {
             affairs.devices = devices.into_iter().map(Into::into).collect();
+        } else if let Some(chunk) = IdentityList::read(fact) {
+            identities::store(self, chunk);
         } else if let Some(report) = HealthReport::read(fact) {
             affairs.problems = report.problems.into_iter().map(Into::into).collect();
         } else if let Some(status) = quiet::ReadOnlyStatus::read(fact) {

@@ -11,9 +11,11 @@ mod account;
 mod action;
 mod author;
 mod conversation;
+mod credential;
 mod directory;
 mod entry;
 mod file;
+mod identity;
 mod invitation;
 mod message;
 mod push;
@@ -30,11 +32,13 @@ pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,
     Presence, Role,
 };
+pub use credential::{CredentialList, CredentialSummary, NewCredential};
 pub use directory::{Directory, DirectoryRoom};
 pub use entry::{DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
 pub use file::{
     FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
 };
+pub use identity::IdentitySummary;
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
 pub use push::PushState;

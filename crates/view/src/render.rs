@@ -203,7 +203,7 @@ impl View {
             // account.
             let is_me =
                 Some(*account) == self.client.account() || entry.state == DeliveryState::Sending;
-            Author::new(*account, nick.clone(), is_me)
+            Author::new(*account, nick, is_me)
         })
     }
 

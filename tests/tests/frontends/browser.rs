@@ -15,6 +15,7 @@ mod attachments;
 mod invitations;
 mod rooms;
 mod composer;
+mod credentials;
 mod health;
 mod messages;
 mod passwords;

@@ -29,7 +29,11 @@ is_private: boolean, } }
 /** The room. */
 room: string,
 /** The member. */
-account: string, } } | "load_directory" | "load_account" | "load_users" | "load_rooms";
+account: string, } } | "load_directory" | "load_account" | "load_users" | "load_rooms"
+  | { "load_credentials": string | null }
+  | { "create_credential": [string | null, string] }
+  | { "revoke_credential": [string | null, string] } | "load_identities"
+  | { "assign_identity": [string, string | null] };
 
 export type AccountState = {
 /** The status of the latest request. */
@@ -58,6 +62,12 @@ rooms: Array<RoomSummary>,
 directory: Directory,
 /** The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived. */
 read_only: ReadOnlyStatus | null,
+/** The answer to the latest [`AccountAction::LoadCredentials`], once it has arrived. */
+credentials: CredentialList | null,
+/** The answer to the latest [`AccountAction::CreateCredential`]. */
+new_credential: NewCredential | null,
+/** The imported identities, sorted by id. Only the owner can load them. */
+identities: Array<IdentitySummary>,
 };
 
 export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
@@ -153,10 +163,8 @@ account: string,
 nick: string,
 /** Whether it is the user. */
 is_me: boolean,
-/**
- * `bot` for a webhook, and `imported` for a user of another chat. Show it wherever the nickname appears, because
- * a real user may have the same one. Such an author can't be messaged.
- */
+/** `bot` for a webhook, and `imported` for a user of another chat. Show it wherever the nickname appears, because
+ * a real user may have the same one. Such an author can't be messaged. */
 tag: string | null,
 };
 
@@ -215,6 +223,26 @@ is_muted: boolean,
 is_active: boolean,
 /** Whether it has a draft. */
 has_draft: boolean,
+};
+
+export type CredentialList = {
+/** The room. Absent for API tokens. */
+room: string | null,
+/** Those that are not revoked. */
+items: Array<CredentialSummary>,
+};
+
+export type CredentialSummary = {
+/** What to revoke it by. */
+id: string,
+/** Its name. */
+name: string,
+/** The nickname of a webhook's creator. */
+creator: string | null,
+/** When it was created, in unix milliseconds. */
+created_ms: number,
+/** Whether it is a webhook that can't post, because its creator is kicked, banned or suspended. */
+is_paused: boolean,
 };
 
 export type DeliveryState = "sending" | "stored" | "replicated"
@@ -301,6 +329,25 @@ serial: number,
 
 export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
 
+export type IdentitySummary = {
+/** The author of its messages. */
+id: string,
+/** Its name in the other chat. */
+name: string,
+/** The chat that it was imported from. */
+source: string,
+/** Its ID there. */
+source_id: string,
+/** Whether it was a program. */
+is_bot: boolean,
+/** The nickname of the user that it is assigned to. */
+holder: string | null,
+/** The number of public rooms it is in. */
+public_rooms: number,
+/** The number of private rooms and direct conversations it is in. */
+private_rooms: number,
+};
+
 export type InvitationSummary = {
 /** What to revoke it by. */
 id: string,
@@ -341,6 +388,17 @@ people: Array<Member>,
 };
 
 export type MessageStatus = "loading" | "loaded" | "deleted" | "unavailable";
+
+export type NewCredential = {
+/** The webhook's room. Absent for an API token. */
+room: string | null,
+/** Its [`CredentialSummary::id`]. */
+id: string,
+/** The token, or the webhook's URLs. */
+secrets: Array<string>,
+/** What to tell the user if each URL depends on one server. */
+warning: string | null,
+};
 
 export type PreparedFile = {
 /** Its name. Paths and unsafe characters are removed from it. */

@@ -135,7 +135,7 @@ impl View {
             link: link::format(message),
             conversation,
             name: room_name.unwrap_or_else(|| self.name_for(conversation, &line)),
-            author: Author::new(message.account, nick, message.account == self.me()),
+            author: Author::new(message.account, &nick, message.account == self.me()),
             time_ms: line.event.wall_ms,
             excerpt: excerpt(&text, &matches),
         };

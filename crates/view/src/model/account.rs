@@ -8,7 +8,10 @@ use chatty_core::id::{AccountId, DeviceId, RoomId};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::{ChatSummary, Directory, InvitationSummary, Presence, Role};
+use super::{
+    ChatSummary, CredentialList, Directory, IdentitySummary, InvitationSummary, NewCredential,
+    Presence, Role,
+};
 use crate::account::user_commands::PasswordChange;
 
 /// A request about the user's account, or about the cluster.
@@ -90,6 +93,26 @@ pub enum AccountAction {
     LoadUsers,
     /// Loads [`AccountState::rooms`].
     LoadRooms,
+    /// Loads [`AccountState::credentials`]: this room's webhooks, or without a room the user's API tokens. It also
+    /// forgets [`AccountState::new_credential`].
+    LoadCredentials(#[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>),
+    /// Creates a webhook for this room, or without a room an API token, with this name.
+    CreateCredential(
+        #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>,
+        String,
+    ),
+    /// Revokes this room's webhook, or without a room the API token, with this ID.
+    RevokeCredential(
+        #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>,
+        String,
+    ),
+    /// Loads [`AccountState::identities`].
+    LoadIdentities,
+    /// Assigns an imported identity to an account, or to nobody. It does not ask, so the front end should.
+    AssignIdentity(
+        #[cfg_attr(feature = "ts", ts(type = "string"))] AccountId,
+        #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<AccountId>,
+    ),
 }
 
 /// The results of [`AccountAction`]s.
@@ -137,6 +160,12 @@ pub struct AccountState {
     pub directory: Directory,
     /// The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived.
     pub read_only: Option<ReadOnlyStatus>,
+    /// The answer to the latest [`AccountAction::LoadCredentials`], once it has arrived.
+    pub credentials: Option<CredentialList>,
+    /// The answer to the latest [`AccountAction::CreateCredential`].
+    pub new_credential: Option<NewCredential>,
+    /// The imported identities, sorted by id. Only the owner can load them.
+    pub identities: Vec<IdentitySummary>,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
     pub(crate) begun: PasswordChange,

@@ -1,5 +1,6 @@
 //! Who wrote a message, and how webhooks and imported users are told apart from real users.
 
+use chatty_core::chat::features::room::webhooks::NAME_SUFFIX;
 use chatty_core::id::AccountId;
 use serde::Serialize;
 
@@ -21,8 +22,8 @@ pub struct Author {
 }
 
 impl Author {
-    pub(crate) const fn new(account: AccountId, nick: String, is_me: bool) -> Self {
-        Self { account, nick, is_me, tag: author_tag(account) }
+    pub(crate) fn new(account: AccountId, nick: &str, is_me: bool) -> Self {
+        Self { account, nick: bare(nick).to_owned(), is_me, tag: author_tag(account) }
     }
 
     /// The nickname with its tag. See [`author_label`].
@@ -46,7 +47,12 @@ pub const fn author_tag(account: AccountId) -> Option<&'static str> {
 /// imitate a tag.
 pub fn author_label(account: AccountId, nick: &str) -> String {
     match author_tag(account) {
-        Some(tag) => format!("{nick} ({tag})"),
+        Some(tag) => format!("{} ({tag})", bare(nick)),
         None => nick.to_owned(),
     }
+}
+
+/// Removes the suffix that marks a webhook for clients that show no tags.
+fn bare(nick: &str) -> &str {
+    nick.strip_suffix(NAME_SUFFIX).unwrap_or(nick)
 }

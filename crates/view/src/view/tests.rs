@@ -3,6 +3,7 @@
 
 mod authors;
 mod connection;
+mod credentials_and_identities;
 mod directory;
 mod commands;
 mod navigation;

@@ -1,6 +1,6 @@
-// Fixtures for the fake session: devices, users and rooms.
+// Fixtures for the fake session: devices, users, rooms and imported identities.
 
-import type { DeviceSummary, DirectoryRoom, RoomSummary, UserSummary } from "../types";
+import type { DeviceSummary, DirectoryRoom, IdentitySummary, RoomSummary, UserSummary } from "../types";
 import { MINUTE, NOW } from "./conversation-fixtures";
 
 export const devices = (nick: string): DeviceSummary[] => [
@@ -25,6 +25,18 @@ export const rooms = (): RoomSummary[] =>
     name,
     members: 6 - nth,
     moderators: nth % 2 ? 0 : 1,
+  }));
+
+export const identities = (): IdentitySummary[] =>
+  ["cook", "captain", "weather"].map((name, nth) => ({
+    id: `imported-${name}`,
+    name,
+    source: "slack:T01",
+    source_id: `U0${String(nth + 1)}`,
+    is_bot: name === "weather",
+    holder: nth ? null : "cook",
+    public_rooms: 3,
+    private_rooms: 2 - nth,
   }));
 
 export const directory = (): DirectoryRoom[] =>

@@ -29,7 +29,8 @@ import {
   sampleConversations,
   spansOf,
 } from "./conversation-fixtures";
-import { users, rooms, devices, directory } from "./account-fixtures";
+import { users, rooms, devices, directory, identities } from "./account-fixtures";
+import { FakeCredentials } from "./fake-credentials";
 import { FakeFiles, checksum } from "./fake-files";
 import { FakeMessages, rootOf, threadOf } from "./fake-messages";
 import { type ChatSession, conversationKey } from "../app/chat-session";
@@ -103,7 +104,11 @@ export class FakeSession implements ChatSession {
     rooms: [],
     directory: { rooms: [], status: "idle" },
     read_only: null,
+    credentials: null,
+    new_credential: null,
+    identities: [],
   };
+  #credentials = new FakeCredentials();
   #conversations = sampleConversations();
   #active = this.#conversations[0];
   #changeListeners = new Set<() => void>();
@@ -375,6 +380,7 @@ export class FakeSession implements ChatSession {
       accountState.read_only = { room, account, is_read_only: this.readOnly.includes(account) };
       return;
     }
+    if ("load_credentials" in request) accountState.credentials = accountState.new_credential = null;
     accountState.status = "pending";
     setTimeout(() => {
       if ("register" in request) {
@@ -397,7 +403,7 @@ export class FakeSession implements ChatSession {
             ({ id }) => id !== request.revoke_invitation,
           );
         if ("set_chat_name" in request) this.chat.name = request.set_chat_name || null;
-        accountState.status = "done";
+        accountState.status = this.#credentials.handle(request, accountState);
       }
       this.changed();
     }, this.#delay);
@@ -429,6 +435,7 @@ export class FakeSession implements ChatSession {
       devices: devices(this.me),
       users: users(),
       rooms: rooms(),
+      identities: identities(),
     });
     this.role = "founder";
     Object.assign(this.chat, { is_owner: true, can_invite: true });

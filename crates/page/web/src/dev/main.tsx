@@ -57,6 +57,21 @@ switch (asked.get("scene")) {
     Object.assign(fake.place(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
     void open();
     break;
+  case "integrations": {
+    const tagged = (tag: string, text: string) => ({
+      ...entry("message", "cook", text),
+      author: { account: `${tag}-cook`, nick: "cook", is_me: false, tag },
+    });
+    const alert = tagged("bot", "The oven is too hot");
+    const quote = { state: "loaded", author: alert.author, text: "The oven is too hot", link: "" } as const;
+    fake.put(entry("message", "cook", "Soup tonight"));
+    fake.put(tagged("imported", "Stew again"));
+    fake.put(alert);
+    fake.put({ ...entry("message", "cook", "Turning it down"), quote });
+    fake.own();
+    void open();
+    break;
+  }
   case "trouble":
     fake.connectionState = {
       connecting: { elapsed_ms: 25_000, errors: ["s1: connection refused", "s2: no response"] },

@@ -38,10 +38,11 @@ interface Props {
   intent: PasswordIntent | undefined;
   /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
+  openTokens: () => void;
   onClose: () => void;
 }
 
-export function AccountDialog({ session, me, now, intent, leave, onClose }: Props) {
+export function AccountDialog({ session, me, now, intent, leave, openTokens, onClose }: Props) {
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const { devices, resets } = session.accountState();
   const login = intent?.to === "log_in" ? intent : undefined;
@@ -77,6 +78,9 @@ export function AccountDialog({ session, me, now, intent, leave, onClose }: Prop
         )}
         <LoginForm session={session} intent={login} onDone={onClose} />
       </details>
+      <button class="link" aria-haspopup="dialog" onClick={openTokens}>
+        API tokens
+      </button>
       {devices.length > 0 ? (
         <button class="link" onClick={leave}>
           Log out of this browser

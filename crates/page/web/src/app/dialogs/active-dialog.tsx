@@ -12,7 +12,7 @@ import { InviteDialog } from "./invite";
 import { QuickSwitcher } from "./quick-switcher";
 import { ShortcutsDialog } from "./shortcuts-help";
 import { ProfileMenu } from "./profile-menu";
-import { AdminDialog } from "./admin";
+import { WithSettings } from "../settings/loader";
 import { Dialog } from "../components/dialog";
 import type { MessageActions, MessageDialog } from "../messages/message-actions";
 import { MessageDialogs } from "../messages/message-dialogs";
@@ -23,6 +23,7 @@ export type DialogState =
   | "keys"
   | "group"
   | "owner"
+  | "tokens"
   | "chat_name"
   | "home_screen"
   /** `invite` preselects the active room; `invite_all` doesn't. */
@@ -35,6 +36,7 @@ export type DialogState =
   | "home"
   /** `name` is proposed for a new room. */
   | { what: "browse"; name: string }
+  | { what: "webhooks"; room: string; name: string }
   | { what: "account"; intent?: PasswordIntent }
   | { what: "me"; beside: DOMRect }
   | { what: "room"; beside: DOMRect }
@@ -78,8 +80,18 @@ export function ActiveDialog(props: Props) {
   if (open === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
   if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
-  if (open === "owner")
-    return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen("invite_all")} />;
+  if (open === "owner" || open === "tokens" || (typeof open === "object" && open.what === "webhooks")) {
+    const shared = { session, now, onClose };
+    return (
+      <WithSettings onClose={onClose}>
+        {({ AdminDialog, TokensDialog, WebhooksDialog }) => {
+          if (open === "owner") return <AdminDialog {...shared} invite={() => setOpen("invite_all")} />;
+          if (open === "tokens") return <TokensDialog {...shared} />;
+          return <WebhooksDialog {...shared} room={open.room} name={open.name} />;
+        }}
+      </WithSettings>
+    );
+  }
   if (open === "invite" || open === "invite_all")
     return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />;
   if (open === "chat_name") return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
@@ -101,7 +113,13 @@ export function ActiveDialog(props: Props) {
   if ("entry" in open)
     return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;
   if (open.what === "account")
-    return <AccountDialog {...{ session, me, now, leave, onClose }} intent={open.intent} />;
+    return (
+      <AccountDialog
+        {...{ session, me, now, leave, onClose }}
+        intent={open.intent}
+        openTokens={() => setOpen("tokens")}
+      />
+    );
   const { people } = conversation.members;
   const mine = people.find((person) => person.nick === me);
   const card = { beside: open.beside, onClose, command };
@@ -134,6 +152,10 @@ export function ActiveDialog(props: Props) {
         mute={mute}
         leave={() => go({ leave: conversation.id })}
         invite={() => setOpen("invite")}
+        openWebhooks={() => {
+          if ("room" in conversation.id)
+            setOpen({ what: "webhooks", room: conversation.id.room, name: conversation.name });
+        }}
       />
     );
   }

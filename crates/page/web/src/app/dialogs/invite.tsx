@@ -117,10 +117,21 @@ export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
 
 const count = (people: number) => (people === 1 ? "1 person" : `${String(people)} people`);
 
-export function CopyLink({ link, label = "Invitation link" }: { link: string; label?: string }) {
+interface CopyProps {
+  link: string;
+  label?: string;
+  /** What the button calls it. */
+  noun?: string;
+  /** Whether it is selected when it appears. */
+  isSelected?: boolean;
+}
+
+export function CopyLink({ link, label = "Invitation link", noun = "link", isSelected = true }: CopyProps) {
   const [isCopied, setCopied] = useState(false);
   const field = useRef<HTMLInputElement>(null);
-  useLayoutEffect(() => field.current?.select(), []);
+  useLayoutEffect(() => {
+    if (isSelected) field.current?.select();
+  }, []);
   const copy = () =>
     navigator.clipboard.writeText(link).then(
       () => setCopied(true),
@@ -137,7 +148,7 @@ export function CopyLink({ link, label = "Invitation link" }: { link: string; la
         onFocus={(event) => event.currentTarget.select()}
       />
       <button class="strong" aria-live="polite" onClick={() => void copy()}>
-        {isCopied ? "Copied" : "Copy link"}
+        {isCopied ? "Copied" : `Copy ${noun}`}
       </button>
     </div>
   );

@@ -160,11 +160,12 @@ interface RoomProps extends CardProps {
   mute: () => void;
   leave: () => void;
   invite: () => void;
+  openWebhooks: () => void;
 }
 
 /** The card of a room or direct conversation. */
 export function RoomCard(props: RoomProps) {
-  const { beside, onClose, command, conversation, rules, isMuted, mute, leave, invite } = props;
+  const { beside, onClose, command, conversation, rules, isMuted, mute, leave, invite, openWebhooks } = props;
   const [topic, setTopic] = useState(conversation.topic);
   const runs = closeAndRun(onClose, command);
   const isRoom = "room" in conversation.id;
@@ -217,17 +218,17 @@ export function RoomCard(props: RoomProps) {
           </button>
         )}
       </div>
-      {isModerator && <RoomSettings {...{ conversation, rules, command, runs }} />}
+      {isModerator && <RoomSettings {...{ conversation, rules, command, runs, openWebhooks }} />}
     </Dialog>
   );
 }
 
-interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "command"> {
+interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "command" | "openWebhooks"> {
   runs: (text: string) => () => void;
 }
 
 /** The room's settings, for moderators. */
-function RoomSettings({ conversation, rules, command, runs }: RoomSettingsProps) {
+function RoomSettings({ conversation, rules, command, runs, openWebhooks }: RoomSettingsProps) {
   const [name, setName] = useState(conversation.name);
   // Servers report settings at most once a second, so switches update optimistically.
   const [toggled, setToggled] = useState<string[]>([]);
@@ -260,6 +261,9 @@ function RoomSettings({ conversation, rules, command, runs }: RoomSettingsProps)
       )}
       {rule("Hide from the room directory", "hidden", "listed")}
       {rule("Only moderators can post", "ops", "all")}
+      <button aria-haspopup="dialog" onClick={openWebhooks}>
+        Webhooks
+      </button>
       <form
         onSubmit={(event) => {
           event.preventDefault();

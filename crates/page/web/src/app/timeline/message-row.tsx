@@ -154,7 +154,7 @@ function QuoteLine({ quote: { author, text, link }, tabIndex }: { quote: Quote; 
       class={`quote ${nickColorClass(author.nick)}`}
       href={`#${link}`}
       tabIndex={tabIndex}
-      aria-label={`In reply to ${labelOf(author)}: ${text}`}
+      aria-label={`In reply to ${author.nick}${author.tag ? ` ${author.tag}` : ""}: ${text}`}
     >
       <b>
         <AuthorName author={author} />

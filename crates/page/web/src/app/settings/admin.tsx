@@ -1,12 +1,14 @@
-// The owner's "Manage people and rooms" dialog: roles, suspensions, password resets and rooms without moderators.
+// The owner's "Manage people and rooms" dialog: roles, suspensions, password resets, rooms without moderators and
+// imported identities.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AccountAction, RoomSummary, UserSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
-import { DeleteAccount } from "./delete-account";
-import { ReleaseName } from "./release-name";
-import { ResetButton } from "../auth/password-reset";
+import { DeleteAccount } from "../dialogs/delete-account";
+import { ReleaseName } from "../dialogs/release-name";
+import { IdentityRow } from "./identities";
+import { ResetButton } from "./reset-button";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
@@ -24,32 +26,42 @@ const ROWS_MAX = 200;
 
 export function AdminDialog({ session, now, invite, onClose }: Props) {
   const [query, setQuery] = useState("");
-  const [part, setPart] = useState<"People" | "Rooms">("People");
+  const [part, setPart] = useState<"People" | "Rooms" | "Imported">("People");
   useEffect(() => {
     session.act({ account: "load_users" });
     session.act({ account: "load_rooms" });
+    session.act({ account: "load_identities" });
   }, [session]);
-  const { users: people, rooms, status: outcome } = session.accountState();
+  const { users: people, rooms, identities, status: outcome } = session.accountState();
   const fits = (name: string) => name.toLowerCase().includes(query.trim().toLowerCase());
-  const found =
-    part === "People"
-      ? people
-          .filter((one) => fits(one.nick))
-          .sort((a, b) => a.nick.localeCompare(b.nick))
-          .map((one) => <UserRow key={one.account} one={one} now={now} session={session} />)
-      : rooms
-          .filter((one) => fits(one.name))
-          .sort((a, b) => a.name.localeCompare(b.name))
-          .map((one) => <Room key={one.id} one={one} people={people} session={session} />);
+  const counts = { People: people.length, Rooms: rooms.length, Imported: identities.length };
+  const parts = (["People", "Rooms", "Imported"] as const).filter((one) => one !== "Imported" || counts[one]);
+  const found = {
+    People: () =>
+      people
+        .filter((one) => fits(one.nick))
+        .sort((a, b) => a.nick.localeCompare(b.nick))
+        .map((one) => <UserRow key={one.account} one={one} now={now} session={session} />),
+    Rooms: () =>
+      rooms
+        .filter((one) => fits(one.name))
+        .sort((a, b) => a.name.localeCompare(b.name))
+        .map((one) => <Room key={one.id} one={one} people={people} session={session} />),
+    Imported: () =>
+      identities
+        .filter((one) => [one.name, one.source_id, one.holder ?? ""].some(fits))
+        .sort((a, b) => a.name.localeCompare(b.name))
+        .map((one) => <IdentityRow key={one.id} identity={one} users={people} session={session} />),
+  }[part]();
   return (
     <Dialog name="Manage people and rooms" variant="middle wide" onClose={onClose}>
       <h2>Manage people and rooms</h2>
       <fieldset aria-label="Show">
-        {(["People", "Rooms"] as const).map((one) => (
+        {parts.map((one) => (
           <label key={one}>
             <input type="radio" name="part" checked={part === one} onChange={() => setPart(one)} />
             <span>
-              {one} {one === "People" ? people.length : rooms.length}
+              {one} {counts[one]}
             </span>
           </label>
         ))}

@@ -1,0 +1,10 @@
+// The dialogs that are loaded on demand: see `loader.tsx`.
+
+import css from "./settings.css" with { type: "text" };
+
+export { AdminDialog } from "./admin";
+export { TokensDialog, WebhooksDialog } from "./credentials";
+
+const sheet = new CSSStyleSheet();
+sheet.replaceSync(css);
+document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];

@@ -1,0 +1,86 @@
+// Webhooks, API tokens and imported identities, and the tags on their messages.
+
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { button, message, sentActions, site } from "./helpers";
+
+const chatty = await site();
+
+async function openWebhooks(page: Page): Promise<void> {
+  await button(page, "About deck").click();
+  await page.getByText("Room settings").click();
+  await button(page, "Webhooks").click();
+}
+
+async function openFromProfile(page: Page, name: string): Promise<void> {
+  await page.getByRole("button", { name: "profile and settings" }).click();
+  await button(page, name).click();
+}
+
+test("a bot or an imported user is tagged, not grouped with their namesake, and has no card", async () => {
+  const page = await chatty.open("/?scene=integrations");
+  for (const [text, tag] of [
+    ["The oven is too hot", "bot"],
+    ["Stew again", "imported"],
+  ] as const) {
+    const row = message(page, text);
+    expect(await row.locator(".who").textContent()).toBe(`cook ${tag}`);
+    expect(await row.locator("button.who").count()).toBe(0);
+  }
+  expect(await message(page, "Turning it down").locator(".quote b").textContent()).toBe("cook bot");
+});
+
+test("a webhook's URLs are shown once, with the warning, and revoking it asks first", async () => {
+  const page = await chatty.open("/?scene=owner");
+  await openWebhooks(page);
+  await page.getByText("No webhooks.").waitFor();
+  await page.getByLabel("Name on its messages").fill("two words");
+  await button(page, "Create webhook").click();
+  expect(await page.getByRole("alert").textContent()).toContain("can't contain spaces");
+  await page.getByLabel("Name on its messages").fill("alerts");
+  await button(page, "Create webhook").click();
+  expect(await page.getByLabel("New URL 2").inputValue()).toMatch(/^https:\/\/s2.example.org\/hooks\//);
+  await page.getByText("works only while its server is up").waitFor();
+
+  await page.keyboard.press("Escape");
+  await openWebhooks(page);
+  await button(page, "Revoke").click();
+  expect(await page.locator("input[readonly]").count()).toBe(0);
+  expect(JSON.stringify(await sentActions(page))).not.toContain("revoke_credential");
+  await button(page, "Revoke webhook").click();
+  await page.getByText("No webhooks.").waitFor();
+});
+
+test("a revoked token's secret disappears", async () => {
+  const page = await chatty.open();
+  await openFromProfile(page, "My account");
+  await button(page, "API tokens").click();
+  await page.getByLabel("What it is for").fill("weather bot");
+  await button(page, "Create token").click();
+  expect(await page.getByLabel("New token").inputValue()).toMatch(/^chatty_/);
+  await button(page, "Revoke").click();
+  await button(page, "Revoke token").click();
+  await page.getByText("No tokens.").waitFor();
+  expect(await page.getByLabel("New token").count()).toBe(0);
+});
+
+test("the owner finds an imported identity, and assigns it to a named account after a confirmation", async () => {
+  const page = await chatty.open("/?scene=owner");
+  await openFromProfile(page, "Manage people and rooms");
+  await page.getByText("Imported 3").click();
+  await page.getByPlaceholder("Search…").fill("U02");
+  await page.getByText("unassigned").click();
+  const nickname = page.getByLabel("Nickname of the account");
+  expect(await nickname.inputValue()).toBe("");
+  await nickname.fill("nobody");
+  await nickname.press("Enter");
+  await page.getByText("No user has that nickname.").waitFor();
+  await nickname.fill("@Skipper");
+  await nickname.press("Enter");
+  expect(await page.getByRole("alertdialog").textContent()).toMatch(/1 private room.*this guest account/);
+  await button(page, "Assign identity").click();
+  await page.getByText("assigned to skipper").waitFor();
+  await button(page, "Unassign…").click();
+  await button(page, "Unassign").click();
+  await page.getByText("unassigned").waitFor();
+});

@@ -1,0 +1,75 @@
+//! Creating, listing and revoking webhooks and API tokens. A request with a room is about its webhooks, and one without
+//! is about the user's tokens.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::api_tokens::{
+    ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
+};
+use chatty_core::chat::features::room::webhooks::{
+    CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
+};
+use chatty_core::id::RoomId;
+use chatty_core::session::Fact;
+
+use super::{NO_CONVERSATION, Refresh};
+use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+pub(super) fn load(view: &mut View, room: Option<RoomId>, purpose: RequestPurpose) {
+    match room {
+        Some(room) => view.request_feature(NO_CONVERSATION, purpose, &ListWebhooks::new(room)),
+        None => view.request_feature(NO_CONVERSATION, purpose, &ListApiTokens::default()),
+    }
+}
+
+pub(super) fn create(view: &mut View, room: Option<RoomId>, name: String) {
+    let then = Refresh::Credentials(room);
+    match room {
+        Some(room) => view.send_account_request(&CreateWebhook::new(room, name), then),
+        None => view.send_account_request(&CreateApiToken::new(name), then),
+    }
+}
+
+pub(super) fn revoke(view: &mut View, room: Option<RoomId>, id: String) {
+    view.account_state.new_credential.take_if(|new| new.id == id);
+    let then = Refresh::Credentials(room);
+    match (room, id.parse()) {
+        (Some(room), _) => view.send_account_request(&RevokeWebhook::new(room, id), then),
+        (None, Ok(id)) => view.send_account_request(&RevokeApiToken::new(id), then),
+        (None, Err(_)) => {
+            view.account_state.status = RequestStatus::Failed("That is not a token's ID.".into());
+        }
+    }
+}
+
+/// Stores an update about credentials. Returns whether it was one.
+pub(super) fn store(state: &mut AccountState, fact: &Fact) -> bool {
+    if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(fact) {
+        let items = webhooks.into_iter().map(of_webhook).collect();
+        state.credentials = Some(CredentialList { room: Some(room), items });
+    } else if let Some(ApiTokenList { tokens, .. }) = ApiTokenList::read(fact) {
+        let items = tokens.into_iter().map(of_token).collect();
+        state.credentials = Some(CredentialList { room: None, items });
+    } else if let Some(CreatedWebhook { room, info, urls, warning, .. }) =
+        CreatedWebhook::read(fact)
+    {
+        state.new_credential =
+            Some(NewCredential { room: Some(room), id: info.id, secrets: urls, warning });
+    } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(fact) {
+        let (id, secrets) = (info.id.to_string(), vec![secret]);
+        state.new_credential = Some(NewCredential { room: None, id, secrets, warning: None });
+    } else {
+        return false;
+    }
+    true
+}
+
+fn of_webhook(info: WebhookInfo) -> CredentialSummary {
+    let WebhookInfo { id, name, creator, created_ms, is_paused, .. } = info;
+    CredentialSummary { id, name, creator: Some(creator), created_ms, is_paused }
+}
+
+fn of_token(ApiToken { id, name, created_ms, .. }: ApiToken) -> CredentialSummary {
+    CredentialSummary { id: id.to_string(), name, creator: None, created_ms, is_paused: false }
+}

@@ -1,0 +1,70 @@
+//! Webhooks and API tokens in the web app's settings.
+
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+
+use chatty_tests::{Browser, LONG, TestCluster};
+
+/// Sends a request to an `http://` URL, and returns the response's status.
+#[track_caller]
+fn status(method: &str, url: &str, headers: &str, body: &str) -> u16 {
+    let (host, path) = url.trim_start_matches("http://").split_once('/').expect("a path");
+    let mut server = TcpStream::connect(host).expect("a listener");
+    server.set_read_timeout(Some(LONG)).expect("a timeout");
+    let request = format!(
+        "{method} /{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n{headers}\
+         Content-Length: {}\r\n\r\n{body}",
+        body.len()
+    );
+    server.write_all(request.as_bytes()).expect("an open connection");
+    let mut start = [0; "HTTP/1.1 200".len()];
+    server.read_exact(&mut start).expect("a response");
+    String::from_utf8_lossy(&start[start.len() - 3..]).parse().expect("a status")
+}
+
+#[test]
+fn webhook_and_token_work_until_they_are_revoked() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(1);
+    let ann = browser.open("ann", &cluster.web_address("s1"));
+    ann.join_as_guest("ann");
+    ann.send("/join ops");
+    ann.wait_for_text("▏Message ops");
+    let open_webhooks = || {
+        ann.click("About ops");
+        ann.click_selector("summary:text('Room settings')");
+        ann.click("Webhooks");
+    };
+
+    open_webhooks();
+    ann.wait_for_text("No webhooks.");
+    ann.fill("Name on its messages", "ann");
+    ann.click("Create webhook");
+    let url = ann.value_of("New URL");
+    let post = || status("POST", &url, "", r#"{"text":"The disk is full"}"#);
+    ann.press("Escape");
+    assert_eq!(post(), 200);
+    ann.wait_for_text("ann bot The disk is full");
+    open_webhooks();
+    ann.wait_for_text("by ann");
+    assert_eq!(ann.evaluate("document.querySelectorAll('dialog input[readonly]').length"), 0);
+    ann.click("Revoke");
+    ann.click("Revoke webhook");
+    ann.wait_for_text("No webhooks.");
+    assert_eq!(post(), 404);
+    ann.press("Escape");
+
+    ann.click_selector(".list .me");
+    ann.click("My account");
+    ann.click("API tokens");
+    ann.fill("What it is for", "weather bot");
+    ann.click("Create token");
+    let authorization = format!("Authorization: Bearer {}\r\n", ann.value_of("New token"));
+    let me =
+        || status("GET", &format!("{}/api/v1/me", cluster.web_address("s1")), &authorization, "");
+    assert_eq!(me(), 200);
+    ann.click("Revoke");
+    ann.click("Revoke token");
+    ann.wait_for_text("No tokens.");
+    assert_eq!(me(), 401);
+}
