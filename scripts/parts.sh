@@ -69,7 +69,8 @@ can_have_machines() {
   can_torture && need nft nftables 'a firewall in those tests' &&
     need systemd-analyze systemd 'checks the unit' &&
     need openssl openssl 'a certificate for the page' && need pebble pebble 'an ACME authority' &&
-    need curl curl 'tests of HTTPS' && need certutil libnss3-tools 'root certificates for the browser'
+    need curl curl 'tests of HTTPS' && need certutil libnss3-tools 'root certificates for the browser' &&
+    need_alertmanager
 }
 
 # Installs the browser and its driver. If they are unavailable, the browser tests report that they were skipped.
@@ -84,25 +85,30 @@ need_browser() {
   left_out+=(browser)
 }
 
-# Provides prometheus and promtool. Debian's packages are only unpacked, because installing them starts a service.
-need_prometheus() {
-  local tools=$PWD/target/tools/prometheus
+# Provides programs from Debian's packages of the same names. They are only unpacked, because installing them starts a
+# service.
+need_unpacked() { # PURPOSE PROGRAM…
+  local tools=$PWD/target/tools/prometheus purpose=$1 name
+  shift
   PATH=$PATH:$tools/usr/bin
-  command -v prometheus >/dev/null && command -v promtool >/dev/null && return
-  say 'downloading prometheus and promtool (for tests of monitoring)'
-  mkdir -p "$tools"
-  (
-    cd "$tools" || exit
-    # Before Debian 13, the first package has both programs.
-    for name in prometheus promtool; do
-      [[ -x usr/bin/$name ]] && continue
+  for name; do
+    command -v "$name" >/dev/null && continue
+    say "downloading $name (for $purpose)"
+    mkdir -p "$tools"
+    (
+      cd "$tools" || exit
       apt-get download -q "$name" || { apt-get update -q && apt-get download -q "$name"; } || exit
-      dpkg-deb -x "$name"_*.deb . && rm "$name"_*.deb || exit
-    done
-  ) </dev/null >/dev/null 2>&1 && return
-  say "${0##*/}: 'prometheus' or 'promtool' is missing (tests of monitoring); on Debian: apt-get install prometheus"
-  return 1
+      dpkg-deb -x "$name"_*.deb . && rm "$name"_*.deb
+    ) </dev/null >/dev/null 2>&1 && continue
+    say "${0##*/}: '$name' is missing ($purpose); on Debian: apt-get install $name"
+    return 1
+  done
 }
+
+# Before Debian 13, the first package has both programs.
+need_prometheus() { need_unpacked 'tests of monitoring' prometheus promtool; }
+
+need_alertmanager() { need_unpacked 'tests of webhooks' prometheus-alertmanager; }
 
 # Reports a missing prerequisite. Tests that need it are skipped and count as passed.
 untried() { # NAME WHAT

@@ -14,6 +14,8 @@ mod https;
 mod membership;
 #[path = "namespaces/page.rs"]
 mod page;
+#[path = "namespaces/webhooks.rs"]
+mod webhooks;
 
 /// Simulated machines and an admin workstation. The workstation's commands are collected into
 /// a script first.

@@ -160,6 +160,16 @@ mod chosen {
         InvitationsUncounted = "invitations-uncounted",
         /// Uses of an invitation count only at the server where it was used.
         UsesCountedApart = "uses-counted-apart",
+        /// A revoked webhook still posts.
+        RevokedWebhookPosts = "revoked-webhook-posts",
+        /// A banned user's webhook still posts.
+        PausedWebhookPosts = "paused-webhook-posts",
+        /// A server that has not received a webhook tells its sender to give up.
+        MissingWebhookUnknown = "missing-webhook-unknown",
+        /// A webhook's retried delivery is posted again.
+        WebhookRetryPosted = "webhook-retry-posted",
+        /// A webhook's message in a private room names no access changes.
+        WebhookAccessUnnamed = "webhook-access-unnamed",
         /// A revoked invitation still admits people.
         RevocationIgnored = "revocation-ignored",
         /// An invitation works again when its creator regains the permission to invite.

@@ -22,6 +22,7 @@ mod password_reset;
 mod rooms;
 mod context;
 mod visitors;
+mod webhooks;
 
 use std::num::NonZeroU8;
 
@@ -158,6 +159,12 @@ scenes! {
     MessageBeforeReassignment = "message-before-reassignment": identities::a_message_overtakes_a_reassignment,
     /// Private rooms are imported whose names are taken, whose owner had left, or that were public.
     PrivateImport = "private-import": identities::private_rooms_are_imported,
+    /// A webhook is created, and later revoked, while a server is cut off.
+    WebhookAcrossCut = "webhook-across-cut": webhooks::a_webhook_is_created_and_revoked,
+    /// A webhook's sender retries at another server, and its creator is banned.
+    WebhookRetried = "webhook-retried": webhooks::a_sender_retries_elsewhere,
+    /// A webhook's message reaches a server before a ban does.
+    WebhookBeforeBan = "webhook-before-ban": webhooks::an_alert_overtakes_a_ban,
 }
 
 /// A scenario that is scheduled in a world.

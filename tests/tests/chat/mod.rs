@@ -17,3 +17,4 @@ mod retention;
 mod room_access;
 mod room_names;
 mod search;
+mod webhooks;

@@ -300,6 +300,11 @@ pub enum Command {
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
         people: u32,
     },
+    /// Create, list or revoke a room's webhooks.
+    ///
+    /// A webhook is a URL that lets another program post in the room. It accepts the same requests as Slack's.
+    #[command(subcommand)]
+    Webhook(crate::commands::webhooks::Action),
     /// List or revoke invitations.
     ///
     /// You see your own invitations and those to rooms that you moderate. The owner sees all.

@@ -169,6 +169,7 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         Some(Command::Invite { room, days, people }) => {
             commands::invitations::invite(run, room.as_deref(), *days, *people).await
         }
+        Some(Command::Webhook(action)) => commands::webhooks::run(run, action).await,
         Some(Command::Invitations(options)) => commands::invitations::run(run, options).await,
         Some(Command::ChatName { name }) => {
             commands::invitations::chat_name(run, name.as_deref()).await

@@ -11,7 +11,7 @@ use crate::chat::features::account::settings::{Setting, Settings};
 use crate::chat::features::admin::suspend::suspension;
 use crate::node::Node;
 use crate::store::is_retained;
-use crate::types::event::Event;
+use crate::types::event::{Body, Event};
 use crate::types::id::AccountId;
 use crate::types::message_style::Manner;
 use crate::types::push::{Push, PushId, Urgency};
@@ -54,7 +54,11 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
     let urgency = urgency(chat, account, event)?;
     let mut all = subscriptions(&chat.rooms, account).map(|(_, subscription)| subscription);
     let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
-    let (author, text, manner) = (chat.nick_of(event.actor), event.text()?, event.besides().manner);
+    let author = match event.body() {
+        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
+        _ => chat.nick_of(event.actor),
+    };
+    let (text, manner) = (event.text()?, event.besides().manner);
     let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
         (Manner::Done, action) => format!("{author} {action}"),
         (Manner::Said | Manner::Notice, text) => text.to_owned(),

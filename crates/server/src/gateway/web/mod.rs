@@ -6,7 +6,7 @@ mod routes;
 mod deadline;
 mod files;
 mod file_limit;
-#[allow(dead_code)]
+mod hooks;
 mod idempotency;
 mod invitation;
 mod listen;

@@ -21,7 +21,7 @@ use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text,
 use super::deadline::{CONNECTION_LIMIT, Deadline};
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
-use super::{Caller, Exposure, WebGateway, invitation, listen, origin, root_page, upgrade};
+use super::{Caller, Exposure, WebGateway, hooks, invitation, listen, origin, root_page, upgrade};
 use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
@@ -121,8 +121,11 @@ impl WebGateway {
         {
             return self.respond_with_file(request, caller, deadline).await;
         }
-        let answer = self.route(&mut request, caller).await;
-        let mut answer = answer.unwrap_or_else(|refused| refused);
+        let mut answer = if request.uri().path().starts_with(hooks::PREFIX) {
+            self.respond_to_webhook(request, caller).await
+        } else {
+            self.route(&mut request, caller).await.unwrap_or_else(|refused| refused)
+        };
         add_security_headers(&mut answer, self.site().policy.clone());
         files::streamed(answer)
     }
@@ -204,7 +207,7 @@ impl WebGateway {
     ///
     /// # Errors
     /// A response with the reason why it does not.
-    async fn ready(&self) -> Result<HttpResponse, HttpResponse> {
+    pub(super) async fn ready(&self) -> Result<HttpResponse, HttpResponse> {
         let Err(why) = self.accepts_clients().await else {
             return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
         };

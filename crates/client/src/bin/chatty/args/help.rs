@@ -20,7 +20,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Managing a room (for moderators)",
-        &["room", "rename", "pin", "unpin", "retention", "transfer", "delete"],
+        &["room", "rename", "pin", "unpin", "retention", "webhook", "transfer", "delete"],
     ),
     (
         "Managing the cluster (for its owner)",

@@ -25,3 +25,4 @@ pub(crate) mod tail;
 pub(crate) mod upload;
 pub(crate) mod verify;
 pub(crate) mod waiting;
+pub(crate) mod webhooks;

@@ -14,6 +14,8 @@
 mod post;
 mod stored;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
@@ -22,9 +24,11 @@ use crate::chat::features::kept::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
-use crate::types::id::RoomId;
+use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
+use crate::types::strings::name::fold;
 use crate::wire::session::{Item, Why, check_nick};
 
 pub use post::{PostWebhook, RetryIds};
@@ -43,6 +47,8 @@ pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
+/// The maximum number of webhooks with one name whose messages a search finds.
+const SEARCHED_MAX: usize = 1000;
 
 /// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -268,6 +274,21 @@ impl FeatureHandler for RevokeWebhook {
     }
 }
 
+/// The authors that a search in these rooms means by a name such as `alerts~hook`, including revoked
+/// webhooks. If there are none, it is an account without messages, so that the answer does not
+/// reveal whether another room has such a webhook.
+pub(crate) fn authors_named(
+    rooms: &Rooms,
+    nick: &str,
+    within: &BTreeSet<RoomId>,
+) -> Vec<AccountId> {
+    let nick = fold(nick);
+    let named = StoredWebhook::all(rooms)
+        .filter(|webhook| within.contains(&webhook.room) && fold(&webhook.nick()) == nick);
+    let accounts = named.map(|webhook| webhook.account).take(SEARCHED_MAX);
+    accounts.chain([AccountId::of_webhook(0)]).collect()
+}
+
 fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInfo {
     WebhookInfo {
         id: webhook.id(),
@@ -279,7 +300,7 @@ fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInf
 }
 
 /// Charges for a pass over all webhooks. If this returns false, the request was refused as busy.
-fn pay_scan(context: &mut RequestContext<'_>) -> bool {
+pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
     let entries = context.rooms().features(WEBHOOK, RoomId::cluster()).count();
     context.pay_list(entries)
 }

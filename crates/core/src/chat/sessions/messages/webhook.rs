@@ -5,6 +5,7 @@ use super::acks::AckWaiter;
 use super::mentions::mentions;
 use super::recent::MidLookup;
 use super::send::{content_hash, manner_of};
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::room::webhooks::{RetryIds, StoredWebhook};
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
@@ -31,7 +32,8 @@ impl RequestContext<'_> {
         text: &str,
         retry: Option<RetryIds>,
     ) {
-        if retry.is_some_and(|ids| self.handle_duplicate(webhook, ids)) {
+        if !bug!(WebhookRetryPosted) && retry.is_some_and(|ids| self.handle_duplicate(webhook, ids))
+        {
             return;
         }
         if let Err(rejection) = self.append_as_webhook(webhook, text, retry.map(|ids| ids.current))
@@ -44,7 +46,7 @@ impl RequestContext<'_> {
     /// false if the message is new.
     fn handle_duplicate(&mut self, webhook: &StoredWebhook, ids: RetryIds) -> bool {
         let mut uncached = Vec::new();
-        for mid in [ids.previous, ids.current] {
+        for mid in ids.adjacent.into_iter().chain([ids.current]) {
             let message = Identity { room: webhook.room, account: webhook.account, mid };
             match self.chat.sessions.recent.mids.lookup(&message) {
                 MidLookup::KnownMessage(known) => {
@@ -100,11 +102,14 @@ impl RequestContext<'_> {
         let mid = mid.unwrap_or_else(|| Mid::at(clock_ms, node.rng.bits128()));
 
         let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
-        let besides = Besides {
+        let mut besides = Besides {
             mentions: mentions(text, &chat.rooms, |user| chat.is_participant(room, *user)),
             access: chat.withheld.newest_changes(&chat.rooms, node, Some(room)),
             manner: manner_of(&body),
         };
+        if bug!(WebhookAccessUnnamed) {
+            besides.access.clear();
+        }
         let details = MessageDetails::with_extras(chat.salts.next(), Extras::default());
         let encoded = (body.kind(), details.encode_after(&body, &besides));
         let key = node

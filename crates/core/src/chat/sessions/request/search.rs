@@ -10,6 +10,7 @@ use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
 use crate::chat::Chat;
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility};
+use crate::chat::features::room::webhooks;
 use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit, SearchResults};
 use crate::chat::features::{Refusal, Tell as _};
 use crate::chat::register_kinds::ERASED_ACCOUNT;
@@ -44,9 +45,11 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
         return Err((Why::Invalid, "enter a word to search for; punctuation is ignored".into()));
     }
-    let author = search.from.as_deref().map(|nick| context.account_named(nick)).transpose()?;
+    let webhook = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX));
+    let user = search.from.as_deref().filter(|_| webhook.is_none());
+    let author = user.map(|nick| context.account_named(nick)).transpose()?;
     let identities = author.into_iter().flat_map(|author| context.rooms().identities_of(author));
-    let authors = identities.chain(author).collect();
+    let mut authors: Vec<_> = identities.chain(author).collect();
     let (account, now_ms) = (context.account(), context.clock_ms());
     let mut rooms = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
@@ -60,6 +63,12 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         }
     };
     rooms.retain(|room| may_read(context.chat, now_ms, account, *room));
+    if let Some(nick) = webhook {
+        if !webhooks::pay_scan(context) {
+            return Ok(());
+        }
+        authors = webhooks::authors_named(context.rooms(), nick, &rooms);
+    }
     let until = search.until_ms.map_or(Key::MAX, first_key_at);
     let query = Arc::new(SearchQuery {
         pattern,

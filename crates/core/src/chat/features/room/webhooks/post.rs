@@ -23,20 +23,20 @@ pub struct PostWebhook {
 }
 
 /// The message IDs that are derived from a sender's idempotency key. If the webhook has a message
-/// with either, nothing is posted.
+/// with any of them, nothing is posted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RetryIds {
     /// The ID for a new message.
     pub current: Mid,
-    /// The ID that an attempt in the previous period had.
-    pub previous: Mid,
+    /// The IDs that an earlier attempt may have had in the periods before and after this one.
+    pub adjacent: [Mid; 2],
 }
 
 impl RetryIds {
-    /// Pairs the IDs.
-    pub const fn new(current: Mid, previous: Mid) -> Self {
-        Self { current, previous }
+    /// Takes the IDs of three consecutive periods.
+    pub const fn new([previous, current, next]: [Mid; 3]) -> Self {
+        Self { current, adjacent: [previous, next] }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Both registers are in the cluster's room, because a secret must not reveal its room. The first
 //! write wins and the revocation is a register of its own, so no order of arrival undoes it.
 
+use crate::bugs::bug;
 use crate::chat::access;
 use crate::chat::features::admin::suspend;
 use crate::chat::features::kept::{WEBHOOK, WEBHOOK_REVOKED};
@@ -84,17 +85,18 @@ impl StoredWebhook {
             .filter(|(random, given)| **given == tag(key, random))
             .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".to_owned()))?;
         let (why, reason) = match Self::find(rooms, account(key, random)) {
-            Some(webhook) if webhook.is_revoked(rooms) => {
+            Some(webhook) if webhook.is_revoked(rooms) && !bug!(RevokedWebhookPosts) => {
                 (Why::BadLink, "this webhook was revoked")
             }
             Some(webhook) if rooms.is_deleted(webhook.room) => {
                 (Why::NoSuchRoom, "this webhook's room was deleted")
             }
-            Some(webhook) if webhook.is_paused(rooms, now_ms) => (
+            Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
                 Why::Forbidden,
                 "this webhook is paused, because its creator was removed from the room or suspended",
             ),
             Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
+            _ if bug!(MissingWebhookUnknown) => (Why::Unknown, ""),
             // The tag proves that a server created it, and this one may be cut off without knowing.
             _ => (
                 Why::NotReady,

@@ -6,3 +6,4 @@ pub(crate) mod creation;
 pub(crate) mod invitations;
 pub(crate) mod leaks;
 pub(crate) mod naming;
+pub(crate) mod webhooks;

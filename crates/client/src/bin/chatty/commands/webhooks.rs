@@ -1,0 +1,135 @@
+//! The command `webhook`.
+
+use chatty_client::sanitize::{self, rfc3339};
+use chatty_core::chat::features::room::webhooks::{DEFAULT_NAME, WebhookInfo};
+use chatty_core::types::secret::Secret;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::run::{CommandContext, require_room};
+use crate::output::clock::format_time;
+use crate::output::printer;
+
+/// The subcommands of `webhook`.
+#[derive(Debug, clap::Subcommand)]
+pub enum Action {
+    /// Create a webhook and print its URL.
+    ///
+    /// Anyone who has the URL can post in the room. It can't be shown again.
+    Create {
+        /// The room that it posts in.
+        room: String,
+        /// The name on its messages.
+        #[arg(long, default_value = DEFAULT_NAME)]
+        name: String,
+    },
+    /// List a room's webhooks.
+    List {
+        /// The room.
+        room: String,
+    },
+    /// Revoke a webhook permanently. Its messages stay.
+    Revoke {
+        /// The room.
+        room: String,
+        /// The webhook's ID, from `chatty webhook list`.
+        id: String,
+    },
+}
+
+/// The JSON of `webhook create`, and of each entry of `webhook list`.
+#[derive(Serialize)]
+#[serde(tag = "type", rename = "webhook")]
+struct WebhookObject<'a> {
+    id: &'a str,
+    room: &'a str,
+    name: &'a str,
+    creator: &'a str,
+    created: String,
+    paused: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    urls: Vec<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<&'a str>,
+}
+
+impl<'a> WebhookObject<'a> {
+    fn new(room: &'a str, info: &'a WebhookInfo) -> Self {
+        Self {
+            id: &info.id,
+            room,
+            name: &info.name,
+            creator: &info.creator,
+            created: rfc3339(info.created_ms),
+            paused: info.is_paused,
+            urls: Vec::new(),
+            warning: None,
+        }
+    }
+}
+
+/// The JSON of `webhook revoke`.
+#[derive(Serialize)]
+#[serde(tag = "type", rename = "webhook-revoked")]
+struct RevokedObject<'a> {
+    id: &'a str,
+    room: &'a str,
+}
+
+pub async fn run(run: &CommandContext, action: &Action) -> Result<(), Trouble> {
+    match action {
+        Action::Create { room, name } => create(run, room, name).await,
+        Action::List { room } => list(run, room).await,
+        Action::Revoke { room, id } => revoke(run, room, id).await,
+    }
+}
+
+async fn create(run: &CommandContext, room: &str, name: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = require_room(chat, room).await?;
+    let created = chat.create_webhook(&room, name).await?;
+    let object = WebhookObject {
+        urls: created.urls.iter().map(Secret::reveal).collect(),
+        warning: created.warning.as_deref(),
+        ..WebhookObject::new(&room, &created.info)
+    };
+    run.out.print(&object, |_| {
+        object.urls.iter().map(|url| sanitize::one_line(url)).collect::<Vec<_>>().join("\n")
+    })?;
+    if let Some(warning) = object.warning {
+        printer::note(&format!("Warning: {}", sanitize::one_line(warning)));
+    }
+    let (room, id) = (sanitize::one_line(&room), sanitize::one_line(object.id));
+    printer::note(&format!("Anyone who has the URL can post in {room}. It can't be shown again."));
+    printer::note(&format!("To revoke it: chatty webhook revoke {room} {id}"));
+    Ok(())
+}
+
+async fn list(run: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::ThatServer).await?;
+    let room = require_room(chat, room).await?;
+    let webhooks = chat.webhooks(&room).await?;
+    if webhooks.is_empty() {
+        printer::note(&format!("{} has no webhooks.", sanitize::one_line(&room)));
+    }
+    for info in &webhooks {
+        run.out.print(&WebhookObject::new(&room, info), |_| line(info))?;
+    }
+    Ok(())
+}
+
+fn line(info: &WebhookInfo) -> String {
+    let WebhookInfo { id, name, creator, .. } = info;
+    let created = format_time(info.created_ms);
+    let paused = if info.is_paused { " (paused: its creator is removed or suspended)" } else { "" };
+    sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{paused}"))
+}
+
+async fn revoke(run: &CommandContext, room: &str, id: &str) -> Result<(), Trouble> {
+    let chat = run.connect(Answers::Anywhere).await?;
+    let room = require_room(chat, room).await?;
+    chat.revoke_webhook(&room, id).await?;
+    let object = RevokedObject { id, room: &room };
+    run.out.print(&object, |_| "Webhook revoked. Its messages stay.".into())
+}
