@@ -21,8 +21,7 @@ for i in 1 2 3; do eventually serial $i chat.lan; done
 /// Fires one alert after the first server has crashed, and one while its machine is unreachable.
 const ALERTS: &str = r#"
 sed -i "s|api_url: .*|api_url: $url\n        http_config: {tls_config: {ca_file: root.pem}}|; s|^route:|&\n  group_wait: 0s|" alertmanager.yml
-prometheus-alertmanager --config.file=alertmanager.yml --storage.path=alerts --cluster.listen-address= \
-  --web.listen-address=127.0.0.1:9093 &
+"$alertmanager" --config.file=alertmanager.yml --storage.path=alerts --web.listen-address=127.0.0.1:9093 &
 fire() {
   eventually curl -sf --noproxy '*' -H 'Content-Type: application/json' http://127.0.0.1:9093/api/v2/alerts \
     -d "[{\"labels\":{\"alertname\":\"$1\"},\"annotations\":{\"summary\":\"Look at $1.\"}}]"
@@ -47,6 +46,8 @@ fn an_alert_arrives_through_one_name_although_the_first_server_is_dead() {
     machines.types(MACHINES);
     machines.types(CLUSTER);
     machines.types_block("docs/webhooks.md", "alertmanager.yml");
+    let alertmanager = repository().join("tests/alertmanager.sh");
+    machines.types(&format!("alertmanager='{}'", alertmanager.display()));
     machines.types(ALERTS);
     let out = machines.run();
     let result: Vec<&str> = under(&out, "result").lines().skip(1).collect();

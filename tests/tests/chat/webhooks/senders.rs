@@ -4,7 +4,7 @@
 use std::fs;
 use std::process::{Child, Command, Stdio};
 
-use chatty_tests::{LONG, TestCluster, eventually, http_get};
+use chatty_tests::{LONG, TestCluster, eventually, http_get, repository};
 use serde_json::{Value, json};
 
 use super::{post, secret, urls, webhook};
@@ -141,18 +141,15 @@ fn alertmanager_posts_an_alert_and_its_resolution() {
     fs::write(cluster.folder().join("alertmanager.yml"), config.to_string()).expect("a file");
     let port = cluster.base_port() + 9;
     let process = Command::new("setpriv")
-        .args(["--pdeathsig", "KILL", "prometheus-alertmanager", "--log.level=error"])
-        .args([
-            "--config.file=alertmanager.yml",
-            "--storage.path=alerts",
-            "--cluster.listen-address=",
-        ])
+        .args(["--pdeathsig", "KILL"])
+        .arg(repository().join("tests/alertmanager.sh"))
+        .args(["--log.level=error", "--config.file=alertmanager.yml", "--storage.path=alerts"])
         .arg(format!("--web.listen-address=127.0.0.1:{port}"))
         .arg("--web.external-url=http://alerts.example")
         .current_dir(cluster.folder())
         .stdin(Stdio::null())
         .spawn();
-    let _alertmanager = Alertmanager(process.expect("Alertmanager is installed"));
+    let _alertmanager = Alertmanager(process.expect("setpriv is installed"));
     eventually("Alertmanager listens", LONG, || http_get(port, "/-/ready", &[]));
 
     let tail = ann.tail("ops");
