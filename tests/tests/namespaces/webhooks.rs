@@ -27,7 +27,7 @@ fire() {
     -d "[{\"labels\":{\"alertname\":\"$1\"},\"annotations\":{\"summary\":\"Look at $1.\"}}]"
   eventually has_arrived "$1"
 }
-has_arrived() { [[ $(ann history ops) == *"Look at $1."* ]]; }
+has_arrived() { [[ $(ann history ops 2>/dev/null) == *"Look at $1."* ]]; }
 on 1 'kill -KILL $(</run/chatty.pid)'
 fire Crashed
 cable out 10.0.0.1
