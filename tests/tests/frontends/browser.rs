@@ -17,6 +17,7 @@ mod rooms;
 mod composer;
 mod credentials;
 mod health;
+mod identities;
 mod messages;
 mod passwords;
 mod slow_link;
