@@ -102,10 +102,15 @@ const deeds = {
   reads: (tab, field) => tabs[tab].getByLabel(field, { exact: true }).inputValue(),
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
   /** Returns the page's content once it differs from `before`. */
-  look(tab, before) {
-    const see = () => tabs[tab].evaluate(look, { before, patience: PATIENCE_MS });
-    // If the page reloads meanwhile, read it again.
-    return see().catch(see);
+  async look(tab, before) {
+    for (const deadline = Date.now() + PATIENCE_MS; ; await pause(20)) {
+      try {
+        return await tabs[tab].evaluate(look, { before, patience: PATIENCE_MS });
+      } catch (error) {
+        // If the page reloads meanwhile, read it again. One reload can interrupt several attempts.
+        if (!String(error).includes("context was destroyed") || Date.now() > deadline) throw error;
+      }
+    }
   },
   /** Evaluates an expression, with a timeout so that it cannot outlive its test. */
   runs: (tab, script) => Promise.race([tabs[tab].evaluate(script), late()]),
