@@ -332,6 +332,8 @@ mod chosen {
         RevokedApiTokenWorks = "revoked-api-token-works",
         /// An API token outlives the login that created it.
         ApiTokenOutlivesLogin = "api-token-outlives-login",
+        /// Messages do not name the revocations of API tokens.
+        ApiRevocationUnnamed = "api-revocation-unnamed",
         /// An API token allows every request.
         ApiTokenUnrestricted = "api-token-unrestricted",
         /// A subscription outlives a 404 or 410.

@@ -23,7 +23,12 @@ const HOUR_MS: u64 = 3_600_000;
 
 impl ScenarioContext<'_> {
     /// Checks that a server rejects this token.
-    fn expect_token_rejected(&mut self, n: usize, token: &[u8], whose: &str) -> ScenarioResult {
+    pub(super) fn expect_token_rejected(
+        &mut self,
+        n: usize,
+        token: &[u8],
+        whose: &str,
+    ) -> ScenarioResult {
         let who = self.connect(n);
         self.attach(who, None, token);
         match self.attach_result(who)? {
@@ -33,7 +38,12 @@ impl ScenarioContext<'_> {
     }
 
     /// Checks that a server that knows of the revocation has ended this session.
-    fn expect_disconnected(&self, who: Visitor, n: usize, whose: &str) -> ScenarioResult {
+    pub(super) fn expect_disconnected(
+        &self,
+        who: Visitor,
+        n: usize,
+        whose: &str,
+    ) -> ScenarioResult {
         if self.is_connected(who) {
             return Err(self.violation(format!("{whose} stays at {}", self.server_name(n))));
         }

@@ -7,6 +7,7 @@
 mod account_deletion;
 mod admission;
 pub mod annotations;
+mod api_tokens;
 mod conversation_lists;
 pub mod files;
 pub mod imports;
@@ -165,6 +166,10 @@ scenes! {
     WebhookRetried = "webhook-retried": webhooks::a_sender_retries_elsewhere,
     /// A webhook's message reaches a server before a ban does.
     WebhookBeforeBan = "webhook-before-ban": webhooks::an_alert_overtakes_a_ban,
+    /// An API token tries to take over its account, and then a password is set.
+    ApiTokenMisused = "api-token-misused": api_tokens::a_token_is_misused,
+    /// Private messages reach a server before the revocation of an API token does.
+    MessageBeforeApiRevocation = "message-before-api-revocation": api_tokens::a_token_is_revoked,
 }
 
 /// A scenario that is scheduled in a world.

@@ -153,7 +153,7 @@ fn with_phone(stage: &mut ScenarioContext<'_>, n: usize) -> ScenarioResult<(Gues
 
 /// A token is revoked on server `a`. Server `c` hears of that and then accepts private messages, which may reach `b`
 /// first. The token's holder on `b` gets them neither live nor from the history.
-fn messages_overtake(
+pub(super) fn messages_overtake(
     stage: &mut ScenarioContext<'_>,
     [a, b, c]: [usize; 3],
     user: &Guest,

@@ -1,5 +1,6 @@
 //! The interactive front ends: the terminal client and the web app.
 
+mod api;
 mod browser;
 mod file_urls;
 mod plain;

@@ -11,7 +11,7 @@
 //! revokes it for rooms that the old owner never joined. These are stored in the cluster's own room,
 //! and messages name them only while some server may lack them.
 //!
-//! The same goes for revocations, which end tokens: a revoked device, a new password, or a guest's
+//! The same goes for revocations, which end tokens: a revoked device or API token, a new password, or a guest's
 //! first password. Messages name those of all accounts, because the accepting server may not know
 //! every member of the room yet. Direct messages name suspensions and revocations too.
 //!
@@ -40,12 +40,13 @@ use super::Chat;
 use super::accounts::{ACCOUNT, DeviceAccess, PASSWORD};
 use super::features::account::devices;
 use super::features::room::policy::{Door, RoomRules};
+use super::register_kinds::API_TOKEN;
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::store::{Batch, LoadedState};
-use crate::types::event::{ACCESS_MAX, Change, Event, Identity, Kick, Leave};
+use crate::types::event::{ACCESS_MAX, Change, Event, Identity, Kick, Leave, Merge};
 use crate::types::id::{EventId, Log, RoomId};
 use crate::types::message::{Annotations, MessageUpdate, SECOND_UPDATE};
 use crate::types::time::{Key, Now, Time};
@@ -128,6 +129,9 @@ impl Withheld {
         let Register::Feature { key, merge, .. } = value else { return };
         let revokes = match register {
             RegisterKey::Feature(ACCOUNT, _, PASSWORD) => true,
+            RegisterKey::Feature(API_TOKEN, ..) => {
+                *merge == Merge::First && !bug!(ApiRevocationUnnamed)
+            }
             RegisterKey::Feature(devices::FEATURE_ID, ..) => {
                 *merge == DeviceAccess::TakenBack.merge()
             }

@@ -4,9 +4,13 @@ use super::Replica;
 use crate::types::id::{AccountId, Log, RoomId};
 
 impl Replica {
-    /// The current name of a room, or `None` for a direct conversation.
-    pub fn room_name(&self, room: RoomId) -> Option<String> {
-        self.chat.rooms.name(room).map(str::to_owned)
+    /// The name of a room, or `@` and that of the other user in an account's direct conversation.
+    pub fn conversation_name(&self, account: AccountId, room: RoomId) -> String {
+        let rooms = &self.chat.rooms;
+        match rooms.direct_with(room, account) {
+            Some(other) => format!("@{}", rooms.display_name(other)),
+            None => rooms.name(room).map_or_else(|| room.to_string(), str::to_owned),
+        }
     }
 
     /// The rooms of which an account is a member.

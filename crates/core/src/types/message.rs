@@ -368,7 +368,7 @@ impl Event {
     }
 
     /// The update that it carries.
-    pub(crate) fn update(&self) -> Option<MessageUpdate> {
+    pub fn update(&self) -> Option<MessageUpdate> {
         self.is_update().then(|| postcard::from_bytes(&self.body).ok()).flatten()
     }
 

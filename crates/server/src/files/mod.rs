@@ -6,6 +6,7 @@
 //! - `folder`: the files on disk
 //! - `stored_file`: verified reads and writes of one file
 //! - `transfer`: what a ticket's holder can do
+//! - `spool`: an upload whose hash is not known yet
 //! - `fetcher`: fetching what this server lacks
 //! - `scrub`: checking the stored files
 //! - `cleanup`: deleting the files of deleted and expired messages
@@ -14,6 +15,7 @@ mod cleanup;
 mod fetcher;
 pub(crate) mod folder;
 mod scrub;
+mod spool;
 mod stored_file;
 mod transfer;
 
@@ -38,6 +40,7 @@ use crate::store::FjallReader;
 use folder::{Completeness, FileFolder};
 use stored_file::{FileContext, StoredFile};
 
+pub(crate) use spool::Spool;
 pub(crate) use transfer::Transfer;
 
 /// Threads for the connections of transfers, and for their disk I/O and hashing.

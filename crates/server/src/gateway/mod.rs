@@ -4,7 +4,6 @@
 
 mod address_limit;
 mod chunks;
-#[allow(dead_code)]
 mod local;
 pub(crate) mod quic;
 mod sessions;

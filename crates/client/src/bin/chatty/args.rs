@@ -134,6 +134,9 @@ pub enum Command {
         #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
         take_back: Option<DeviceId>,
     },
+    /// Create, list or revoke tokens for the HTTP API.
+    #[command(subcommand)]
+    Token(crate::commands::tokens::TokenCommand),
     /// Delete your account permanently, or as the owner someone else's.
     DeleteAccount(crate::commands::delete_account::Arguments),
     /// Send a message to a room.

@@ -116,6 +116,7 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         Some(Command::Password { from }) => commands::accounts::password(run, from.file()).await,
         Some(Command::Devices { take_back }) => commands::accounts::devices(run, *take_back).await,
         Some(Command::Identity(command)) => commands::identities::run(run, command).await,
+        Some(Command::Token(command)) => commands::tokens::run(run, command).await,
         Some(Command::DeleteAccount(arguments)) => {
             commands::delete_account::run(run, arguments).await
         }

@@ -235,7 +235,7 @@ impl Sessions {
     pub(crate) fn presence_entries(
         &self,
     ) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
-        let attached = self.index.all().filter(|(_, id)| self.has_presence(*id));
+        let attached = self.index.all().filter(|(_, id)| !self.is_api(*id));
         let attached = attached.map(|(account, _)| (account, None));
         let open =
             self.all.values().filter(|session| !session.is_api()).flat_map(|session| {

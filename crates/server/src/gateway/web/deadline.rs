@@ -1,4 +1,4 @@
-//! The lifetime of an HTTP connection, which only a file transfer can extend.
+//! The lifetime of an HTTP connection, which only a file transfer or the API can extend.
 
 use std::time::Duration;
 
@@ -18,6 +18,14 @@ pub(super) struct Deadline(watch::Sender<Instant>);
 impl Deadline {
     pub(super) fn after(limit: Duration) -> Self {
         Self(watch::Sender::new(Instant::now() + limit))
+    }
+
+    /// Allows [`CONNECTION_LIMIT`] from now on, without moving the connection to other threads.
+    pub(super) fn renew(&self) {
+        self.0.send_if_modified(|deadline| {
+            *deadline = (*deadline).max(Instant::now() + CONNECTION_LIMIT);
+            false
+        });
     }
 
     /// Allows time for one more piece of a file.
@@ -62,6 +70,20 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::*;
+
+    #[tokio::test]
+    async fn renewed_connection_outlives_the_limit() {
+        let limit = Duration::from_millis(200);
+        let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+        let progress = deadline.clone();
+        let stream = async move {
+            progress.renew();
+            tokio::time::sleep(2 * limit).await;
+            finish.send(())
+        };
+        deadline.run(stream, &Handle::current()).await;
+        assert_eq!(finished.await, Ok(()));
+    }
 
     #[tokio::test]
     async fn only_a_transfer_outlives_the_limit_and_it_changes_threads() {

@@ -11,6 +11,8 @@ mod headers;
 mod limit;
 
 use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -33,12 +35,12 @@ use super::deadline::Deadline;
 use super::{Caller, WebGateway, origin};
 use download::{Content, Download};
 
-pub(super) use limit::RequestLimiter;
+pub(super) use limit::{RequestLimiter, RequestPermit};
 
 /// What the paths of these routes start with.
 pub(super) const PREFIX: &str = "/files/";
 /// A file that is opened as a document gets an origin of its own, and can't run or load anything.
-const POLICY: &str = "sandbox; default-src 'none'";
+pub(super) const POLICY: &str = "sandbox; default-src 'none'";
 /// How long an upload may send nothing.
 const STALL_LIMIT: Duration = Duration::from_secs(30);
 /// How long the body of a refused upload is read.
@@ -132,6 +134,27 @@ impl WebGateway {
         response
     }
 
+    /// Admits a request that holds parts of a file in memory.
+    pub(super) async fn admit_file_request(
+        &self,
+        from: IpAddr,
+    ) -> Result<Arc<RequestPermit>, TransferRefusal> {
+        self.0.file_requests.admit(self.client_address(from)).await
+    }
+
+    /// Responds with the file of a ticket that is not in the request's path.
+    pub(super) async fn download_file(
+        &self,
+        ticket: &str,
+        request: &Parts,
+        from: IpAddr,
+        deadline: Deadline,
+    ) -> Result<StreamedResponse, TransferRefusal> {
+        let transfer = self.0.transfers.files().transfer(ticket).await?;
+        let permit = self.admit_file_request(from).await?;
+        Download { transfer, content: Content::File, permit, deadline }.respond(request).await
+    }
+
     async fn route_file(
         &self,
         request: &Parts,
@@ -148,7 +171,7 @@ impl WebGateway {
         deadline.extend();
         let from =
             origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
-        let admit = || self.0.file_requests.admit(self.client_address(from));
+        let admit = || self.admit_file_request(from);
         match route {
             Route::Download(content) => {
                 Download { transfer, content, permit: admit().await?, deadline }

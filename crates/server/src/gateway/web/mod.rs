@@ -3,6 +3,7 @@
 //! unencrypted connections from this machine.
 
 mod routes;
+mod api;
 mod deadline;
 mod files;
 mod file_limit;

@@ -21,7 +21,9 @@ use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text,
 use super::deadline::{CONNECTION_LIMIT, Deadline};
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
-use super::{Caller, Exposure, WebGateway, hooks, invitation, listen, origin, root_page, upgrade};
+use super::{
+    Caller, Exposure, WebGateway, api, hooks, invitation, listen, origin, root_page, upgrade,
+};
 use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
@@ -117,6 +119,9 @@ impl WebGateway {
         caller: Caller,
         deadline: Deadline,
     ) -> StreamedResponse {
+        if request.uri().path().starts_with(api::PREFIX) {
+            return api::respond(self, request, caller, deadline).await;
+        }
         if request.uri().path().starts_with(files::PREFIX) && caller.exposure != Exposure::Plaintext
         {
             return self.respond_with_file(request, caller, deadline).await;

@@ -12,7 +12,10 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     ("Files", &["upload", "download"]),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
-    ("Your account", &["nick", "register", "login", "password", "devices", "delete-account"]),
+    (
+        "Your account",
+        &["nick", "register", "login", "password", "devices", "token", "delete-account"],
+    ),
     ("Invitations", &["invite", "invitations", "accept"]),
     (
         "Managing members (for moderators)",

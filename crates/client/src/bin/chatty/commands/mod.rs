@@ -22,6 +22,7 @@ pub(crate) mod send;
 pub(crate) mod signals;
 pub(crate) mod status;
 pub(crate) mod tail;
+pub(crate) mod tokens;
 pub(crate) mod upload;
 pub(crate) mod verify;
 pub(crate) mod waiting;

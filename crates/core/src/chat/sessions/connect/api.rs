@@ -69,9 +69,9 @@ impl Session {
 }
 
 impl Sessions {
-    /// Whether a session makes its user appear online.
-    pub(crate) fn has_presence(&self, id: SessionId) -> bool {
-        !self.all.get(&id).is_some_and(Session::is_api)
+    /// Whether a session attached with an API token.
+    pub(crate) fn is_api(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(Session::is_api)
     }
 }
 

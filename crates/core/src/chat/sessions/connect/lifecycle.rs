@@ -70,7 +70,7 @@ impl Chat {
         linger: Option<Time>,
     ) -> Option<OpenRoom> {
         let open = self.sessions.close(id, room)?;
-        if self.sessions.has_presence(id) {
+        if !self.sessions.is_api(id) {
             self.presence.leave(self.sessions.account(id), Some(room), linger);
         }
         Some(open)
@@ -84,7 +84,7 @@ impl Chat {
         for room in rooms {
             self.leave_room(id, room, linger);
         }
-        if self.sessions.index.detach(account, id) && self.sessions.has_presence(id) {
+        if self.sessions.index.detach(account, id) && !self.sessions.is_api(id) {
             self.presence.leave(account, None, linger);
         }
         self.sessions.unfollow(id);

@@ -134,7 +134,7 @@ impl Chat {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
-        if self.sessions.open(id, room, view) && self.sessions.has_presence(id) {
+        if self.sessions.open(id, room, view) && !self.sessions.is_api(id) {
             self.presence.enter(account, Some(room));
         }
     }

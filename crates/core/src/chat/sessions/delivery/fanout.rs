@@ -282,11 +282,17 @@ impl Chat {
         if !(ids.is_empty() && late.is_empty()) {
             self.sessions.traffic.add(cost, to);
         }
+        if is_update {
+            // An event stream gets the update as an entry, because it resumes from the entry's key.
+            let clients = Vec::from_iter(ids.extract_if(.., |id| !self.sessions.is_api(*id)));
+            if !clients.is_empty() {
+                self.output_translated(node, clients, update_item(&shown.line), cost);
+            }
+        }
         for (sessions, late) in [(ids, false), (late, true)] {
             if !sessions.is_empty() {
                 let told = Shown { line: shown.line.clone(), late };
-                let item = match shown.from {
-                    _ if is_update => update_item(&told.line),
+                let item = match shown.from.filter(|_| !is_update) {
                     Some(from) => Item::Moved(Moved { shown: told, from }),
                     None => Item::Event(told),
                 };

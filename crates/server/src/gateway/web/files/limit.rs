@@ -27,7 +27,7 @@ pub(in crate::gateway::web) struct RequestLimiter {
 }
 
 /// One request's share of the limits, released on drop.
-pub(super) struct RequestPermit {
+pub(in crate::gateway::web) struct RequestPermit {
     _all: OwnedSemaphorePermit,
     _address: Option<AddressPermit>,
 }

@@ -1,6 +1,7 @@
 //! Tests of attaching, admission, authentication and load balancing.
 
 pub(crate) mod accounts;
+mod api_tokens;
 pub(crate) mod attach;
 pub(crate) mod balance;
 pub(crate) mod newcomers;

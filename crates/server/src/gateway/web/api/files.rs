@@ -1,0 +1,157 @@
+//! Uploading and downloading a file in one request.
+//!
+//! A file's message holds its hash, and is written before any server accepts the bytes. An upload is
+//! therefore spooled to disk first, so an interrupted one posts nothing.
+
+use std::time::Duration;
+
+use bytes::BytesMut;
+use chatty_core::chat::features::timeline::annotations::DeleteMessage;
+use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
+use chatty_core::event::Identity;
+use chatty_core::session::{Level, Why};
+use chatty_core::types::file::{FileState, PIECE_BYTES, piece_count};
+use chatty_core::types::message::Extras;
+use chatty_core::wire::transfer::TransferStatus;
+use hyper::StatusCode;
+use schemars::{JsonSchema, SchemaGenerator};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::call::{Call, updates};
+use super::error::ApiError;
+use super::input::{Json, RequestBody};
+use super::messages::{Destination, Receipt, reused_key};
+use super::output::Output;
+use super::parameters::{Account, MessageId, MessageQuery, Text};
+use crate::files::Spool;
+use crate::gateway::web::files::StreamedResponse;
+
+/// How long an upload may send nothing.
+const STALL_LIMIT: Duration = Duration::from_secs(30);
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct UploadQuery {
+    /// The file's name.
+    name: Text<1, 255>,
+    /// A text to show with it.
+    caption: Option<Text<0, 1000>>,
+    /// The ID of the message that this one replies to.
+    reply_to: Option<MessageId>,
+    /// That message's `account`. Needed only if several authors used its ID.
+    reply_to_author: Option<Account>,
+}
+
+pub(super) async fn upload(
+    mut call: Call,
+    query: UploadQuery,
+    mut body: RequestBody,
+) -> Result<Json<Receipt>, ApiError> {
+    let why = "an upload needs a Content-Length";
+    let size = body.declared_len();
+    let size =
+        size.ok_or_else(|| ApiError::new(StatusCode::LENGTH_REQUIRED, "length-required", why))?;
+    let to = Destination::of(&mut call, query.reply_to, query.reply_to_author).await?;
+    call.feature(CheckUpload::new(size)).await.map_err(|rejection| match rejection.why {
+        Why::Full => ApiError::too_large(rejection.reason),
+        _ => rejection.into(),
+    })?;
+    let permit = call.gateway.admit_file_request(call.from).await?;
+    let mut spool = call.gateway.0.transfers.files().spool(size).await?;
+    let mut buffer = BytesMut::new();
+    for _ in 0..piece_count(size) {
+        call.deadline.extend();
+        while buffer.len() < PIECE_BYTES
+            && let Some(data) = body.next(Instant::now() + STALL_LIMIT).await?
+        {
+            buffer.extend_from_slice(&data);
+        }
+        spool.append(buffer.split_to(buffer.len().min(PIECE_BYTES)).freeze()).await?;
+    }
+    // Once the message is posted, its file must follow even if the client has left.
+    let posted = tokio::spawn(async move {
+        let _permit = permit;
+        post(call, to, &spool, query).await
+    });
+    posted.await.map_err(|_| ApiError::unavailable("the server is stopping; try another one"))?
+}
+
+async fn post(
+    mut call: Call,
+    to: Destination,
+    spool: &Spool,
+    query: UploadQuery,
+) -> Result<Json<Receipt>, ApiError> {
+    let file = spool.attachment(&query.name.0);
+    let text = file.text_with(&query.caption.map(|Text(caption)| caption).unwrap_or_default());
+    let mut sent = to.post(&mut call, &text, &Extras::new(to.reply, Some(file))).await?;
+    let message = Identity { room: sent.room, account: call.account(), mid: sent.mid };
+    let status = store(&mut call, message, spool).await;
+    // With a key, a retry completes the file. Without one, it would post another message.
+    if status.is_err() && to.key.is_none() {
+        _ = call.feature(DeleteMessage::new(message)).await;
+    }
+    let status = status?;
+    sent.replicas = sent.replicas.min(status.replicas);
+    if status.state != FileState::Replicated {
+        sent.level = Level::Stored;
+    }
+    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+}
+
+/// Stores the parts of a message's file that this server lacks.
+async fn store(
+    call: &mut Call,
+    message: Identity,
+    spool: &Spool,
+) -> Result<TransferStatus, ApiError> {
+    let ticket = ticket(call, message).await?;
+    let transfer = call.gateway.0.transfers.files().transfer(&ticket).await?;
+    if transfer.attachment().hash != spool.hash() {
+        return Err(reused_key());
+    }
+    for part in transfer.status().await?.missing {
+        transfer.write(part, spool.read(part).await?).await?;
+        call.deadline.extend();
+    }
+    Ok(transfer.poll().await?)
+}
+
+async fn ticket(call: &mut Call, message: Identity) -> Result<String, ApiError> {
+    let items = call.feature(GetFileTickets::new(message.room, vec![message.into()])).await?;
+    let access = updates::<FileTickets>(&items).find_map(|mut tickets| tickets.files.pop());
+    access.map(|access| access.ticket).ok_or_else(ApiError::unexpected)
+}
+
+pub(super) struct Download(StreamedResponse);
+
+impl Output for Download {
+    fn describe(_: &mut SchemaGenerator) -> Value {
+        let content = json!({"*/*": {}});
+        json!({
+            "200": {"description": "The file.", "content": content},
+            "206": {"description": "The part that `Range` asks for.", "content": content},
+            "304": {"description": "The file matches `If-None-Match`."},
+            "416": {"description": "The range is outside the file."},
+        })
+    }
+
+    fn into_response(self) -> StreamedResponse {
+        self.0
+    }
+}
+
+pub(super) async fn download(
+    mut call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Download, ApiError> {
+    let (_, message, line) = call.message(query.author).await?;
+    if line.event.details().file.is_none() {
+        return Err(ApiError::not_found("no-such-file", "that message has no file"));
+    }
+    let ticket = ticket(&mut call, message).await?;
+    Ok(Download(call.gateway.download_file(&ticket, &call.head, call.from, call.deadline).await?))
+}

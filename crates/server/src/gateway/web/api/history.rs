@@ -1,0 +1,163 @@
+//! Reading and searching messages.
+
+use chatty_core::chat::features::History;
+use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::chat::features::timeline::search::{
+    HITS_MAX, QUERY_BYTES_MAX, Search, SearchResults,
+};
+use chatty_core::session::{Line, PAGE_LINES_MAX, ROOM_CHARS_MAX, Why};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::call::{Call, Conversation, into_page, updates};
+use super::error::ApiError;
+use super::input::Json;
+use super::objects::Message;
+use super::parameters::{Account, MessageQuery, Number, Position, Text};
+
+const DEFAULT_LIMIT: u32 = 50;
+
+type PageLimit = Number<1, { PAGE_LINES_MAX as u64 }>;
+/// A time in Unix milliseconds, which fits a timestamp's 48 bits.
+type UnixMs = Number<0, { (1 << 48) - 1 }>;
+
+fn limit<const MAX: u64>(limit: Option<Number<1, MAX>>) -> u32 {
+    limit.and_then(|Number(limit)| limit.try_into().ok()).unwrap_or(DEFAULT_LIMIT)
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Page {
+    /// Oldest first, except in a search.
+    messages: Vec<Message>,
+    /// The `before` (or `after`) for the next page, or null on the last one.
+    next: Option<String>,
+    /// False if this server may lack messages that others have, or a search stopped early.
+    complete: bool,
+}
+
+impl Page {
+    /// `edge` is the line at which the next page starts.
+    fn new(
+        call: &Call,
+        conversation: &Conversation,
+        page: &chatty_core::session::Page,
+        edge: Option<&Line>,
+    ) -> Self {
+        let message = |line| Message::of(line, &conversation.name, call.account());
+        Self {
+            messages: page.lines.iter().filter_map(message).collect(),
+            next: edge.filter(|_| page.more).map(|line| line.key().to_string()),
+            complete: page.complete,
+        }
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PageQuery {
+    /// Only messages before this `key`. Without `after`, the page has the newest of them.
+    before: Option<Position>,
+    /// Only messages after this `key`. The page then has the oldest of them.
+    after: Option<Position>,
+    /// The maximum number of messages, 50 by default.
+    limit: Option<PageLimit>,
+}
+
+pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Json<Page>, ApiError> {
+    let conversation = call.conversation().await?;
+    let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
+    let Some(Position(key)) = query.after else {
+        let of = conversation.target.clone();
+        let page = call.request(|request| History { request, of, before, limit }.into()).await?;
+        let page = into_page(page)?;
+        return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
+    };
+    let mut page = into_page(call.select(&conversation, Selection::After { key, limit }).await?)?;
+    let end = page.lines.partition_point(|line| before.is_none_or(|before| line.key() < before));
+    page.more &= end == page.lines.len();
+    page.lines.truncate(end);
+    Ok(Json(Page::new(&call, &conversation, &page, page.lines.last())))
+}
+
+pub(super) async fn message(
+    mut call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Json<Message>, ApiError> {
+    let (conversation, _, line) = call.message(query.author).await?;
+    Message::of(&line, &conversation.name, call.account())
+        .map(Json)
+        .ok_or_else(ApiError::unexpected)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RepliesQuery {
+    /// The message's `account`. Needed only if several authors used its ID.
+    author: Option<Account>,
+    /// Only replies before this `key`. The page has the newest of them.
+    before: Option<Position>,
+    /// The maximum number of replies, 50 by default.
+    limit: Option<PageLimit>,
+}
+
+pub(super) async fn replies(
+    mut call: Call,
+    query: RepliesQuery,
+    (): (),
+) -> Result<Json<Page>, ApiError> {
+    let (conversation, message, line) = call.message(query.author).await?;
+    let root = line.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
+    let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
+    let page = call.select(&conversation, Selection::Thread { root, before, limit }).await?;
+    let page = into_page(page)?;
+    Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SearchQuery {
+    /// Words and "quoted phrases", all of which must occur. It may be empty if there is a filter.
+    q: Text<0, { QUERY_BYTES_MAX / 4 }>,
+    /// Only in this room, or with `@` and a name in that direct conversation.
+    room: Option<String>,
+    /// Only by the user with this name.
+    from: Option<Text<1, ROOM_CHARS_MAX>>,
+    /// Only messages from this time on, in Unix milliseconds.
+    since_ms: Option<UnixMs>,
+    /// Only messages before this time, in Unix milliseconds.
+    until_ms: Option<UnixMs>,
+    /// The `next` of the previous page.
+    before: Option<Position>,
+    /// The maximum number of messages, 50 by default.
+    limit: Option<Number<1, { HITS_MAX as u64 }>>,
+}
+
+pub(super) async fn search(
+    mut call: Call,
+    query: SearchQuery,
+    (): (),
+) -> Result<Json<Page>, ApiError> {
+    let mut search = Search::new(query.q.0);
+    if let Some(room) = &query.room {
+        search.within = Some(call.find_conversation(room).await?.target);
+    }
+    search.from = query.from.map(|Text(nick)| nick);
+    search.since_ms = query.since_ms.map(|Number(ms)| ms);
+    search.until_ms = query.until_ms.map(|Number(ms)| ms);
+    search.before = query.before.map(|Position(key)| key);
+    search.limit = limit(query.limit);
+    let items = match call.feature(search).await {
+        // The query has no words, so nothing matches it.
+        Err(rejection) if rejection.why == Why::Invalid => {
+            return Ok(Json(Page { messages: Vec::new(), next: None, complete: true }));
+        }
+        items => items?,
+    };
+    let results: SearchResults = updates(&items).next().ok_or_else(ApiError::unexpected)?;
+    let messages = results.hits.iter().filter_map(|hit| {
+        Message::of(&hit.line, hit.room_name.as_deref().unwrap_or_default(), call.account())
+    });
+    let next = results.next.map(|key| key.to_string());
+    Ok(Json(Page { messages: messages.collect(), next, complete: results.is_complete }))
+}

@@ -1,0 +1,198 @@
+//! Messages and their changes as JSON, with the same keys as in the output of `chatty --json`.
+
+use std::ops::Not;
+
+use chatty_archive::Timestamp;
+use chatty_core::event::Body;
+use chatty_core::id::AccountId;
+use chatty_core::session::Line;
+use chatty_core::types::message::{self, MessageAction, MessageUpdate};
+use chatty_core::types::strings::hex;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// A message in its current state.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Message {
+    /// The room's name, or `@` and the other user's name for a direct message.
+    room: String,
+    /// Its ID.
+    mid: String,
+    /// Its position in the timeline. Keys sort as text.
+    key: String,
+    /// The author's name at the time.
+    nick: String,
+    /// The recipient of a direct message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to: Option<String>,
+    text: String,
+    #[schemars(extend("format" = "date-time"))]
+    time: String,
+    /// Whether the event stream has already delivered a message of this room that is over a second newer.
+    pub(super) late: bool,
+    /// The author's account ID.
+    account: String,
+    /// When it was last edited.
+    #[schemars(extend("format" = "date-time"))]
+    edited: Option<String>,
+    /// The ID of the message that it replies to.
+    reply_to: Option<String>,
+    reactions: Vec<Reaction>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reply_to_author: Option<String>,
+    /// The ID of the first message of a reply's thread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    thread: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    thread_author: Option<String>,
+    /// The number of replies in the thread that it starts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replies: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<File>,
+    /// Present if a webhook posted it.
+    #[serde(skip_serializing_if = "Not::not")]
+    bot: bool,
+    /// Present if its author is a user of another chat, from which it was imported.
+    #[serde(skip_serializing_if = "Not::not")]
+    imported: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct File {
+    name: String,
+    size: u64,
+    /// Its media type.
+    r#type: String,
+    /// Its BLAKE3 hash.
+    hash: String,
+    width: Option<u32>,
+    height: Option<u32>,
+    caption: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Reaction {
+    emoji: String,
+    count: usize,
+    /// The first ten users.
+    nicks: Vec<String>,
+}
+
+fn reactions(all: Vec<message::Reaction>) -> Vec<Reaction> {
+    let reaction = |it: message::Reaction| Reaction {
+        count: it.count(),
+        emoji: it.emoji,
+        nicks: it.users.into_iter().map(|(_, nick)| nick).collect(),
+    };
+    all.into_iter().map(reaction).collect()
+}
+
+impl Message {
+    /// `None` if the entry is not a message. `room` is not used for a direct message.
+    pub(super) fn of(line: &Line, room: &str, reader: AccountId) -> Option<Self> {
+        let event = &line.event;
+        let (room, nick, to, text) = match event.body()? {
+            Body::Msg(body) => (room.to_owned(), body.nick, None, body.text),
+            Body::Direct(body) => {
+                let other = if event.actor == reader { &body.to_nick } else { &body.nick };
+                (format!("@{other}"), body.nick, Some(body.to_nick), body.text)
+            }
+            _ => return None,
+        };
+        let details = event.details();
+        let (reply, state) = (details.reply, details.annotations.unwrap_or_default());
+        let file = details.file.map(|file| File {
+            caption: file.caption(&text).to_owned(),
+            hash: hex::encode(&file.hash),
+            width: file.dimensions.map(|it| it.width),
+            height: file.dimensions.map(|it| it.height),
+            size: file.size,
+            name: file.name,
+            r#type: file.media_type,
+        });
+        Some(Self {
+            room,
+            mid: event.mid.to_string(),
+            key: line.key().to_string(),
+            nick,
+            to,
+            text,
+            time: Timestamp(event.wall_ms).to_string(),
+            late: false,
+            account: event.actor.to_string(),
+            edited: state.edit.map(|edit| Timestamp(edit.time_ms).to_string()),
+            reply_to: reply.map(|reply| reply.parent.mid.to_string()),
+            reactions: reactions(state.reactions),
+            reply_to_author: reply.map(|reply| reply.parent.author.to_string()),
+            thread: reply.map(|reply| reply.root.mid.to_string()),
+            thread_author: reply.map(|reply| reply.root.author.to_string()),
+            replies: Some(state.replies).filter(|replies| *replies > 0),
+            file,
+            bot: event.actor.is_webhook(),
+            imported: event.actor.is_imported(),
+        })
+    }
+}
+
+/// An edit, a deletion or a reaction.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Change {
+    #[schemars(extend("enum" = ["edit", "delete", "reaction"]))]
+    pub(super) r#type: &'static str,
+    room: String,
+    /// The message's ID.
+    mid: String,
+    /// The account ID of the message's author.
+    author: String,
+    /// Who made the change.
+    nick: String,
+    account: String,
+    #[schemars(extend("format" = "date-time"))]
+    time: String,
+    /// The new text of an edit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    emoji: Option<String>,
+    /// Whether the reaction was added or removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    added: Option<bool>,
+    /// All of the message's reactions now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reactions: Option<Vec<Reaction>>,
+}
+
+impl Change {
+    /// `None` if the update has no action to report.
+    pub(super) fn of(update: MessageUpdate, room: String) -> Option<Self> {
+        let (cause, state) = (update.cause?, update.annotations);
+        let deletion = Self {
+            r#type: "delete",
+            room,
+            mid: update.message.mid.to_string(),
+            author: update.message.account.to_string(),
+            nick: cause.nick,
+            account: cause.account.to_string(),
+            time: Timestamp(cause.time_ms).to_string(),
+            text: None,
+            emoji: None,
+            added: None,
+            reactions: None,
+        };
+        Some(match cause.action {
+            MessageAction::Deleted => deletion,
+            MessageAction::Edited => {
+                Self { r#type: "edit", text: Some(state.edit?.text), ..deletion }
+            }
+            MessageAction::Reacted { emoji, added } => Self {
+                r#type: "reaction",
+                emoji: Some(emoji),
+                added: Some(added),
+                reactions: Some(reactions(state.reactions)),
+                ..deletion
+            },
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! The OpenAPI description, generated from the table of routes.
+
+use std::sync::LazyLock;
+
+use schemars::SchemaGenerator;
+use schemars::generate::SchemaSettings;
+use serde_json::{Map, Value, json};
+
+use super::BASE;
+use super::error::{self, ApiError};
+use super::parameters::path_parameter;
+use super::route::{Route, placeholder};
+use super::routes::ROUTES;
+
+pub(super) static DOCUMENT: LazyLock<String> = LazyLock::new(|| document().to_string());
+
+fn document() -> Value {
+    let settings = SchemaSettings::draft2020_12()
+        .with(|it| it.definitions_path = "/components/schemas".into());
+    let mut inputs = settings.clone().for_deserialize().into_generator();
+    let mut outputs = settings.for_serialize().into_generator();
+    let content = json!({"application/json": {"schema": outputs.subschema_for::<ApiError>()}});
+    let mut errors = Map::new();
+    for (status, description) in error::STATUSES {
+        let mut response = json!({"description": description, "content": content});
+        if error::is_temporary(*status) {
+            let description = "The seconds to wait before trying this server again.";
+            let header = json!({"description": description, "required": true, "schema": {"type": "integer"}});
+            response["headers"] = json!({"Retry-After": header});
+        }
+        errors.insert(status.as_str().to_owned(), response);
+    }
+    let mut paths = json!({});
+    for route in ROUTES.iter() {
+        let mut responses = (route.responses)(&mut outputs);
+        for status in errors.keys() {
+            responses[status] = json!({"$ref": format!("#/components/responses/{status}")});
+        }
+        let mut operation = json!({
+            "operationId": route.id,
+            "summary": route.summary,
+            "parameters": parameters(route, &mut inputs),
+            "responses": responses,
+        });
+        if let Some(content) = (route.request_body)(&mut inputs) {
+            operation["requestBody"] = content;
+        }
+        paths[route.path][route.method.as_str().to_ascii_lowercase()] = operation;
+    }
+    let mut schemas = inputs.take_definitions(true);
+    schemas.extend(outputs.take_definitions(true));
+    let token =
+        json!({"type": "http", "scheme": "bearer", "description": "From `chatty token create`."});
+    json!({
+        "openapi": "3.1.0",
+        "info": {
+            "title": "chatty",
+            "version": "1",
+            "description": "Any server of the cluster answers any request. Responses may gain keys.",
+        },
+        "servers": [{"url": BASE}],
+        "security": [{"token": []}],
+        "paths": paths,
+        "components": {"schemas": schemas, "responses": errors, "securitySchemes": {"token": token}},
+    })
+}
+
+fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
+    let mut all: Vec<Value> = Vec::new();
+    for name in route.path.split('/').filter_map(placeholder) {
+        let (description, schema) = path_parameter(name, generator);
+        all.push(json!({
+            "name": name, "in": "path", "required": true, "description": description, "schema": schema,
+        }));
+    }
+    let query = (route.query)(generator).to_value();
+    for (name, schema) in query["properties"].as_object().into_iter().flatten() {
+        let mut schema = schema.clone();
+        // An optional parameter is left out, and is never null.
+        if let Some(kind) = schema["type"].get(0).cloned() {
+            schema["type"] = kind;
+        }
+        let description = schema.as_object_mut().and_then(|schema| schema.remove("description"));
+        let is_required =
+            query["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
+        all.push(json!({
+            "name": name, "in": "query", "required": is_required, "description": description, "schema": schema,
+        }));
+    }
+    all.extend(route.header.map(|header| {
+        let schema = json!({"type": "string", "pattern": header.pattern});
+        json!({"name": header.name, "in": "header", "description": header.description, "schema": schema})
+    }));
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn every_route_and_parameter_is_described_and_every_reference_resolves() {
+        let document = document();
+        let mut ids = BTreeSet::new();
+        for route in ROUTES.iter() {
+            assert!(!route.summary.is_empty() && ids.insert(route.id), "{}", route.path);
+            let operation = &document["paths"][route.path][route.method.as_str().to_lowercase()];
+            for parameter in operation["parameters"].as_array().unwrap() {
+                let is_described =
+                    parameter["description"].as_str().is_some_and(|it| !it.is_empty());
+                assert!(is_described && parameter["schema"]["type"].is_string(), "{parameter}");
+            }
+        }
+        for rest in DOCUMENT.split(r##""$ref":"#"##).skip(1) {
+            let (pointer, _) = rest.split_once('"').unwrap();
+            assert!(document.pointer(pointer).is_some(), "{pointer}");
+        }
+    }
+}

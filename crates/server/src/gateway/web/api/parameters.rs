@@ -1,0 +1,159 @@
+//! The values that requests carry. Each type validates exactly what its schema says.
+
+use std::borrow::Cow;
+
+use chatty_core::id::{AccountId, Mid};
+use chatty_core::types::time::Key;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Deserialize;
+
+use super::cursor;
+
+/// An optional request header.
+pub(super) struct Header {
+    pub(super) name: &'static str,
+    pub(super) pattern: &'static str,
+    pub(super) description: &'static str,
+}
+
+pub(super) const IDEMPOTENCY_KEY: Header = Header {
+    name: "Idempotency-Key",
+    pattern: "^[!-~]{1,255}$",
+    description: "A retry with the same key within ten minutes, on any server, posts nothing new.",
+};
+
+pub(super) const LAST_EVENT_ID: Header = Header {
+    name: "Last-Event-ID",
+    pattern: cursor::PATTERN,
+    description: "The last `id` received from any server. Without it, the stream starts now.",
+};
+
+/// The description and schema of a placeholder in a path.
+pub(super) fn path_parameter(
+    name: &str,
+    generator: &mut SchemaGenerator,
+) -> (&'static str, Schema) {
+    let text = json_schema!({"type": "string", "minLength": 1});
+    match name {
+        "room" => {
+            ("A room's name, or `@` and a user's name or account ID for direct messages.", text)
+        }
+        "mid" => ("The message's ID.", MessageId::json_schema(generator)),
+        "emoji" => ("An emoji, such as 👍.", text),
+        _ => ("", text),
+    }
+}
+
+/// Implements [`JsonSchema`] with a literal schema.
+macro_rules! schema {
+    ($name:ident $(<$(const $bound:ident: $kind:ty),+>)?, $schema:tt) => {
+        impl $(<$(const $bound: $kind),+>)? JsonSchema for $name $(<$($bound),+>)? {
+            fn inline_schema() -> bool {
+                true
+            }
+
+            fn schema_name() -> Cow<'static, str> {
+                stringify!($name).into()
+            }
+
+            fn json_schema(_: &mut SchemaGenerator) -> Schema {
+                json_schema!($schema)
+            }
+        }
+    };
+}
+
+/// Parses a UUID in its hyphenated form.
+fn uuid<T: std::str::FromStr>(text: &str, what: &str) -> Result<T, String> {
+    const HYPHENATED_LEN: usize = 36;
+    let parsed = text.parse().ok().filter(|_| text.len() == HYPHENATED_LEN);
+    parsed.ok_or_else(|| format!("{what} must be a UUID"))
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct MessageId(pub(super) Mid);
+
+schema!(MessageId, {"type": "string", "format": "uuid"});
+
+impl TryFrom<String> for MessageId {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        uuid(&text, "a message's ID").map(Self)
+    }
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Account(pub(super) AccountId);
+
+schema!(Account, {"type": "string", "format": "uuid"});
+
+impl TryFrom<String> for Account {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        uuid(&text, "an account's ID").map(Self)
+    }
+}
+
+/// A position in a timeline.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Position(pub(super) Key);
+
+schema!(Position, {"type": "string", "pattern": "^[0-9a-fA-F]{48}-[0-9a-fA-F]{16}$"});
+
+impl TryFrom<String> for Position {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+            .map(Self)
+            .map_err(|_| "a position must be a message's `key` or a page's `next`")
+    }
+}
+
+/// An integer in a query.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Number<const MIN: u64, const MAX: u64>(pub(super) u64);
+
+schema!(Number<const MIN: u64, const MAX: u64>, {"type": "integer", "minimum": MIN, "maximum": MAX});
+
+impl<const MIN: u64, const MAX: u64> TryFrom<String> for Number<MIN, MAX> {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let number = text.parse().ok().filter(|number| (MIN..=MAX).contains(number));
+        number.map(Self).ok_or_else(|| format!("expected a number from {MIN} to {MAX}"))
+    }
+}
+
+/// A text with this many characters.
+#[derive(Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Text<const MIN: usize, const MAX: usize>(pub(super) String);
+
+schema!(Text<const MIN: usize, const MAX: usize>, {"type": "string", "minLength": MIN, "maxLength": MAX});
+
+impl<const MIN: usize, const MAX: usize> TryFrom<String> for Text<MIN, MAX> {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let len = text.chars().count();
+        if !(MIN..=MAX).contains(&len) {
+            return Err(format!("expected a text of {MIN} to {MAX} characters, but it has {len}"));
+        }
+        Ok(Self(text))
+    }
+}
+
+/// The query of a route that names a message.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct MessageQuery {
+    /// The message's `account`. Needed only if several authors used its ID.
+    pub(super) author: Option<Account>,
+}

@@ -1,0 +1,51 @@
+//! The table of routes. A handler's signature gives the schemas of its query, body and response.
+
+use std::sync::LazyLock;
+
+use hyper::Method;
+
+use super::parameters::{IDEMPOTENCY_KEY, LAST_EVENT_ID};
+use super::route::Route;
+use super::{events, files, history, messages, rooms};
+
+pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
+    const MEMBERSHIP: &str = "/rooms/{room}/membership";
+    const MESSAGES: &str = "/rooms/{room}/messages";
+    const MESSAGE: &str = "/rooms/{room}/messages/{mid}";
+    const REACTION: &str = "/rooms/{room}/messages/{mid}/reactions/{emoji}";
+    vec![
+        Route::new(Method::GET, "/me", rooms::me).named("getMe", "Get the token's account"),
+        Route::new(Method::GET, "/rooms", rooms::list).named("listRooms", "List the rooms"),
+        Route::new(Method::GET, "/dms", rooms::direct_conversations)
+            .named("listDirectConversations", "List your direct conversations"),
+        Route::new(Method::PUT, MEMBERSHIP, rooms::join).named("joinRoom", "Join a room"),
+        Route::new(Method::DELETE, MEMBERSHIP, rooms::leave).named("leaveRoom", "Leave a room"),
+        Route::new(Method::GET, "/rooms/{room}/members", rooms::members)
+            .named("listMembers", "List a room's members"),
+        Route::new(Method::GET, MESSAGES, history::page)
+            .named("listMessages", "Read a page of history"),
+        Route::new(Method::POST, MESSAGES, messages::send)
+            .named("sendMessage", "Send a message or a reply")
+            .with_header(&IDEMPOTENCY_KEY),
+        Route::new(Method::GET, MESSAGE, history::message).named("getMessage", "Get a message"),
+        Route::new(Method::PATCH, MESSAGE, messages::edit)
+            .named("editMessage", "Edit one of your messages"),
+        Route::new(Method::DELETE, MESSAGE, messages::delete)
+            .named("deleteMessage", "Delete a message"),
+        Route::new(Method::GET, "/rooms/{room}/messages/{mid}/replies", history::replies)
+            .named("listReplies", "Read the replies in a message's thread"),
+        Route::new(Method::PUT, REACTION, messages::add_reaction)
+            .named("addReaction", "React to a message"),
+        Route::new(Method::DELETE, REACTION, messages::remove_reaction)
+            .named("removeReaction", "Remove your reaction"),
+        Route::new(Method::POST, "/rooms/{room}/files", files::upload)
+            .named("uploadFile", "Send a file")
+            .with_header(&IDEMPOTENCY_KEY),
+        Route::new(Method::GET, "/rooms/{room}/messages/{mid}/file", files::download)
+            .named("downloadFile", "Download a message's file"),
+        Route::new(Method::GET, "/search", history::search).named("search", "Search messages"),
+        Route::new(Method::GET, "/events", events::stream)
+            .named("streamEvents", "Follow your rooms and direct conversations")
+            .with_header(&LAST_EVENT_ID),
+    ]
+});

@@ -1,0 +1,51 @@
+//! API tokens across partitions, and what they can't do.
+
+use chatty_core::chat::features::account::api_tokens::{
+    ApiTokenId, CreateApiToken, CreatedApiToken, RevokeApiToken,
+};
+use chatty_core::kit;
+use chatty_core::session::{Code, Item};
+
+use super::context::ScenarioContext;
+use super::names::register;
+use super::privacy::messages_overtake;
+use super::visitors::Guest;
+use super::{ScenarioResult, ScenarioStop};
+
+fn create(stage: &mut ScenarioContext<'_>, user: &Guest) -> ScenarioResult<(ApiTokenId, Vec<u8>)> {
+    stage.perform(user.id, &CreateApiToken::new("bot".into()))?;
+    let created = stage.facts::<CreatedApiToken>(user.id).last();
+    let created = created.ok_or(ScenarioStop::Inconclusive)?;
+    Ok((created.info.id, created.secret.reveal().into()))
+}
+
+/// A guest's token tries to take over the account, and ends when the guest sets a password.
+pub(super) fn a_token_is_misused(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    let ann = stage.guest(a)?;
+    let (_, token) = create(stage, &ann)?;
+    stage.wait_for_sync(&[a, b])?;
+    let bot = stage.connect(b);
+    stage.attach(bot, None, &token);
+    let welcome = stage.attach_result(bot)?.map_err(|_| ScenarioStop::Inconclusive)?;
+    stage.require("an API token yields no session token", welcome.token.is_empty())?;
+    let (request, mid) = (stage.request_id(), stage.mid());
+    stage.request(bot, kit::feature_request(request, mid, &register(&ann.nick)));
+    let answer = stage.answer(bot, request)?;
+    let is_refused = matches!(answer, Item::Refused(refused) if refused.code == Code::Forbidden);
+    stage.require("an API token can't set a password", is_refused)?;
+    let registered = stage.perform(ann.id, &register(&ann.nick))?;
+    stage.wait_for_events(b, registered)?;
+    stage.expect_disconnected(bot, b, "an API token from before the password")?;
+    stage.expect_token_rejected(b, &token, "an API token from before the password")
+}
+
+/// Private messages reach a server before the revocation of a token does.
+pub(super) fn a_token_is_revoked(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = stage.servers()?;
+    let ann = stage.guest(a)?;
+    let (id, token) = create(stage, &ann)?;
+    let revoke = |stage: &mut ScenarioContext<'_>| stage.perform(ann.id, &RevokeApiToken::new(id));
+    messages_overtake(stage, [a, b, c], &ann, &token, revoke)?;
+    stage.expect_token_rejected(b, &token, "a revoked API token")
+}

@@ -1,0 +1,215 @@
+//! The HTTP API, with real servers and tokens from `chatty token create`.
+
+mod bots;
+mod events;
+mod privacy;
+mod refusals;
+mod support;
+
+use std::fs;
+
+use chatty_tests::{TestCluster, random_file, text, texts};
+use serde_json::{Value, json};
+
+use support::{Api, messages};
+
+const LOBBY: &str = "/rooms/lobby/messages";
+const THUMBS_UP: &str = "%F0%9F%91%8D";
+
+fn path_of(receipt: &Value) -> String {
+    format!("{LOBBY}/{}", receipt["mid"].as_str().unwrap())
+}
+
+#[test]
+fn messages_are_sent_changed_and_read_as_on_the_command_line() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    bob.ok(&["join", "lobby"]);
+    let api = Api::of(&cluster, &ann);
+    assert_eq!(api.ok("GET /me")["nick"], "ann");
+    assert_eq!(api.ok("GET /rooms")["rooms"][0]["joined"], false);
+    api.ok("PUT /rooms/lobby/membership");
+    assert_eq!(api.ok("GET /rooms")["rooms"][0]["joined"], true);
+    let members = api.ok("GET /rooms/LOBBY/members")["members"].as_array().unwrap().clone();
+    let own = members.iter().find(|member| member["nick"] == "ann").unwrap();
+    assert_eq!((members.len(), &own["member"], &own["away"]), (2, &json!(true), &json!(true)));
+
+    let first = api.send("lobby", "green tea");
+    assert_eq!(first["level"], "replicated");
+    let reply = |to: &Value, text| {
+        api.json(&format!("POST {LOBBY}"), &json!({"text": text, "reply_to": to["mid"]})).ok()
+    };
+    let second = reply(&first, "black tea");
+    reply(&second, "coffee");
+    let gone = api.send("lobby", "oops");
+    api.json(&format!("PATCH {}", path_of(&first)), &json!({"text": "white tea"})).ok();
+    for (method, message) in [("PUT", &first), ("PUT", &second), ("DELETE", &second)] {
+        api.ok(&format!("{method} {}/reactions/{THUMBS_UP}", path_of(message)));
+    }
+    api.ok(&format!("DELETE {}", path_of(&gone)));
+    assert_eq!(api.call(&format!("GET {}", path_of(&gone))).refusal(), "404 no-such-message");
+
+    let history = messages(&api.ok(&format!("GET {LOBBY}")));
+    assert_eq!(history, bob.ok(&["history", "lobby"]));
+    assert_eq!(texts(&history), ["white tea", "black tea", "coffee"]);
+    assert_eq!(
+        [&history[0]["reactions"][0]["count"], &history[1]["reactions"]],
+        [&json!(1), &json!([])]
+    );
+    assert_eq!(api.ok(&format!("GET {}", path_of(&first))), history[0]);
+    assert_eq!(messages(&api.ok(&format!("GET {}/replies", path_of(&second)))), history[1..]);
+
+    let page = api.ok(&format!("GET {LOBBY}?limit=2"));
+    assert_eq!(messages(&page), history[1..]);
+    let page = api.ok(&format!("GET {LOBBY}?before={}", page["next"].as_str().unwrap()));
+    assert_eq!((messages(&page), &page["next"]), (history[..1].to_vec(), &Value::Null));
+    let page = api.ok(&format!("GET {LOBBY}?limit=1&after={}", first["key"].as_str().unwrap()));
+    assert_eq!((messages(&page), &page["next"]), (history[1..2].to_vec(), &history[1]["key"]));
+
+    let found = api.wait_for_search("q=tea&room=lobby&from=ann", 2);
+    assert_eq!(texts(&found), ["black tea", "white tea"]);
+    api.ok("DELETE /rooms/lobby/membership");
+    assert_eq!(api.ok("GET /rooms")["rooms"][0]["joined"], false);
+}
+
+#[test]
+fn direct_messages_stay_unread() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    bob.ok(&["join", "lobby"]);
+    let api = Api::of(&cluster, &ann);
+    assert!(messages(&api.ok("GET /rooms/@bob/messages")).is_empty());
+    let body = json!({"text": "hello"});
+    api.with("Idempotency-Key: 1").json("POST /rooms/@bob/messages", &body).ok();
+    let mut stream = api.events(None);
+    bob.ok(&["dm", "ann", "hello yourself"]);
+    let received = stream.expect("message");
+    assert_eq!([&received["room"], &received["to"]], ["@bob", "ann"]);
+    let conversation = &api.ok("GET /dms")["conversations"][0];
+    let by_id = format!("GET /rooms/@{}/messages", conversation["account"].as_str().unwrap());
+    assert_eq!(texts(&messages(&api.ok(&by_id))), ["hello", "hello yourself"]);
+
+    let waiting = ann.ok(&["tail", "lobby", "--until-idle", "0.5"]);
+    assert!(waiting.iter().any(|it| it["text"] == "hello yourself"), "{waiting:?}");
+}
+
+#[test]
+fn idempotency_key_holds_across_servers_edits_and_deletions() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann");
+    ann.ok(&["join", "lobby"]);
+    let api = Api::of(&cluster, &ann).with("Idempotency-Key: deploy-7");
+    let post = |server, text| api.on(server).json(&format!("POST {LOBBY}"), &json!({"text": text}));
+    let first = post("s1", "deployed").ok();
+    assert_eq!(post("s2", "deployed").ok()["mid"], first["mid"]);
+    cluster.wait_converged();
+    assert_eq!(post("s3", "something else").refusal(), "409 conflict");
+    assert_eq!(ann.history("lobby"), ["deployed"]);
+    api.json(&format!("PATCH {}", path_of(&first)), &json!({"text": "edited"})).ok();
+    assert_eq!(post("s3", "deployed").ok()["mid"], first["mid"]);
+    api.ok(&format!("DELETE {}", path_of(&first)));
+    assert_eq!(post("s2", "deployed").ok()["mid"], first["mid"]);
+    assert!(cluster.converged_history("lobby").is_empty());
+}
+
+#[test]
+fn file_is_uploaded_to_one_server_and_downloaded_from_another() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann");
+    ann.ok(&["join", "lobby"]);
+    assert!(ann.run_with_input(&["register"], b"correct horse").status.success());
+    let api = Api::of(&cluster, &ann);
+    let mut bytes = fs::read(random_file(cluster.folder(), "report.bin", 1_200_000)).unwrap();
+
+    let upload = "POST /rooms/lobby/files?name=report.bin&caption=for+you";
+    let keyed = api.with("Idempotency-Key: report");
+    let receipt = keyed.request(upload, &bytes).ok();
+    cluster.wait_converged();
+    assert_eq!(keyed.on("s2").request(upload, &bytes).ok()["mid"], receipt["mid"]);
+    let download = format!("GET {}/file", path_of(&receipt));
+    let whole = api.on("s3").call(&download);
+    assert!(whole.status == 200 && whole.body == bytes);
+    assert_eq!(whole.header("content-security-policy"), Some("sandbox; default-src 'none'"));
+    let part = api.with("Range: bytes=600000-600009").call(&download);
+    assert_eq!((part.status, &part.body[..]), (206, &bytes[600_000..600_010]));
+    bytes[0] ^= 1;
+    assert_eq!(keyed.request(upload, &bytes).refusal(), "409 conflict");
+
+    let empty = api.request("POST /rooms/lobby/files?name=empty", b"").ok();
+    let whole = api.call(&format!("GET {}/file", path_of(&empty)));
+    assert_eq!((whole.status, whole.body.len()), (200, 0));
+    let cut_short =
+        api.with("Content-Length: 10").start("POST /rooms/lobby/files?name=half", b"12345");
+    assert_eq!(cut_short.hang_up().status, 400);
+    let history = messages(&api.ok(&format!("GET {LOBBY}")));
+    assert_eq!(history, ann.on("s1").ok(&["history", "lobby"]));
+    assert_eq!((history.len(), text(&history[0])), (2, "[file: report.bin, 1.2 MB] for you"));
+}
+
+#[test]
+fn token_ends_on_every_server_when_revoked_or_its_account_changes() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let link = cluster.run_server_command(&["owner", "--dir", cluster.dir().to_str().unwrap()]);
+    ann.ok(&["own", String::from_utf8(link.stdout).unwrap().trim()]);
+    let ends = |expected: &str, action: &dyn Fn()| {
+        let api = Api::of(&cluster, &bob);
+        let mut streams = ["s1", "s2", "s3"].map(|server| api.on(server).events(None));
+        action();
+        for (stream, server) in streams.iter_mut().zip(cluster.names()) {
+            assert_eq!(stream.expect("end")["code"], expected[4..]);
+            assert_eq!(api.on(&server).call("GET /me").refusal(), expected);
+        }
+    };
+    ends("401 bad-token", &|| {
+        let listed = bob.ok(&["token", "list"]);
+        assert!(
+            listed.len() == 1 && listed[0]["name"] == "test" && listed[0].get("token").is_none()
+        );
+        bob.ok(&["token", "revoke", listed[0]["id"].as_str().unwrap()]);
+        assert!(bob.ok(&["token", "list"]).is_empty());
+    });
+    ends("401 bad-token", &|| {
+        assert!(bob.run_with_input(&["register"], b"correct horse").status.success());
+    });
+    ends("403 forbidden", &|| drop(ann.ok(&["suspend", "bob"])));
+    ann.ok(&["suspend", "bob", "--end"]);
+    cluster.wait_converged();
+    ends("401 bad-token", &|| drop(bob.ok(&["delete-account", "--yes"])));
+}
+
+mod long {
+    use std::process::Command;
+
+    use super::*;
+
+    /// `scripts/release-check` installs `schemathesis`.
+    #[test]
+    fn schemathesis_finds_no_server_error_and_no_departure_from_the_description() {
+        let cluster = TestCluster::up(1);
+        let ann = cluster.person("ann");
+        ann.ok(&["join", "lobby"]);
+        let api = Api::of(&cluster, &ann);
+        let file = api.request("POST /rooms/lobby/files?name=a.txt", b"tea").ok();
+        let description = format!("{}/api/v1/openapi.json", cluster.web_address("s1"));
+        // Random names never find anything, so the second run uses a real room and message.
+        let mid = file["mid"].as_str().unwrap();
+        let real = format!(
+            "\"path.room\" = \"lobby\"\n\"path.mid\" = \"{mid}\"\n\"path.emoji\" = \"👍\"\n"
+        );
+        let keep_message = ["--exclude-operation-id", "deleteMessage"];
+        for (parameters, options) in [("", &[][..]), (real.as_str(), &keep_message[..])] {
+            let config = format!("[parameters]\n\"query.duration\" = 0\n{parameters}");
+            fs::write(cluster.folder().join("schemathesis.toml"), config).unwrap();
+            let output = Command::new("schemathesis")
+                .args(["run", &description, "--checks", "all", "--max-examples", "25"])
+                .args(["--seed", "1", "--header", &api.headers[0]])
+                .args(options)
+                .current_dir(cluster.folder())
+                .output()
+                .expect("schemathesis is installed; run this test with scripts/release-check");
+            let report = String::from_utf8_lossy(&output.stdout);
+            assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
+        }
+    }
+}
