@@ -1,13 +1,15 @@
 //! Chat history outside a cluster: chatty's export format, and Slack's exports and messages.
 //!
-//! An [`Archive`] converts every format to the same [`record`]s. This
+//! An [`Archive`] converts every format to the same [`record`]s, and a [`Writer`] exports them. This
 //! crate knows nothing about servers.
 
 mod read;
 pub mod record;
 pub mod slack;
 mod tally;
+mod write;
 
 pub use read::{Archive, Catalog, Error, Format, Limits, Messages};
 pub use record::Timestamp;
 pub use tally::Tally;
+pub use write::{ExportSummary, NewFile, STILL_ERASING, Writer};

@@ -16,6 +16,7 @@ mod api_tokens;
 mod removals;
 mod messages;
 mod annotations;
+mod export;
 mod files;
 mod lookup;
 mod search;

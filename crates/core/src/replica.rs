@@ -11,6 +11,7 @@
 mod inspect;
 mod api;
 mod erasure;
+mod export;
 mod files;
 mod import_log;
 mod monitoring;

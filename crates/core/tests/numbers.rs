@@ -100,6 +100,7 @@ const REQUESTS: Numbers = &[
     ("room::webhooks::PostWebhook", 67),
     ("admin::identities::ListIdentities", 69),
     ("admin::identities::AssignIdentity", 70),
+    ("room::export::NextExportStep", 73),
 ];
 
 /// The updates.
@@ -137,6 +138,7 @@ const UPDATES: Numbers = &[
     ("room::webhooks::WebhookList", 42),
     ("admin::identities::IdentityList", 43),
     ("admin::identities::OwnIdentities", 44),
+    ("room::export::ExportStep", 45),
 ];
 
 /// The values stored on disk.

@@ -31,6 +31,7 @@ mod push;
 pub mod identity;
 pub mod backup;
 mod search;
+mod export;
 mod files;
 mod follower;
 mod transport;

@@ -6,6 +6,7 @@ mod backup;
 mod certificates;
 mod cluster_script;
 mod configuration;
+mod export;
 mod files;
 mod health;
 mod import;

@@ -101,8 +101,8 @@ impl Source {
             return Err(self.invalid(format!("it has over {FILES_MAX} files; export it in parts")));
         }
         let name = normalize(name);
-        // macOS adds these for extended attributes.
-        if !name.split('/').any(|part| part == "__MACOSX" || part.starts_with("._")) {
+        // macOS adds this folder for extended attributes.
+        if !name.split('/').any(|part| part == "__MACOSX") {
             self.files.insert(name, location);
         }
         Ok(())

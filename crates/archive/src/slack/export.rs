@@ -100,7 +100,13 @@ impl Workspace {
     /// The files in the conversations' folders.
     pub(crate) fn message_files(source: &Source) -> Vec<String> {
         let is_day = |name: &&str| name.ends_with(".json") && name.matches('/').count() == 1;
-        source.names().filter(is_day).map(str::to_owned).collect()
+        // On some disks, macOS keeps a file's extended attributes beside it, under the prefix `._`.
+        source
+            .names()
+            .filter(is_day)
+            .filter(|name| !name.contains("/._"))
+            .map(str::to_owned)
+            .collect()
     }
 
     /// Whether an author's ID is an integration's rather than a user's.

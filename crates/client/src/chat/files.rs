@@ -2,7 +2,9 @@
 
 use std::io::Write;
 
-use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
+use chatty_core::chat::features::timeline::files::{
+    CheckUpload, FileAccess, FileTickets, GetFileTickets,
+};
 use chatty_core::client::Failure;
 use chatty_core::event::Identity;
 use chatty_core::session::{Code, Level, Target};
@@ -104,16 +106,28 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn file_ticket(&self, message: Identity) -> Result<String, Failure> {
+        self.file_access(message).await.map(|access| access.ticket)
+    }
+
+    /// Like [`Self::file_ticket`], with the file's state.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn file_access(&self, message: Identity) -> Result<FileAccess, Failure> {
         let request = GetFileTickets::new(message.room, vec![message.into()]);
         let is_ours = move |tickets: &FileTickets| {
             tickets.files.iter().any(|access| access.message.in_room(tickets.room) == message)
         };
         let mut responses = self.query_matching(request, is_ours).await?;
         let access = responses.pop().and_then(|mut tickets| tickets.files.pop());
-        access.map(|access| access.ticket).ok_or_else(unexpected_answer)
+        access.ok_or_else(unexpected_answer)
     }
 
-    async fn file_servers(&self) -> Result<FileServers, Failure> {
+    /// The servers for transfers with a ticket.
+    ///
+    /// # Errors
+    /// The session has ended.
+    pub async fn file_servers(&self) -> Result<FileServers, Failure> {
         let (reply, servers) = oneshot::channel();
         self.calls.send(Call::FileServers(reply)).await.map_err(|_| Failure::Ended)?;
         Ok(servers.await.map_err(|_| Failure::Ended)?.with_patience(self.patience))

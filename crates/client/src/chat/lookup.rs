@@ -172,7 +172,7 @@ impl Chat {
         tokio::try_join!(self.conversation_id(conversation), self.name_if_room(conversation))
     }
 
-    async fn select(&self, room: RoomId, selection: Selection) -> Result<Page, Failure> {
+    pub(super) async fn select(&self, room: RoomId, selection: Selection) -> Result<Page, Failure> {
         match self.ask_feature(ReadMessages::new(room, selection)).await? {
             Answer::Page(page) => Ok(page),
             _ => Err(unexpected_answer()),

@@ -43,6 +43,24 @@ impl FileServers {
         }
         Ok(sink)
     }
+
+    /// Downloads and verifies the thumbnail of a file that has one.
+    ///
+    /// # Errors
+    /// See [`TransferFailure`].
+    pub async fn download_thumbnail(
+        &self,
+        ticket: &str,
+        file: &Attachment,
+    ) -> Result<Vec<u8>, TransferFailure> {
+        let mut download = Download { failover: Failover::new(self)?, ticket, file, stream: None };
+        loop {
+            match download.thumbnail().await {
+                Ok(thumbnail) => return Ok(thumbnail),
+                Err(interruption) => download.failover.advance(interruption).await?,
+            }
+        }
+    }
 }
 
 struct Download<'a> {
@@ -78,6 +96,14 @@ impl Download<'_> {
         }
         self.stream = Some(stream);
         Ok(piece)
+    }
+
+    async fn thumbnail(&mut self) -> Result<Vec<u8>, Interruption> {
+        let PieceStream { mut connection, hashes, .. } = self.open(0).await?;
+        connection.run(|stream| stream.request_part(Part::Thumbnail)).await?;
+        let bytes = connection.run(Requester::next_part).await?.bytes;
+        let is_intact = hashes.matches(self.file, Part::Thumbnail, &bytes);
+        is_intact.then_some(bytes).ok_or_else(|| Interruption::unavailable(DAMAGED))
     }
 
     /// Takes `&mut self` so that the future is `Send`: a connection is not `Sync`.

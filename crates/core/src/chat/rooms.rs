@@ -386,6 +386,24 @@ impl Rooms {
         self.directs.get(&account).into_iter().flatten().copied()
     }
 
+    /// The first direct conversation after this one.
+    pub(crate) fn direct_after(&self, after: Option<RoomId>) -> Option<RoomId> {
+        let from = self.registers.range(RegisterKey::Direct(after.unwrap_or_default())..);
+        let mut directs = from.map_while(|(key, _)| match key {
+            RegisterKey::Direct(room) => Some(*room),
+            _ => None,
+        });
+        directs.find(|room| Some(*room) > after)
+    }
+
+    /// The users of a direct conversation. None for any other room.
+    pub(crate) fn direct_members(&self, room: RoomId) -> BTreeSet<AccountId> {
+        match self.registers.get(&RegisterKey::Direct(room)) {
+            Some(Register::Direct { low, high }) => [*low, *high].into(),
+            _ => BTreeSet::new(),
+        }
+    }
+
     /// The other party of an account's direct conversation, or `None` for any other room.
     pub fn direct_with(&self, room: RoomId, account: AccountId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Direct(room)) {

@@ -1,15 +1,14 @@
 //! Copies attachments into a backup and out of it, one verified part at a time.
 
-use std::fs::File;
 use std::io::{self, ErrorKind};
 
 use chatty_core::event::Identity;
 use chatty_core::store::files::{FileLookup, look_up};
-use chatty_core::types::file::{Attachment, Part, PieceHashes};
+use chatty_core::types::file::{Attachment, Part};
 
 use super::Record;
 use super::format::{FilePart, RecordWriter};
-use crate::files::folder::{Completeness, FileFolder, read_part, write_part};
+use crate::files::folder::{Completeness, FileFolder, VerifiedFile, write_part};
 use crate::store::FjallReader;
 
 /// Adds a message's file, or a record that it is missing. Returns whether the consumer wants more.
@@ -28,7 +27,7 @@ pub(super) fn back_up<T: FnMut(Vec<u8>) -> bool>(
     if !to.put(&Record::File { message, attachment: attachment.clone() }) {
         return Ok(false);
     }
-    let file = File::open(folder.path(&message, Completeness::Whole));
+    let file = folder.open_verified(&message, &attachment);
     Ok(file.and_then(|file| copy_parts(&file, &attachment, to)).unwrap_or_else(|error| {
         if error.kind() != ErrorKind::NotFound {
             tracing::warn!("the backup lacks the file of message {}: {error}", message.mid);
@@ -38,18 +37,12 @@ pub(super) fn back_up<T: FnMut(Vec<u8>) -> bool>(
 }
 
 fn copy_parts<T: FnMut(Vec<u8>) -> bool>(
-    file: &File,
+    file: &VerifiedFile<'_>,
     attachment: &Attachment,
     to: &mut RecordWriter<T>,
 ) -> io::Result<bool> {
-    let damaged = || io::Error::new(ErrorKind::InvalidData, "it is damaged; run `chatty verify`");
-    let hashes = read_part(file, attachment, Part::Hashes)?;
-    let hashes = PieceHashes::verified(attachment, &hashes).ok_or_else(damaged)?;
     for part in attachment.parts() {
-        let bytes = read_part(file, attachment, part)?;
-        if !hashes.matches(attachment, part, &bytes) {
-            return Err(damaged());
-        }
+        let bytes = file.read(part)?;
         if !(to.put(&Record::FilePart) && to.put_raw(bytes)) {
             return Ok(false);
         }

@@ -195,6 +195,16 @@ enum Command {
         #[arg(long)]
         out: PathBuf,
     },
+    /// Save all messages and files of the cluster to a folder, including private ones.
+    ///
+    /// The messages are in export.jsonl, one JSON object per line. `import chatty` reads the folder. Unlike a backup,
+    /// it has no accounts or settings. A server must be running on this machine.
+    Export {
+        /// A new or empty folder.
+        folder: PathBuf,
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Remove the text of deleted and expired messages from the files of all running servers now.
     ///
     /// Servers also do this by themselves within a day. Run it on any server: all servers that it can reach rewrite
@@ -377,6 +387,10 @@ fn execute(command: Command) -> CommandResult {
         }
         Command::Backup { server, out } => backup(&server.config()?, &out),
         Command::Import { options, server } => crate::import::run(&options, &server.first()?),
+        Command::Export { folder, server } => {
+            let summary = crate::export::export(&server.first()?, &folder)?;
+            Ok(print_out(format!("exported to {}: {summary}", folder.display()))?)
+        }
         Command::Purge { server } => purge(&server),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
         Command::ResetClock { server } => reset_clock(&server.config()?),

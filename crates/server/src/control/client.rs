@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use super::{Command, OnTimeout, Reply, RosterCommand, socket};
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
+use crate::export::ExportQuery;
 
 /// The maximum length of a reply line, in bytes.
 const REPLY_BYTES: u64 = 64 * 1024;
@@ -203,6 +204,13 @@ pub fn backup(config: &Config) -> Result<impl Read + use<>, ControlError> {
 /// Returns the connection for an import through a running server.
 pub(crate) fn import(config: &Config) -> Result<BufReader<UnixStream>, ControlError> {
     open_stream(config, &Command::Import)
+}
+
+/// Asks a running server for a part of an export, and returns its bytes.
+pub(crate) fn export(config: &Config, query: ExportQuery) -> Result<Vec<u8>, ControlError> {
+    let mut bytes = Vec::new();
+    open_stream(config, &Command::Export { query })?.read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {

@@ -4,7 +4,8 @@
 //!
 //! Each connection carries one command, a JSON line such as `{"do":"drain"}`. The replies are JSON
 //! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
-//! the first reply, until the end of the stream. So do the requests and responses of an import.
+//! the first reply, until the end of the stream. So do a part of an export, and the requests and
+//! responses of an import.
 
 mod client;
 mod socket;
@@ -16,7 +17,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
-pub(crate) use client::{import, listen_address, roster};
+pub(crate) use client::{export, import, listen_address, roster};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -42,6 +43,11 @@ pub(crate) enum Command {
     ConfirmDate,
     /// Send a backup of everything on disk.
     Backup,
+    /// Send a part of an export.
+    Export {
+        /// Which part.
+        query: crate::export::ExportQuery,
+    },
     /// Remove deleted text from the files of all linked servers.
     Purge,
     /// Start the protocol in `import/protocol.rs`.

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::types::file::{Attachment, Part, piece_offset};
+use chatty_core::types::file::{Attachment, Part, PieceHashes, piece_offset};
 use chatty_core::types::strings::hex;
 
 use crate::system::file_owner::as_owner_of;
@@ -107,6 +107,44 @@ impl FileFolder {
     pub(crate) fn free_bytes(&self) -> Option<u64> {
         crate::store::free_bytes(&self.0)
     }
+
+    /// Opens a whole file to copy it, outside the running server's bookkeeping.
+    pub(crate) fn open_verified<'a>(
+        &self,
+        message: &Identity,
+        attachment: &'a Attachment,
+    ) -> io::Result<VerifiedFile<'a>> {
+        let file =
+            File::open(self.path(message, Completeness::Whole)).map_err(|error| {
+                match error.kind() {
+                    io::ErrorKind::NotFound => {
+                        io::Error::new(error.kind(), "this server doesn't have all of it")
+                    }
+                    _ => error,
+                }
+            })?;
+        let hashes =
+            PieceHashes::verified(attachment, &read_part(&file, attachment, Part::Hashes)?);
+        Ok(VerifiedFile { file, attachment, hashes: hashes.ok_or_else(damaged)? })
+    }
+}
+
+/// A stored file that yields only parts that match their hashes.
+pub(crate) struct VerifiedFile<'a> {
+    file: File,
+    attachment: &'a Attachment,
+    hashes: PieceHashes,
+}
+
+impl VerifiedFile<'_> {
+    pub(crate) fn read(&self, part: Part) -> io::Result<Vec<u8>> {
+        let bytes = read_part(&self.file, self.attachment, part)?;
+        self.hashes.matches(self.attachment, part, &bytes).then_some(bytes).ok_or_else(damaged)
+    }
+}
+
+fn damaged() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "it is damaged; run `chatty verify`")
 }
 
 fn parse_name(name: &str) -> Option<(Identity, Completeness)> {

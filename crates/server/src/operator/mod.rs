@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 
 use crate::backup;
 use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
+use crate::export;
 use crate::files::folder::FileFolder;
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
@@ -120,6 +121,15 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
         Command::Import => {
             link.reply(&Reply::Bytes).await?;
             door.import.serve(&mut link.stream).await
+        }
+        Command::Export { query } => {
+            match export::answer(query, &door.inbox, door.reader.clone()).await {
+                Ok(bytes) => {
+                    link.reply(&Reply::Bytes).await?;
+                    link.stream.write_all(&bytes).await
+                }
+                Err(why) => link.reply(&Reply::Error(why)).await,
+            }
         }
         Command::Purge => {
             let done = door.purge.execute(&mut link.stream).await;

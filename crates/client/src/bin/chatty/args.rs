@@ -175,6 +175,10 @@ pub enum Command {
     Upload(crate::commands::upload::Arguments),
     /// Save a message's file.
     Download(crate::commands::download::Arguments),
+    /// Save all messages and files that you can read to a folder.
+    ///
+    /// The messages are in export.jsonl, one JSON object per line. `chatty-server import chatty` reads the folder.
+    Export(crate::commands::export::Arguments),
     /// Find messages in your rooms and direct conversations, newest first.
     Search(crate::commands::search::Options),
     /// Follow new messages in rooms, and your direct messages.

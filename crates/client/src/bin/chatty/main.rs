@@ -132,6 +132,7 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         Some(Command::Message(command)) => commands::messages::run(run, command).await,
         Some(Command::Upload(arguments)) => commands::upload::run(run, arguments).await,
         Some(Command::Download(arguments)) => commands::download::run(run, arguments).await,
+        Some(Command::Export(arguments)) => commands::export::run(run, arguments).await,
         Some(Command::Search(options)) => commands::search::run(run, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
             commands::tail::run(run, rooms, *last, *until_idle).await

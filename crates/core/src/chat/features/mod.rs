@@ -211,6 +211,7 @@ features! {
     67 => room::webhooks::PostWebhook,
     69 => admin::identities::ListIdentities,
     70 => admin::identities::AssignIdentity,
+    73 => room::export::NextExportStep,
 }
 
 macro_rules! told {
@@ -257,6 +258,7 @@ told! {
     42 => room::webhooks::WebhookList,
     43 => admin::identities::IdentityList,
     44 => admin::identities::OwnIdentities,
+    45 => room::export::ExportStep,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

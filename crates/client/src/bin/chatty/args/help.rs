@@ -10,7 +10,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Messages",
         &["send", "dm", "edit", "delete-message", "react", "tail", "history", "search", "pins"],
     ),
-    ("Files", &["upload", "download"]),
+    ("Files", &["upload", "download", "export"]),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
     (
         "Your account",

@@ -4,6 +4,7 @@ pub(crate) mod accounts;
 pub(crate) mod admin;
 pub(crate) mod delete_account;
 pub(crate) mod download;
+pub(crate) mod export;
 pub(crate) mod health;
 pub(crate) mod identities;
 pub(crate) mod invitations;

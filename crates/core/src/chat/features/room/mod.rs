@@ -1,6 +1,7 @@
 //! Features for creating, finding, joining and configuring rooms.
 
 pub(crate) mod directory;
+pub mod export;
 pub mod group;
 pub mod naming;
 pub(crate) mod open;

@@ -40,8 +40,8 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         (
             10,
             BTreeSet::from([
-                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 105,
-                106, 108,
+                2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
+                105, 106, 108,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -56,7 +56,7 @@ fn long_responses_are_declared() {
     let long = by(&all_tries(), |ask| ask.has_long_response());
     assert_eq!(
         long[&true],
-        BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 105, 106, 108])
+        BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 73, 105, 106, 108])
     );
 }
 

@@ -29,6 +29,7 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::export::NextExportStep;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
@@ -151,6 +152,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &SetChatName { name: name() }),
         asked(n, &GetChatInfo {}),
         asked(n, &GetHealth {}),
+        asked(n, &NextExportStep::new(RoomId::new(room.bits().saturating_sub(1)).into())),
         asked(n, &ListIdentities::default()),
         asked(n, &AssignIdentity::new(secret.author, Some(eve.account))),
         asked(n, &MakeResetLink { account: eve.account }),

@@ -1,0 +1,270 @@
+//! Writes an export's folder.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, BufWriter, Write as _};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use chatty_core::chat::features::room::export::RoomOutline;
+use chatty_core::event::{Body, Direct, Event, Msg};
+use chatty_core::id::{AccountId, ClusterId};
+use chatty_core::types::file::{Attachment, Hash, safe_name};
+use chatty_core::types::message::{MessageRef, Reaction};
+use chatty_core::types::strings::hex;
+use serde::Serialize;
+
+use crate::record::{self, FILES_FOLDER, RECORDS_FILE, Record, RoomKind, Timestamp, VERSION};
+
+/// The name of the records until the export is complete, so that half of one is never imported.
+const PARTIAL_RECORDS: &str = "export.jsonl.partial";
+/// The name of the file that is being written.
+const PARTIAL_FILE: &str = "file.partial";
+
+/// The error for a page of history that is empty although more follows.
+pub const STILL_ERASING: &str =
+    "the server is still erasing a room's expired messages; try again in a few minutes";
+
+/// What an export contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize)]
+#[non_exhaustive]
+pub struct ExportSummary {
+    /// Rooms and direct conversations.
+    pub rooms: u64,
+    /// Messages.
+    pub messages: u64,
+    /// Messages whose file is in the export.
+    pub files: u64,
+    /// Messages whose file is not.
+    pub missing_files: u64,
+    /// Reactions that are left out because their user is unknown.
+    pub missing_reactions: u64,
+}
+
+impl fmt::Display for ExportSummary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let count = |n: u64, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
+        let (messages, files) = (count(self.messages, "message"), count(self.files, "file"));
+        write!(f, "{messages} and {files} from {}", count(self.rooms, "conversation"))?;
+        for (missing, what) in [(self.missing_files, "file"), (self.missing_reactions, "reaction")]
+        {
+            if missing > 0 {
+                write!(f, "; {} left out", count(missing, what))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A file that the export needs. It has its final name only once it is complete.
+pub struct NewFile {
+    partial: PathBuf,
+    path: PathBuf,
+}
+
+impl NewFile {
+    /// Opens it for writing. Only one can be open at a time.
+    ///
+    /// # Errors
+    /// It can't be created.
+    pub fn create(&self) -> io::Result<File> {
+        File::create(&self.partial)
+    }
+
+    /// Adds the written file to the export.
+    ///
+    /// # Errors
+    /// It can't be synced or renamed.
+    pub fn finish(self, file: &File) -> io::Result<()> {
+        file.sync_data()?;
+        self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        fs::rename(self.partial, self.path)
+    }
+}
+
+/// Writes an export. Errors don't name its folder.
+pub struct Writer {
+    folder: PathBuf,
+    records: BufWriter<File>,
+    /// The users who have a record.
+    users: BTreeSet<AccountId>,
+    summary: ExportSummary,
+}
+
+impl Writer {
+    /// Starts an export in a new or empty folder. Only this user can read a new one.
+    ///
+    /// # Errors
+    /// The folder is not empty, or can't be written.
+    pub fn create(folder: &Path, cluster: ClusterId) -> io::Result<Self> {
+        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+        if fs::read_dir(folder)?.next().is_some() {
+            let why = "the folder is not empty; choose a new one";
+            return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, why));
+        }
+        let mut writer = Self {
+            folder: folder.to_owned(),
+            records: BufWriter::new(File::create_new(folder.join(PARTIAL_RECORDS))?),
+            users: BTreeSet::new(),
+            summary: ExportSummary::default(),
+        };
+        let header = record::Header { version: VERSION, source: format!("chatty:{cluster}") };
+        writer.write(&Record::Export(header))?;
+        Ok(writer)
+    }
+
+    /// What has been written so far.
+    pub const fn summary(&self) -> ExportSummary {
+        self.summary
+    }
+
+    /// Writes a conversation, which must precede its messages.
+    ///
+    /// # Errors
+    /// The write failed.
+    pub fn room(&mut self, room: &RoomOutline, members: &[(AccountId, String)]) -> io::Result<()> {
+        let members = self.user_ids(members)?;
+        self.summary.rooms += 1;
+        self.write(&Record::Room(record::Room {
+            id: room.id.to_string(),
+            kind: match (&room.name, room.is_public) {
+                (None, _) => RoomKind::Direct,
+                (Some(_), true) => RoomKind::Public,
+                (Some(_), false) => RoomKind::Private,
+            },
+            name: room.name.clone().unwrap_or_default(),
+            topic: room.topic.clone(),
+            owner: room.founder.map(|founder| founder.to_string()),
+            members,
+        }))
+    }
+
+    /// Where to write an attachment before its message. `None` if the export already has it.
+    pub fn new_file(&self, file: &Attachment) -> Option<NewFile> {
+        self.missing(&file_path(file))
+    }
+
+    /// Like [`Self::new_file`], for its thumbnail if it has one.
+    pub fn new_thumbnail(&self, file: &Attachment) -> Option<NewFile> {
+        self.missing(&thumbnail_path(file)?)
+    }
+
+    fn missing(&self, path: &str) -> Option<NewFile> {
+        let path = Some(self.folder.join(path)).filter(|path| !path.exists())?;
+        Some(NewFile { partial: self.folder.join(PARTIAL_FILE), path })
+    }
+
+    /// Writes a message as a server sends it, and ignores other events. A server names only the first
+    /// users of each reaction, so the others are looked for among `candidates`.
+    ///
+    /// # Errors
+    /// The write failed.
+    pub fn message(&mut self, event: &Event, candidates: &[(AccountId, String)]) -> io::Result<()> {
+        let Some(Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. })) =
+            event.body()
+        else {
+            return Ok(());
+        };
+        let details = event.details();
+        let annotations = details.annotations.clone().unwrap_or_default();
+        let reactions = annotations.reactions.iter().map(|it| self.reaction(it, candidates));
+        let reactions = reactions.collect::<io::Result<_>>()?;
+        let message = record::Message {
+            room: event.room.to_string(),
+            id: message_id(MessageRef::new(event.actor, event.mid)),
+            author: self.user_id(event.actor, &nick)?,
+            name: nick,
+            time: Timestamp(event.wall_ms),
+            text: details.caption(&text).to_owned(),
+            edited: annotations.edit.map(|edit| Timestamp(edit.time_ms)),
+            reply_to: details.reply.map(|reply| message_id(reply.parent)),
+            thread: details.reply.filter(|it| it.root != it.parent).map(|it| message_id(it.root)),
+            mentions: event.besides().mentions.iter().map(AccountId::to_string).collect(),
+            reactions,
+            file: details.file.map(|file| self.file(&file)),
+        };
+        self.summary.messages += 1;
+        self.write(&Record::Message(message))
+    }
+
+    fn reaction(
+        &mut self,
+        reaction: &Reaction,
+        candidates: &[(AccountId, String)],
+    ) -> io::Result<record::Reaction> {
+        let mut users = reaction.users.clone();
+        for candidate in candidates {
+            if users.len() == reaction.count() {
+                break;
+            }
+            if reaction.includes(candidate.0) && users.iter().all(|user| user.0 != candidate.0) {
+                users.push(candidate.clone());
+            }
+        }
+        self.summary.missing_reactions += (reaction.count() - users.len()) as u64;
+        Ok(record::Reaction { emoji: reaction.emoji.clone(), users: self.user_ids(&users)? })
+    }
+
+    fn file(&mut self, file: &Attachment) -> record::File {
+        let is_saved = |path: &String| self.folder.join(path).exists();
+        let path = Some(file_path(file)).filter(is_saved);
+        let thumbnail = thumbnail_path(file).filter(is_saved);
+        self.summary.files += u64::from(path.is_some());
+        self.summary.missing_files += u64::from(path.is_none());
+        let (width, height) = file.dimensions.map(|it| (it.width, it.height)).unzip();
+        let (name, hash) = (file.name.clone(), Some(hex::encode(&file.hash)));
+        record::File { name, size: file.size, hash, path, thumbnail, width, height }
+    }
+
+    fn user_ids(&mut self, users: &[(AccountId, String)]) -> io::Result<Vec<String>> {
+        users.iter().map(|(account, name)| self.user_id(*account, name)).collect()
+    }
+
+    /// A user's ID, after writing their record if this is their first appearance.
+    fn user_id(&mut self, account: AccountId, name: &str) -> io::Result<String> {
+        let id = account.to_string();
+        if self.users.insert(account) {
+            let user =
+                record::User { id: id.clone(), name: name.into(), bot: account.is_webhook() };
+            self.write(&Record::User(user))?;
+        }
+        Ok(id)
+    }
+
+    fn write(&mut self, record: &Record) -> io::Result<()> {
+        serde_json::to_writer(&mut self.records, record)?;
+        self.records.write_all(b"\n")
+    }
+
+    /// Completes the export.
+    ///
+    /// # Errors
+    /// The write failed.
+    pub fn finish(self) -> io::Result<ExportSummary> {
+        self.records.into_inner()?.sync_data()?;
+        // It exists only if the last file could not be completed.
+        let _ = fs::remove_file(self.folder.join(PARTIAL_FILE));
+        fs::rename(self.folder.join(PARTIAL_RECORDS), self.folder.join(RECORDS_FILE))?;
+        File::open(&self.folder)?.sync_all()?;
+        Ok(self.summary)
+    }
+}
+
+/// Two authors may use the same MID.
+fn message_id(message: MessageRef) -> String {
+    format!("{}/{}", message.author, message.mid)
+}
+
+/// Half of a hash still can't be forged, and keeps paths short enough for Windows.
+fn short_hash(hash: &Hash) -> String {
+    hex::encode(&hash[..16])
+}
+
+fn file_path(file: &Attachment) -> String {
+    format!("{FILES_FOLDER}/{}/{}", short_hash(&file.hash), safe_name(&file.name))
+}
+
+fn thumbnail_path(file: &Attachment) -> Option<String> {
+    Some(format!("{FILES_FOLDER}/thumbnails/{}", short_hash(&file.thumbnail?.hash)))
+}

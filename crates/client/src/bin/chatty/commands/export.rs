@@ -1,0 +1,133 @@
+//! `export`: saves everything that the account can read, with its files.
+
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use chatty_archive::{ExportSummary, Writer};
+use chatty_client::sanitize::one_line;
+use chatty_client::transfer::TransferFailure;
+use chatty_client::{Attachment, Chat, Failure};
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::time::Key;
+use chatty_core::types::file::FileState;
+use indicatif::{ProgressBar, ProgressFinish};
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::commands::run::CommandContext;
+use crate::output::printer;
+
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// A new or empty folder.
+    folder: PathBuf,
+}
+
+#[derive(Serialize)]
+struct ExportedObject<'a> {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    path: &'a str,
+    #[serde(flatten)]
+    summary: ExportSummary,
+    complete: bool,
+}
+
+pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let (chat, folder) = (run.connect_for_transfer().await?, arguments.folder.as_path());
+    let mut step = chat.export_step(None).await?;
+    let writer = Writer::create(folder, step.cluster).map_err(write_failed(folder))?;
+    let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
+    let mut export = Export { chat, folder, writer, spinner, is_complete: true };
+    while let Some(room) = step.room {
+        export.writer.room(&room, &step.members).map_err(write_failed(folder))?;
+        export.messages(room.id, &step.members).await?;
+        step = chat.export_step(Some(room.id)).await?;
+    }
+    export.spinner.finish_and_clear();
+    let summary = export.writer.finish().map_err(write_failed(folder))?;
+    printer::note_complete(export.is_complete, &[]);
+    let path = folder.to_string_lossy();
+    let object =
+        ExportedObject { kind: "exported", path: &path, summary, complete: export.is_complete };
+    run.out.print(&object, |_| one_line(&format!("exported to {path}: {summary}")))
+}
+
+fn write_failed(folder: &Path) -> impl Fn(io::Error) -> Trouble {
+    move |error| Trouble::Say(format!("can't export to {}: {error}", folder.display()))
+}
+
+struct Export<'a> {
+    chat: &'a Chat,
+    folder: &'a Path,
+    writer: Writer,
+    spinner: ProgressBar,
+    /// Whether the servers that answered were in contact with all others.
+    is_complete: bool,
+}
+
+impl Export<'_> {
+    async fn messages(
+        &mut self,
+        room: RoomId,
+        members: &[(AccountId, String)],
+    ) -> Result<(), Trouble> {
+        let mut after = Key::MIN;
+        loop {
+            let page = self.chat.page_after(room, after).await?;
+            self.is_complete &= page.complete;
+            for line in &page.lines {
+                if let Some((message, file)) = line.identity().zip(line.event.details().file) {
+                    self.file(message, &file).await?;
+                }
+                self.writer.message(&line.event, members).map_err(write_failed(self.folder))?;
+                self.spinner.set_message(self.writer.summary().to_string());
+            }
+            after = match page.lines.last() {
+                _ if !page.more => return Ok(()),
+                Some(last) => last.key(),
+                None => return Err(Trouble::Say(chatty_archive::STILL_ERASING.into())),
+            };
+        }
+    }
+
+    /// Saves a file, or warns that it can't be had. Fails if trying again may get it.
+    async fn file(&self, message: Identity, file: &Attachment) -> Result<(), Trouble> {
+        let why = match self.download(message, file).await {
+            Ok(true) => return Ok(()),
+            Ok(false) => "no reachable server has all of it".to_owned(),
+            Err(TransferFailure::Refused(refusal)) => refusal.to_string(),
+            Err(TransferFailure::Request(Failure::Refused(_, reason))) => reason,
+            Err(failure) => return Err(failure.into()),
+        };
+        let warning = format!("left out the file {} of message {}: {why}", file.name, message.mid);
+        self.spinner.suspend(|| printer::print_error(&one_line(&warning)));
+        Ok(())
+    }
+
+    /// Returns whether the file is whole on a server.
+    async fn download(
+        &self,
+        message: Identity,
+        file: &Attachment,
+    ) -> Result<bool, TransferFailure> {
+        let access = self.chat.file_access(message).await?;
+        if matches!(access.state, FileState::Incomplete | FileState::Uploading) {
+            return Ok(false);
+        }
+        let servers = self.chat.file_servers().await?;
+        if let Some(new) = self.writer.new_file(file) {
+            let sink = new.create().map_err(TransferFailure::Write)?;
+            let sink =
+                servers.download(&access.ticket, file, sink, |_| self.spinner.tick()).await?;
+            new.finish(&sink).map_err(TransferFailure::Write)?;
+        }
+        if let Some(new) = self.writer.new_thumbnail(file) {
+            let bytes = servers.download_thumbnail(&access.ticket, file).await?;
+            let sink = new.create().and_then(|mut sink| sink.write_all(&bytes).map(|()| sink));
+            sink.and_then(|sink| new.finish(&sink)).map_err(TransferFailure::Write)?;
+        }
+        Ok(true)
+    }
+}
