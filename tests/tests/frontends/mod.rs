@@ -7,4 +7,3 @@ mod plain;
 mod terminal;
 mod web_onboarding;
 mod web_push;
-mod web_unit_tests;
