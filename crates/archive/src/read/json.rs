@@ -4,6 +4,7 @@
 use std::io::{self, BufRead, BufReader, Read};
 
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 /// The maximum size of a record. A room with 100,000 members fits.
 pub(crate) const RECORD_BYTES_MAX: usize = 8 << 20;
@@ -130,8 +131,19 @@ pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> 
     }
     let text = str::from_utf8(record).map_err(|_| ("not UTF-8", String::new()))?;
     serde_json::from_str(text)
-        .or_else(|_| serde_json::from_str(&without_lone_surrogates(text)))
+        .or_else(|_| {
+            let value = serde_json::from_str(&without_lone_surrogates(text))?;
+            serde_json::from_value(without_nulls(value))
+        })
         .map_err(|error| ("malformed", error.to_string()))
+}
+
+/// Converters often write `null` for a key that has no value.
+fn without_nulls(mut value: Value) -> Value {
+    if let Value::Object(object) = &mut value {
+        object.retain(|_, value| !value.is_null());
+    }
+    value
 }
 
 /// Replaces the escapes of half an emoji, which JavaScript programs leave when they shorten a text.

@@ -292,7 +292,7 @@ impl Archive {
     }
 }
 
-const NO_HEADER: &str = r#"its first line must look like {"type":"export","version":1,"source":"NAME"}; for Slack's export, use `import slack`"#;
+const NO_HEADER: &str = r#"it must have one JSON object per line, and its first line must look like {"type":"export","version":1,"source":"NAME"}; for Slack's export, use `import slack`"#;
 
 fn check_header(header: record::Header, catalog: &mut Catalog) -> Result<(), String> {
     if header.version != record::VERSION {

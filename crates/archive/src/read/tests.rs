@@ -188,6 +188,15 @@ fn lines_are_sorted_across_windows_without_repeats() {
 }
 
 #[test]
+fn null_counts_as_a_missing_key() {
+    let mut record = message(1, 5, "ahoy");
+    for key in ["name", "reactions", "file"] {
+        record[key] = json!(null);
+    }
+    assert_eq!(read(lines([record]).as_bytes(), Format::Chatty).1[0].text, "ahoy");
+}
+
+#[test]
 fn long_text_is_split_without_loss() {
     let text = "東京 ".repeat(6000);
     let huge = message(2, 5, &"x".repeat(json::RECORD_BYTES_MAX));
