@@ -313,6 +313,11 @@ scene_format_4() {
     for nick in dora eve; do as "$nick" send lobby "tea for $nick"; done
     as ann delete-account dora --yes
     as ann delete-account eve --messages --yes
+
+    server import slack "$tests/fixtures/slack-export" --config cluster/servers/s1/server.toml
+    as ann identity assign bob bob
+    as ann token create 'tea bot'
+    as ann webhook create bridge --name kettle
   } >/dev/null
   agree
   back_up
@@ -323,6 +328,11 @@ scene_format_4() {
     told ann history lobby
     told ann history lobby --thread "$root"
     told ann search tea
+    told ann history general
+    told laptop search cake
+    told ann identity list
+    told ann token list
+    told ann webhook list bridge
     refused 'no user is named' ann dm dora hello
     refused 'was revoked' carl accept "$swept"
     refused 'was revoked' carl accept "$revoked"
