@@ -22,7 +22,7 @@ pub enum IdentityCommand {
     /// Give an imported identity's rooms and messages to an account.
     ///
     /// The user joins its rooms, including private rooms and direct conversations, owns those that it owned, and can
-    /// edit and delete its messages. Whoever held the identity before loses all that.
+    /// edit and delete its messages. Its previous holder loses all that.
     Assign {
         /// The identity: its name, its ID in the other chat, or its `id` in `identity list --json`.
         imported: String,
