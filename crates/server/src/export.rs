@@ -19,21 +19,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::config::Config;
-use crate::control::{self, ControlError};
+use crate::control::{self, ControlError, ExportQuery};
 use crate::files::folder::FileFolder;
 use crate::runtime::inbox::InboxSender;
 use crate::store::FjallReader;
 use crate::system::console::print_err;
-
-/// What the command asks for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ExportQuery {
-    /// An [`ExportStep`].
-    Step { after: Option<RoomId> },
-    /// A [`Page`].
-    Page { room: RoomId, after: Key },
-}
 
 #[derive(Serialize, Deserialize)]
 struct Page {

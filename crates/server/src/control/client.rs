@@ -6,10 +6,9 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::{Command, OnTimeout, Reply, RosterCommand, socket};
+use super::{Command, ExportQuery, OnTimeout, Reply, RosterCommand, socket};
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
-use crate::export::ExportQuery;
 
 /// The maximum length of a reply line, in bytes.
 const REPLY_BYTES: u64 = 64 * 1024;

@@ -10,7 +10,8 @@
 mod client;
 mod socket;
 
-use chatty_core::id::Slot;
+use chatty_core::id::{RoomId, Slot};
+use chatty_core::time::Key;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
@@ -46,7 +47,7 @@ pub(crate) enum Command {
     /// Send a part of an export.
     Export {
         /// Which part.
-        query: crate::export::ExportQuery,
+        query: ExportQuery,
     },
     /// Remove deleted text from the files of all linked servers.
     Purge,
@@ -66,6 +67,16 @@ pub(crate) enum Command {
         /// What to do.
         command: RosterCommand,
     },
+}
+
+/// What an export asks for. The responses are defined in `export.rs`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ExportQuery {
+    /// The next conversation.
+    Step { after: Option<RoomId> },
+    /// A conversation's next messages.
+    Page { room: RoomId, after: Key },
 }
 
 /// A command that needs a roster.
