@@ -22,27 +22,6 @@ fn one_command_runs_a_cluster(unpack: &[&str], program: &str) {
     assert!(up.status.success() && String::from_utf8_lossy(&up.stdout).contains(&link), "{up:?}");
 }
 
-#[test]
-fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
-    let made = run_script("package", &[]);
-    let files = String::from_utf8_lossy(&made.stdout);
-    let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("it is told");
-    let (archive, deb) = (file(".tar.gz"), file(".deb"));
-
-    let unpack = ["tar", "--extract", "--strip-components=1", "--file", archive, "--directory"];
-    one_command_runs_a_cluster(&unpack, "chatty-server");
-    one_command_runs_a_cluster(&["dpkg-deb", "--extract", deb], "usr/bin/chatty-server");
-
-    let unit = Command::new("dpkg-deb").args(["--fsys-tarfile", deb]).output();
-    let runs = "ExecStart=/usr/bin/chatty-server run --config /var/lib/chatty/%i/server.toml";
-    let unit = unit.expect("dpkg-deb runs").stdout;
-    assert!(String::from_utf8_lossy(&unit).contains(runs), "it is in {deb}");
-
-    // In this test because `scripts/package` can't run twice at once.
-    replaces_our_old_package_without_stopping_its_servers(deb.as_ref());
-    conflicts_with_debians_chatty(deb.as_ref());
-}
-
 /// A scratch root for dpkg. Packages are only unpacked there, so the real `postinst` never runs.
 struct Root(TestCluster);
 
@@ -126,4 +105,29 @@ fn conflicts_with_debians_chatty(deb: &Path) {
     let said = String::from_utf8_lossy(&unpacked.stderr);
     assert!(!unpacked.status.success() && said.contains("conflicts with chatty"), "{said}");
     assert_eq!(fs::read(root.path("usr/bin/chatty")).expect("it is still there"), b"old");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
+        let made = run_script("package", &[]);
+        let files = String::from_utf8_lossy(&made.stdout);
+        let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("it is told");
+        let (archive, deb) = (file(".tar.gz"), file(".deb"));
+
+        let unpack = ["tar", "--extract", "--strip-components=1", "--file", archive, "--directory"];
+        one_command_runs_a_cluster(&unpack, "chatty-server");
+        one_command_runs_a_cluster(&["dpkg-deb", "--extract", deb], "usr/bin/chatty-server");
+
+        let unit = Command::new("dpkg-deb").args(["--fsys-tarfile", deb]).output();
+        let runs = "ExecStart=/usr/bin/chatty-server run --config /var/lib/chatty/%i/server.toml";
+        let unit = unit.expect("dpkg-deb runs").stdout;
+        assert!(String::from_utf8_lossy(&unit).contains(runs), "it is in {deb}");
+
+        // In this test because `scripts/package` can't run twice at once.
+        replaces_our_old_package_without_stopping_its_servers(deb.as_ref());
+        conflicts_with_debians_chatty(deb.as_ref());
+    }
 }

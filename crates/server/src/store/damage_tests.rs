@@ -286,23 +286,6 @@ fn damaged_run_row_is_not_copied() {
     assert!(!assert_honest(&begun, &written, "run"), "no event was damaged");
 }
 
-#[test]
-fn database_with_any_file_missing_is_repaired() {
-    let folder = TempDir::new().unwrap();
-    let written = filled(folder.path(), 300);
-    let whole = folder.path().join("db");
-    // The other keyspaces have the same files as the log's.
-    let others: Vec<PathBuf> = (2..=6).map(|nth| whole.join(format!("keyspaces/{nth}"))).collect();
-    let once = |file: &PathBuf| !others.iter().any(|other| file.starts_with(other));
-    for file in files(&whole).into_iter().filter(once) {
-        let name = file.strip_prefix(&whole).unwrap();
-        let struck = copied(folder.path());
-        fs::remove_file(struck.path().join("db").join(name)).unwrap();
-        let begun = started(struck.path());
-        assert_honest(&begun, &written, &format!("without {}", name.display()));
-    }
-}
-
 /// Changes the last byte of a part of every version of a keyspace; how many were changed.
 fn change_versions(keyspace: &Path, part: &[u8], to: u8) -> usize {
     let mut changed = 0;
@@ -499,6 +482,24 @@ fn read_only_open_creates_nothing_and_does_not_block_a_repair() {
 
 mod long {
     use super::*;
+
+    #[test]
+    fn database_with_any_file_missing_is_repaired() {
+        let folder = TempDir::new().unwrap();
+        let written = filled(folder.path(), 300);
+        let whole = folder.path().join("db");
+        // The other keyspaces have the same files as the log's.
+        let others: Vec<PathBuf> =
+            (2..=6).map(|nth| whole.join(format!("keyspaces/{nth}"))).collect();
+        let once = |file: &PathBuf| !others.iter().any(|other| file.starts_with(other));
+        for file in files(&whole).into_iter().filter(once) {
+            let name = file.strip_prefix(&whole).unwrap();
+            let struck = copied(folder.path());
+            fs::remove_file(struck.path().join("db").join(name)).unwrap();
+            let begun = started(struck.path());
+            assert_honest(&begun, &written, &format!("without {}", name.display()));
+        }
+    }
 
     #[test]
     fn any_flipped_bit_is_detected_and_only_valid_data_is_kept() {
