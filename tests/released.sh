@@ -315,7 +315,7 @@ scene_format_4() {
     as ann delete-account eve --messages --yes
 
     server import slack "$tests/fixtures/slack-export" --config cluster/servers/s1/server.toml
-    as ann identity assign bob bob
+    as ann identity assign bob bob --yes
     as ann token create 'tea bot'
     as ann webhook create bridge --name kettle
   } >/dev/null
