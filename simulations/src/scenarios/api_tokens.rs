@@ -3,14 +3,27 @@
 use chatty_core::chat::features::account::api_tokens::{
     ApiTokenId, CreateApiToken, CreatedApiToken, RevokeApiToken,
 };
+use chatty_core::id::RoomId;
 use chatty_core::kit;
 use chatty_core::session::{Code, Item};
+use chatty_core::store::register::RegisterKey;
+use chatty_core::time::Key;
 
-use super::context::ScenarioContext;
+use super::context::{LogPosition, ScenarioContext};
 use super::names::register;
 use super::privacy::messages_overtake;
 use super::visitors::Guest;
 use super::{ScenarioResult, ScenarioStop};
+
+/// The feature number of the tokens' registers.
+const API_TOKEN: u16 = 29;
+
+/// The event that last changed a user's only token, according to a server.
+fn last_write(stage: &ScenarioContext<'_>, server: usize, user: &Guest) -> Option<Key> {
+    let (rooms, own) = (stage.rooms(server).ok()?, RoomId::own(user.account));
+    let (token, ..) = rooms.features(API_TOKEN, own).next()?;
+    rooms.written_by(&RegisterKey::Feature(API_TOKEN, own, token))
+}
 
 fn create(stage: &mut ScenarioContext<'_>, user: &Guest) -> ScenarioResult<(ApiTokenId, Vec<u8>)> {
     stage.perform(user.id, &CreateApiToken::new("bot".into()))?;
@@ -45,7 +58,14 @@ pub(super) fn a_token_is_revoked(stage: &mut ScenarioContext<'_>) -> ScenarioRes
     let [a, b, c] = stage.servers()?;
     let ann = stage.guest(a)?;
     let (id, token) = create(stage, &ann)?;
-    let revoke = |stage: &mut ScenarioContext<'_>| stage.perform(ann.id, &RevokeApiToken::new(id));
+    // The response waits for the other servers, and by then no message could overtake.
+    let revoke = |stage: &mut ScenarioContext<'_>| {
+        let created = last_write(stage, a, &ann).ok_or(ScenarioStop::Inconclusive)?;
+        let (request, mid) = (stage.request_id(), stage.mid());
+        stage.request(ann.id, kit::feature_request(request, mid, &RevokeApiToken::new(id)));
+        stage.until(|stage| last_write(stage, a, &ann).is_some_and(|key| key != created))?;
+        last_write(stage, a, &ann).map(LogPosition::at_key).ok_or(ScenarioStop::Inconclusive)
+    };
     messages_overtake(stage, [a, b, c], &ann, &token, revoke)?;
     stage.expect_token_rejected(b, &token, "a revoked API token")
 }
