@@ -92,6 +92,12 @@ fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
         "\n[web]\nlisten = [\"127.0.0.1:{there}\"]\naddress = \"http://127.0.0.1:{here}\"\n"
     );
     cluster.server("s1").edit_config("\n[web]\n", &web).expect("init wrote it");
+    // An indexer takes 20 MiB for each batch, at different times on each server, which would swamp
+    // the reader's memory.
+    for server in cluster.names() {
+        let without_index = "\n[search]\nindex = false\n\n[web]\n";
+        cluster.server(&server).edit_config("\n[web]\n", without_index).expect("init wrote it");
+    }
     let line = Line::lay(here, there);
     cluster.start_all();
     (cluster, line)
