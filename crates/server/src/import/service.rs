@@ -27,7 +27,7 @@ use crate::store::FjallReader;
 
 /// How often a blocked step is tried again.
 const RETRY_INTERVAL: Duration = Duration::from_millis(4);
-/// How often the command is told what it waits for. This also detects that it has exited.
+/// How often the server reports what it waits for. This also detects that the command has exited.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an import waits for a majority of the servers.
 const QUORUM_LIMIT: Duration = Duration::from_secs(10);

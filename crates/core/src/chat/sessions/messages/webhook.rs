@@ -77,7 +77,7 @@ impl RequestContext<'_> {
     ) -> Result<(), RequestRejection> {
         let (room, account, clock_ms) = (webhook.room, webhook.account, self.clock_ms());
         let (chat, node, now, request) = (&mut *self.chat, &mut *self.node, self.now, self.request);
-        // Senders give up when they are told to slow down, so `Busy` is only for rate limits.
+        // Senders give up on a 429 response, so `Busy` is only for rate limits.
         let overloaded = || refusal(request, Why::NotReady, "this server is overloaded; try again");
         match Chat::check_writable(node, request) {
             Err(rejection) if rejection.why == Why::Busy => return Err(overloaded()),
