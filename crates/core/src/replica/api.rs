@@ -1,9 +1,23 @@
-//! What the HTTP API reads outside its sessions. None of it checks access.
+//! What the HTTP API and the IRC gateway read outside their sessions. None of it checks access.
 
 use super::Replica;
+use crate::chat::features::members::lookup::User;
 use crate::types::id::{AccountId, Log, RoomId};
 
 impl Replica {
+    /// What everyone can know about a user.
+    pub fn user(&self, account: AccountId) -> User {
+        User {
+            account,
+            nick: self.chat.nick_of(account),
+            login: None,
+            profile: Default::default(),
+            away: None,
+            online: self.chat.presence.is_attached(account),
+            since_ms: 0,
+        }
+    }
+
     /// The name of a room, or `@` and that of the other user in an account's direct conversation.
     pub fn conversation_name(&self, account: AccountId, room: RoomId) -> String {
         let rooms = &self.chat.rooms;

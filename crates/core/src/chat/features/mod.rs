@@ -212,6 +212,19 @@ features! {
     69 => admin::identities::ListIdentities,
     70 => admin::identities::AssignIdentity,
     73 => room::export::NextExportStep,
+    74 => account::gateway::StartGateway,
+    75 => account::gateway::Synchronize,
+    76 => account::gateway::Quit,
+    77 => members::lookup::FindUsers,
+    78 => members::lookup::CountUsers,
+    79 => members::profile::SetProfile,
+    80 => members::activity::WatchNicks,
+    81 => room::leave::LeaveRoom,
+    82 => room::modes::SetRoomMode,
+    83 => room::modes::GetRoomModes,
+    84 => room::entry::JoinRoom,
+    85 => room::entry::InviteUser,
+    86 => room::entry::ListInvitedRooms,
 }
 
 macro_rules! told {
@@ -259,6 +272,14 @@ told! {
     43 => admin::identities::IdentityList,
     44 => admin::identities::OwnIdentities,
     45 => room::export::ExportStep,
+    46 => members::lookup::UserList,
+    47 => members::lookup::UserCounts,
+    48 => members::activity::UserChanged,
+    49 => members::activity::RoomEntered,
+    50 => room::modes::ModeChanged,
+    51 => room::modes::RoomModes,
+    52 => room::entry::UserInvited,
+    53 => room::entry::InvitedRooms,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

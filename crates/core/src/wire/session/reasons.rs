@@ -103,6 +103,8 @@ whys! {
     28 NameTaken "name-taken" => Conflict, "Another user or room has that name.";
     29 WrongPassword "wrong-password" => Forbidden, "The name or password is wrong.";
     30 NotHere "not-here" => Unknown, "This server has no record of the room, but another one may.";
+    31 WrongKey "wrong-key" => Forbidden, "The room needs a key, and yours is missing or wrong.";
+    32 RoomFull "room-full" => Forbidden, "The room has reached its member limit.";
 }
 
 impl Why {

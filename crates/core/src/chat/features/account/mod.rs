@@ -4,6 +4,7 @@ pub mod api_tokens;
 pub mod check_name;
 pub mod delete;
 pub mod devices;
+pub mod gateway;
 pub mod login;
 pub(crate) mod nick;
 pub mod password;

@@ -1,5 +1,8 @@
 //! Features that report who is in a room and who is away.
 
+pub mod activity;
 pub mod away;
+pub mod lookup;
 pub mod member_list;
+pub mod profile;
 pub(crate) mod who;

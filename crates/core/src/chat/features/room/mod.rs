@@ -1,8 +1,11 @@
 //! Features for creating, finding, joining and configuring rooms.
 
 pub(crate) mod directory;
+pub mod entry;
 pub mod export;
 pub mod group;
+pub mod leave;
+pub mod modes;
 pub mod naming;
 pub(crate) mod open;
 pub mod policy;

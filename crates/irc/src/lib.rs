@@ -1,0 +1,1 @@
+//! Translates between IRC and chatty sessions.
