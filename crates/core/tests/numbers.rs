@@ -176,6 +176,9 @@ const STORED: Numbers = &[
     ("IMPORTED_ROOM", 34),
     ("ASSIGNMENT", 35),
     ("IMPORTS_USED", 36),
+    ("ROOM_MODES", 38),
+    ("ROOM_MASKS", 39),
+    ("VOICED", 40),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

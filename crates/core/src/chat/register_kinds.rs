@@ -53,6 +53,9 @@ kept! {
     IMPORTED_ROOM = 34 since 4,
     ASSIGNMENT = 35 since 4,
     IMPORTS_USED = 36 since 4,
+    ROOM_MODES = 38 since 4,
+    ROOM_MASKS = 39 since 4,
+    VOICED = 40 since 4,
 }
 
 // The store interprets these.

@@ -6,6 +6,7 @@
 //!
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
+//! - `modes.rs` and `masks.rs`: a room's key, limit, voiced members and lists of masks
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
 //! - `simulation_accessors.rs`: accessors for simulations only
@@ -13,6 +14,8 @@
 pub(crate) mod bans;
 mod deleted_accounts;
 pub(crate) mod imported;
+pub(crate) mod masks;
+pub(crate) mod modes;
 mod naming;
 mod membership;
 pub(crate) mod members;
@@ -25,7 +28,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::ACCOUNT;
 use super::nicknames::NickIndex;
-use super::register_kinds::{ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, ROOM};
+use super::register_kinds::{
+    ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, ROOM, ROOM_MASKS,
+};
 use crate::bugs::bug;
 use crate::store::deleted_accounts::{data_subject, deleted_by};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
@@ -39,6 +44,7 @@ use crate::wire::session::Why;
 use bans::AddressBanIndex;
 use deleted_accounts::Heirs;
 use imported::IdentityIndex;
+use masks::MaskIndex;
 pub use naming::NameResolution;
 pub(crate) use naming::Naming;
 use naming::RoomNames;
@@ -58,6 +64,8 @@ pub struct Rooms {
     pub(super) names: NickIndex,
     /// The addresses of banned users.
     pub(super) address_bans: AddressBanIndex,
+    /// The masks in each room's lists.
+    masks: MaskIndex,
     /// The cluster's owner, cached because it is needed for every room sent to a user.
     pub(super) owner: Option<AccountId>,
     /// Each account's direct-message rooms.
@@ -169,6 +177,9 @@ impl Rooms {
                 let account = AccountId::new(account);
                 self.reindex_member(room, account);
                 self.address_bans.replace((room, account), before, value);
+            }
+            (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
+                self.masks.update(room, subkey, value);
             }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
             (RegisterKey::Room(room), Register::Room { founder, .. }) => {

@@ -11,7 +11,7 @@ use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
 /// Removes an entry from an index. No empty set stays, so the index does not depend on its past.
-fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: &V) {
+pub(super) fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: &V) {
     if let Entry::Occupied(mut set) = index.entry(key) {
         set.get_mut().remove(value);
         if set.get().is_empty() {

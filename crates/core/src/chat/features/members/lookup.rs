@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::profile::Profile;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+pub use crate::chat::rooms::modes::Privileges;
 use crate::types::id::AccountId;
 
 /// What everyone can know about a user.
@@ -23,15 +24,6 @@ pub struct User {
     pub online: bool,
     /// Since when the user has been connected or disconnected, in Unix milliseconds, or 0 if unknown.
     pub since_ms: u64,
-}
-
-/// A member's privileges in a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub struct Privileges {
-    /// Whether they are the founder or a moderator.
-    pub moderator: bool,
-    /// Whether they can post while only moderators can.
-    pub voiced: bool,
 }
 
 /// Looks up users. Answered by any number of [`UserList`]s, then done.

@@ -3,23 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+pub use crate::chat::rooms::masks::MaskList;
+pub use crate::chat::rooms::modes::TopicDetails;
 use crate::types::id::{AccountId, RoomId};
 
 /// The maximum length of a room's key, in bytes.
 pub const KEY_BYTES_MAX: usize = 64;
 /// The maximum number of masks in each of a room's lists.
 pub const MASKS_MAX: usize = 100;
-
-/// A list of `nick!user@host` patterns.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum MaskList {
-    /// Users who can't join or post.
-    Bans,
-    /// Users to whom the ban masks don't apply.
-    BanExceptions,
-    /// Users who can join although the room is private.
-    Invited,
-}
 
 /// One setting of a room, with its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,17 +63,6 @@ impl Tell for ModeChanged {}
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoomModes(pub String);
 
-/// A topic, and who set it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TopicDetails {
-    /// The text.
-    pub text: String,
-    /// The name of the user who set it, if known.
-    pub by: Option<String>,
-    /// When, in Unix milliseconds.
-    pub at_ms: u64,
-}
-
 /// An entry of a [`MaskList`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MaskEntry {
@@ -113,6 +93,8 @@ pub struct RoomModes {
     pub masks: Vec<MaskEntry>,
     /// Whether a moderator has explicitly allowed users to post without joining.
     pub welcomes_outsiders: bool,
+    /// The names of the voiced members.
+    pub voiced: Vec<String>,
 }
 
 impl Tell for RoomModes {}

@@ -1,0 +1,145 @@
+//! Stored room modes: the key, the member limit, the topic lock, voiced members and who can post.
+//! The lists of masks are in `masks.rs`, and [`crate::chat::access`] defines the effects.
+
+use std::collections::BTreeSet;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::Rooms;
+use super::rules::{FOUNDER, WRITERS, Writers, read};
+use crate::chat::register_kinds::{ROOM, ROOM_MODES, VOICED};
+use crate::store::register::RegisterKey;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+
+/// The subkeys of a room's `ROOM_MODES` registers. The numbers are stored on disk.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ModeRegister {
+    /// An `Option<String>`.
+    Key = 1,
+    /// An `Option<u32>`.
+    Limit = 2,
+    /// A `bool`.
+    TopicLocked = 3,
+    /// An `Option<AccountId>`: the founder, if they have stopped moderating.
+    SteppedDown = 4,
+}
+
+/// A member's privileges in a room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+pub struct Privileges {
+    /// Whether they are the founder or a moderator.
+    pub moderator: bool,
+    /// Whether they can post while only moderators can.
+    pub voiced: bool,
+}
+
+/// A topic, and who set it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TopicDetails {
+    /// The text.
+    pub text: String,
+    /// The name of the user who set it, if known.
+    pub by: Option<String>,
+    /// When, in Unix milliseconds.
+    pub at_ms: u64,
+}
+
+/// The restrictions on posting, as independent switches. They are stored after the strictest one's
+/// [`Writers`] in the same register, so that the two always agree.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Posting {
+    pub(crate) moderated: bool,
+    pub(crate) registered_only: bool,
+    /// `None` unless a moderator has decided it.
+    pub(crate) members_only: Option<bool>,
+}
+
+impl Posting {
+    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
+        let value = rooms.feature(ROOM, room, WRITERS).map(|(value, _)| value);
+        if let Some((_, posting)) = value.and_then(read::<(Writers, Self)>) {
+            return posting;
+        }
+        let writers = value.map_or(Writers::All, |value| read(value).unwrap_or(Writers::Ops));
+        Self {
+            moderated: writers == Writers::Ops,
+            registered_only: writers == Writers::Registered,
+            members_only: (writers == Writers::Members).then_some(true),
+        }
+    }
+
+    /// The strictest of the restrictions.
+    pub(crate) const fn writers(self) -> Writers {
+        match self {
+            Self { moderated: true, .. } => Writers::Ops,
+            Self { registered_only: true, .. } => Writers::Registered,
+            Self { members_only: Some(true), .. } => Writers::Members,
+            _ => Writers::All,
+        }
+    }
+}
+
+fn stored<T: DeserializeOwned>(rooms: &Rooms, room: RoomId, mode: ModeRegister) -> Option<T> {
+    read(rooms.feature(ROOM_MODES, room, mode as u128)?.0)
+}
+
+/// The key that users need to join a room.
+pub(crate) fn key(rooms: &Rooms, room: RoomId) -> Option<String> {
+    stored(rooms, room, ModeRegister::Key)?
+}
+
+/// A room's maximum number of members.
+pub(crate) fn limit(rooms: &Rooms, room: RoomId) -> Option<u32> {
+    stored(rooms, room, ModeRegister::Limit)?
+}
+
+/// Whether only moderators can set a room's topic.
+pub(crate) fn is_topic_locked(rooms: &Rooms, room: RoomId) -> bool {
+    stored(rooms, room, ModeRegister::TopicLocked).unwrap_or(false)
+}
+
+/// Whether a user is a room's founder and has stopped moderating it. A later transfer ends that.
+pub(crate) fn has_stepped_down(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let written = |kind, about| rooms.winner(&RegisterKey::Feature(kind, room, about));
+    stored(rooms, room, ModeRegister::SteppedDown) == Some(Some(account))
+        && rooms.founder(room) == Some(account)
+        && written(ROOM_MODES, ModeRegister::SteppedDown as u128) > written(ROOM, FOUNDER)
+}
+
+/// Whether a user can post in a moderated room while they are a member of it.
+pub(crate) fn is_voiced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    rooms.feature(VOICED, room, account.bits()).and_then(|(value, _)| read(value)).unwrap_or(false)
+}
+
+/// The privileges that a user has as a member of a room.
+pub(crate) fn privileges(rooms: &Rooms, room: RoomId, account: AccountId) -> Privileges {
+    let moderator =
+        rooms.rank(room, account) >= Rank::Op && !has_stepped_down(rooms, room, account);
+    Privileges { moderator, voiced: is_voiced(rooms, room, account) }
+}
+
+/// Everyone who moderates a room, whether or not they are in it.
+pub(crate) fn moderators(rooms: &Rooms, room: RoomId) -> BTreeSet<AccountId> {
+    let [first, last] = [0, u128::MAX].map(|bits| RegisterKey::Role(room, AccountId::new(bits)));
+    let with_role = rooms.registers.range(first..=last).filter_map(|(key, _)| match key {
+        RegisterKey::Role(_, account) => Some(*account),
+        _ => None,
+    });
+    let candidates = with_role.chain(rooms.founder(room)).chain(rooms.creator(room));
+    candidates.filter(|account| privileges(rooms, room, *account).moderator).collect()
+}
+
+/// When a room was created, in Unix milliseconds.
+pub(crate) fn created_ms(rooms: &Rooms, room: RoomId) -> u64 {
+    rooms.written_by(&RegisterKey::Room(room)).map_or(0, |key| key.hlc.ms())
+}
+
+/// A room's topic, unless it is empty. The register does not record who set it.
+pub(crate) fn topic_details(rooms: &Rooms, room: RoomId) -> Option<TopicDetails> {
+    let text = Some(rooms.topic(room)).filter(|text| !text.is_empty())?.to_owned();
+    let set = rooms.written_by(&RegisterKey::Topic(room));
+    let at_ms = set.map_or_else(|| created_ms(rooms, room), |key| key.hlc.ms());
+    Some(TopicDetails { text, by: None, at_ms })
+}
