@@ -1,0 +1,145 @@
+//! Logging in and creating accounts, whichever command asks for it.
+
+use chatty_core::chat::features::account::gateway::Quit;
+use chatty_core::chat::features::account::login::Login;
+use chatty_core::chat::features::account::register::RegisterAccount;
+use chatty_core::id::AccountId;
+use chatty_core::session::Why;
+use chatty_core::types::mask;
+use chatty_core::types::secret::Secret;
+
+use crate::capabilities::Cap;
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::{Host, Rejection};
+use crate::line::Line;
+use crate::names;
+use crate::numeric::RPL_LOGGEDIN;
+
+/// The name of the device of a client that gives none, and the prefix of all others.
+const DEVICE: &str = "IRC";
+
+/// The result of a login.
+#[derive(Debug)]
+pub(super) struct Credentials {
+    account: AccountId,
+    name: String,
+    pub(super) device: String,
+    pub(super) token: Vec<u8>,
+}
+
+impl<H: Host> Connection<H> {
+    /// Checks a password for `NAME` or `NAME@DEVICE`.
+    pub(super) async fn log_in(
+        &mut self,
+        account: &str,
+        password: &str,
+    ) -> Result<Credentials, Rejection> {
+        let (name, device) = match account.split_once('@') {
+            Some((name, device)) => (name, format!("{DEVICE} {device}")),
+            None => (account, DEVICE.to_owned()),
+        };
+        let name = names::unescape(name);
+        let login =
+            Login { name: name.clone(), password: Secret::new(password), device: device.clone() };
+        let logged_in = self.host.log_in(login).await?;
+        Ok(Credentials { account: logged_in.account, name, device, token: logged_in.token })
+    }
+
+    /// Makes the client the user of an account: at its welcome, or now if it was a visitor.
+    pub(super) async fn adopt(&mut self, credentials: Credentials) -> Outcome {
+        self.client.login = Some(credentials.name.clone());
+        if !self.client.is_welcomed() {
+            self.confirm_login(credentials.account);
+            self.registration.credentials = Some(Box::new(credentials));
+            return Ok(());
+        }
+        // The visitor is gone, so the connection can't go on if the rest fails.
+        match self.replace_visitor(&credentials).await {
+            Err(Error::Rejected(rejection)) => Err(Error::Closing(rejection.reason)),
+            outcome => outcome,
+        }
+    }
+
+    /// Moves the client to a session of the account, which joins the visitor's channels.
+    async fn replace_visitor(&mut self, credentials: &Credentials) -> Outcome {
+        self.synchronize().await?;
+        let channels = self.client.rooms.clone();
+        channels.keys().for_each(|room| self.client.show_own_part(*room, "Logging in"));
+        self.request(&Quit("Logged in".into())).await?;
+        let welcome = self.attach(Some(credentials)).await?;
+        self.client.rename(&welcome.nick);
+        if self.client.has(Cap::ChangeHost) {
+            let line = self
+                .client
+                .own_line("CHGHOST")
+                .param(mask::USER)
+                .param(mask::host(welcome.account));
+            self.client.out.reply(&line);
+        }
+        self.client.account = welcome.account;
+        self.confirm_login(welcome.account);
+        self.release_deliveries()?;
+        // Its response also follows the account's rooms.
+        self.watch_monitored().await?;
+        for channel in channels.values() {
+            let outcome = self.join_channel(channel, "").await;
+            self.client.report("JOIN", outcome)?;
+        }
+        Ok(())
+    }
+
+    fn confirm_login(&mut self, account: AccountId) {
+        let client = &mut self.client;
+        let login = names::nick(client.login.as_deref().unwrap_or_default());
+        let source =
+            names::source(if client.is_welcomed() { &client.name } else { &login }, account);
+        client.reply(RPL_LOGGEDIN, &[&source, &login], format!("You are now logged in as {login}"));
+    }
+
+    /// Turns the visitor into an account.
+    ///
+    /// # Errors
+    /// An [`Error::Fail`] with the code that `REGISTER` specifies.
+    pub(super) async fn create_account(&mut self, account: &str, password: &str) -> Outcome {
+        let fail = |code, text: &str| Error::fail(&[code, account], text);
+        if self.client.login.is_some() {
+            return Err(fail("ALREADY_AUTHENTICATED", "You are already logged in"));
+        }
+        if !self.client.is_welcomed() {
+            return Err(fail("COMPLETE_CONNECTION_REQUIRED", "Connect first, and then register"));
+        }
+        let name = names::parse_nick(account)
+            .ok_or_else(|| fail("BAD_ACCOUNT_NAME", "That is not a valid nick"))?;
+        let is_named = chatty_core::session::check_nick(&name).is_ok();
+        let request = RegisterAccount {
+            name: name.clone(),
+            password: Secret::new(password),
+            device: DEVICE.into(),
+        };
+        if let Err(error) = self.change(&request).await {
+            let Error::Rejected(Rejection { why, reason, .. }) = error else { return Err(error) };
+            let code = match why {
+                Why::NameTaken => "ACCOUNT_EXISTS",
+                Why::Invalid if is_named => "WEAK_PASSWORD",
+                Why::Invalid => "BAD_ACCOUNT_NAME",
+                _ => "TEMPORARILY_UNAVAILABLE",
+            };
+            return Err(fail(code, &reason));
+        }
+        self.client.login = Some(name);
+        self.confirm_login(self.client.account);
+        Ok(())
+    }
+
+    pub(super) async fn register(&mut self, line: &Line) -> Outcome {
+        let account = match line.param(0) {
+            "*" => names::nick(&self.client.name),
+            account => account.to_owned(),
+        };
+        self.create_account(&account, line.param(2)).await?;
+        let success = self.client.server_line("REGISTER").param("SUCCESS").param(account);
+        self.client.out.reply(&success.text("Your account was created"));
+        Ok(())
+    }
+}

@@ -1,0 +1,146 @@
+//! The table of commands. Each group of handlers has a file.
+
+mod accounts;
+mod cap;
+mod channels;
+mod list;
+mod modes;
+mod monitor;
+mod registration;
+mod sasl;
+mod server;
+mod services;
+mod users;
+mod who;
+
+pub(crate) use channels::DeferredParts;
+pub(crate) use registration::Registration;
+
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::Host;
+use crate::line::Line;
+use crate::numeric::*;
+
+/// When a command is allowed, and what it waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    /// Only before the welcome.
+    Registration,
+    /// At any time.
+    Anytime,
+    /// After the welcome.
+    Ordered,
+    /// After the welcome, without waiting for the effects of earlier messages.
+    Pipelined,
+}
+
+/// A command's entry in the table.
+#[derive(Debug)]
+struct Command {
+    name: &'static str,
+    params_min: usize,
+    kind: Kind,
+    /// Its parameters and its purpose, for `HELP`.
+    help: &'static str,
+}
+
+macro_rules! commands {
+    ($($name:literal $params:literal $kind:ident => $handler:ident, $help:literal;)*) => {
+        const COMMANDS: &[Command] =
+            &[$(Command { name: $name, params_min: $params, kind: Kind::$kind, help: $help },)*];
+
+        impl<H: Host> Connection<H> {
+            async fn run_handler(&mut self, line: &Line) -> Outcome {
+                match line.command.as_str() {
+                    $($name => Box::pin(self.$handler(line)).await,)*
+                    _ => Ok(()),
+                }
+            }
+        }
+    };
+}
+commands! {
+    "AUTHENTICATE" 1 Anytime => authenticate, "<data>: logs in with SASL";
+    "AWAY" 0 Ordered => away, "[reason]: marks you as away, or as back";
+    "CAP" 1 Anytime => cap, "LS|LIST|REQ|END: negotiates capabilities";
+    "CHANSERV" 0 Ordered => chanserv, "<command>: sends a command to ChanServ";
+    "CS" 0 Ordered => chanserv, "<command>: sends a command to ChanServ";
+    "HELP" 0 Ordered => help, "[command]: lists or describes commands";
+    "INVITE" 0 Ordered => invite, "[<nick> <channel>]: invites a user, or lists your invitations";
+    "ISON" 1 Ordered => ison, "<nick>...: shows which of these users are online";
+    "JOIN" 1 Ordered => join, "<channels> [keys]: joins channels, creating them if necessary";
+    "KICK" 2 Ordered => kick, "<channel> <nicks> [reason]: removes users from a channel";
+    "LIST" 0 Ordered => list, "[channels, patterns, >n or <n]: lists channels";
+    "LUSERS" 0 Ordered => lusers, ": counts users, channels and servers";
+    "MODE" 1 Ordered => mode, "<channel or nick> [modes]: shows or changes modes";
+    "MONITOR" 1 Ordered => monitor, "+|-|C|L|S [nicks]: reports when users come and go";
+    "MOTD" 0 Ordered => motd, ": shows the greeting again";
+    "NAMES" 0 Ordered => names, "<channels>: lists the members of channels";
+    "NICK" 0 Anytime => nick, "<nick>: changes your name on all of your devices";
+    "NICKSERV" 0 Ordered => nickserv, "<command>: sends a command to NickServ";
+    "NS" 0 Ordered => nickserv, "<command>: sends a command to NickServ";
+    "PART" 1 Ordered => part, "<channels> [reason]: leaves channels on all of your devices";
+    "PASS" 1 Registration => pass, "[account:]<password>: logs in while connecting";
+    "PING" 0 Anytime => ping, "<token>: is answered once your earlier commands have taken effect";
+    "PONG" 0 Anytime => pong, "<token>: answers the server's PING";
+    "PRIVMSG" 2 Pipelined => privmsg, "<targets> <text>: sends a message";
+    "QUIT" 0 Anytime => quit, "[reason]: disconnects; with an account, you stay in your channels";
+    "REGISTER" 3 Anytime => register, "<account or *> * <password>: creates an account";
+    "SETNAME" 1 Ordered => setname, "<real name>: changes your real name";
+    "TIME" 0 Ordered => time, ": shows the server's time";
+    "TOPIC" 1 Ordered => topic, "<channel> [topic]: shows or sets a topic";
+    "USER" 4 Registration => user, "<user> 0 * <real name>: introduces you while connecting";
+    "USERHOST" 1 Ordered => userhost, "<nick>...: shows the host names of up to five users";
+    "VERSION" 0 Ordered => version, ": shows the server's version and limits";
+    "WHO" 1 Ordered => who, "<channel, nick or pattern> [%fields]: lists users";
+    "WHOIS" 0 Ordered => whois, "<nick>: describes a user";
+    "WHOWAS" 0 Ordered => whowas, "<nick> [count]: describes who last had a nick";
+}
+
+fn find(name: &str) -> Option<&'static Command> {
+    COMMANDS.iter().find(|command| command.name == name)
+}
+
+/// The error for a command that lacks a parameter.
+pub(crate) fn need_more_params(line: &Line) -> Error {
+    Error::numeric(ERR_NEEDMOREPARAMS, &[&line.command], "Not enough parameters")
+}
+
+impl<H: Host> Connection<H> {
+    /// Completes the earlier commands that a line must follow.
+    pub(crate) async fn prepare_for(&mut self, line: &Line) -> Outcome {
+        if !matches!(line.command.as_str(), "PART" | "QUIT") {
+            self.apply_parts().await?;
+        }
+        if find(&line.command).is_none_or(|command| command.kind != Kind::Pipelined) {
+            let outcome = self.synchronize().await;
+            self.client.report(&line.command, outcome)?;
+        }
+        Ok(())
+    }
+
+    /// Runs a command.
+    pub(crate) async fn execute(&mut self, line: &Line) -> Outcome {
+        let (name, is_welcomed) = (line.command.as_str(), self.client.is_welcomed());
+        let command = find(name);
+        let command = command
+            .ok_or_else(|| Error::numeric(ERR_UNKNOWNCOMMAND, &[name], "Unknown command"))?;
+        match command.kind {
+            Kind::Registration if is_welcomed => {
+                return Err(Error::numeric(
+                    ERR_ALREADYREGISTERED,
+                    &[],
+                    "You are already connected",
+                ));
+            }
+            Kind::Ordered | Kind::Pipelined if !is_welcomed => {
+                return Err(Error::numeric(ERR_NOTREGISTERED, &[name], "Send NICK and USER first"));
+            }
+            _ if line.params.len() < command.params_min => return Err(need_more_params(line)),
+            _ => {}
+        }
+        self.run_handler(line).await?;
+        if command.kind == Kind::Pipelined { Ok(()) } else { self.synchronize().await }
+    }
+}

@@ -1,0 +1,185 @@
+//! What the server says about itself: the greeting, its limits, help and `PING`.
+
+use chatty_core::chat::features::members::activity::WATCHED_NICKS_MAX;
+use chatty_core::chat::features::members::away::AWAY_BYTES_MAX;
+use chatty_core::chat::features::members::lookup::{CountUsers, UserCounts};
+use chatty_core::chat::features::members::profile::REAL_NAME_BYTES_MAX;
+use chatty_core::chat::features::room::modes::{KEY_BYTES_MAX, MASKS_MAX};
+use chatty_core::session::{NICK_CHARS_MAX, Plain, ROOM_CHARS_MAX, ROOMS_OPEN_MAX, Request};
+
+use super::modes::MODES_PER_LINE_MAX;
+use super::{COMMANDS, find};
+use crate::client::{Client, timestamp};
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::Host;
+use crate::line::Line;
+use crate::numeric::*;
+
+/// The maximum number of tokens in one `RPL_ISUPPORT`.
+const TOKENS_PER_LINE_MAX: usize = 13;
+/// The length of a topic or a kick reason that fits in a line beside usual names.
+const TEXT_BYTES: usize = 390;
+
+impl<H: Host> Connection<H> {
+    /// Sends everything from `RPL_WELCOME` to the end of the message of the day.
+    pub(super) async fn greet(&mut self) -> Outcome {
+        let counts = self.request(&CountUsers).await.and_then(|response| response.fact());
+        let (settings, client) = (self.client.settings.clone(), &mut self.client);
+        let (name, version) = (&settings.server_name, format!("chatty-{}", settings.version));
+        client.reply(
+            RPL_WELCOME,
+            &[],
+            format!("Welcome to {}, {}", settings.network, client.nick()),
+        );
+        client.reply(RPL_YOURHOST, &[], format!("Your host is {name}, running version {version}"));
+        client.reply(RPL_CREATED, &[], "Every server of this chat has all of its channels");
+        client.out.reply(&client.numeric(RPL_MYINFO).params([
+            name,
+            &version,
+            "Bi",
+            "Ibeiklmnostv",
+            "Ibeklov",
+        ]));
+        client.show_isupport();
+        match counts {
+            Ok(counts) => client.show_counts(&counts),
+            Err(Error::Closing(reason)) => return Err(Error::Closing(reason)),
+            // A user at their rate limit is still welcome.
+            Err(_) => {}
+        }
+        client.show_motd();
+        Ok(())
+    }
+
+    pub(super) async fn lusers(&mut self, _: &Line) -> Outcome {
+        let counts = self.request(&CountUsers).await?.fact()?;
+        self.client.show_counts(&counts);
+        Ok(())
+    }
+
+    pub(super) async fn motd(&mut self, _: &Line) -> Outcome {
+        self.client.show_motd();
+        Ok(())
+    }
+
+    pub(super) async fn version(&mut self, _: &Line) -> Outcome {
+        let settings = self.client.settings.clone();
+        self.client.reply(
+            RPL_VERSION,
+            &[&format!("chatty-{}", settings.version), &settings.server_name],
+            "",
+        );
+        self.client.show_isupport();
+        Ok(())
+    }
+
+    pub(super) async fn time(&mut self, _: &Line) -> Outcome {
+        let (name, now_ms) = (self.client.settings.server_name.clone(), self.client.now_ms);
+        self.client.reply(RPL_TIME, &[&name], timestamp(now_ms));
+        Ok(())
+    }
+
+    pub(super) async fn help(&mut self, line: &Line) -> Outcome {
+        let (client, subject) = (&mut self.client, line.param(0));
+        client.reply(RPL_HELPSTART, &[subject], "Help");
+        if subject.is_empty() {
+            let names = COMMANDS.iter().map(|command| command.name.to_owned());
+            client.reply_list(&client.numeric(RPL_HELPTXT).param("*"), ' ', names);
+        } else if let Some(command) = find(&subject.to_ascii_uppercase()) {
+            let space = if command.help.starts_with(':') { "" } else { " " };
+            client.reply(
+                RPL_HELPTXT,
+                &[subject],
+                format!("{}{space}{}", command.name, command.help),
+            );
+        } else {
+            client.reply(RPL_HELPTXT, &[subject], "There is no such command");
+        }
+        client.reply(RPL_ENDOFHELP, &[subject], "End of HELP");
+        Ok(())
+    }
+
+    pub(super) async fn ping(&mut self, line: &Line) -> Outcome {
+        let token = line
+            .params
+            .first()
+            .ok_or_else(|| Error::numeric(ERR_NOORIGIN, &[], "No origin specified"))?;
+        if self.client.is_welcomed() {
+            // The response follows everything that is queued for this client.
+            self.call(|request| Request::Ping(Plain { request })).await?;
+        }
+        let pong = self.client.server_line("PONG").param(&self.client.settings.server_name);
+        self.client.out.reply(&pong.text(token));
+        Ok(())
+    }
+
+    pub(super) async fn pong(&mut self, _: &Line) -> Outcome {
+        Ok(())
+    }
+}
+
+impl Client {
+    fn show_isupport(&mut self) {
+        let network = self.settings.network.bytes().map(|byte| match byte {
+            b'!'..=b'~' if !b"=\\".contains(&byte) => char::from(byte).to_string(),
+            byte => format!("\\x{byte:02X}"),
+        });
+        let tokens = format!(
+            "AWAYLEN={AWAY_BYTES_MAX} BOT=B CASEMAPPING=ascii CHANLIMIT=#:{ROOMS_OPEN_MAX} \
+             CHANMODES=Ibe,k,l,imnst CHANNELLEN={} CHANTYPES=# ELIST=MNU EXCEPTS=e INVEX=I \
+             KEYLEN={KEY_BYTES_MAX} KICKLEN={TEXT_BYTES} MAXLIST=b:{MASKS_MAX},e:{MASKS_MAX},I:{MASKS_MAX} \
+             MODES={MODES_PER_LINE_MAX} MONITOR={WATCHED_NICKS_MAX} NAMELEN={REAL_NAME_BYTES_MAX} NETWORK={} \
+             NICKLEN={NICK_CHARS_MAX} PREFIX=(ov)@+ SAFELIST TARGMAX=JOIN:,KICK:,NAMES:,PART:,WHOIS:1 \
+             TOPICLEN={TEXT_BYTES} UTF8ONLY WHOX",
+            ROOM_CHARS_MAX + 1,
+            String::from_iter(network),
+        );
+        for tokens in Vec::from_iter(tokens.split(' ')).chunks(TOKENS_PER_LINE_MAX) {
+            self.reply(RPL_ISUPPORT, tokens, "are supported by this server");
+        }
+    }
+
+    fn show_counts(&mut self, counts: &UserCounts) {
+        let UserCounts { online, invisible, here, online_peak, here_peak, rooms, servers } =
+            *counts;
+        let visible = online.saturating_sub(invisible);
+        self.reply(
+            RPL_LUSERCLIENT,
+            &[],
+            format!("There are {visible} users and {invisible} invisible on {servers} servers"),
+        );
+        self.reply(RPL_LUSERCHANNELS, &[&rooms.to_string()], "channels formed");
+        self.reply(
+            RPL_LUSERME,
+            &[],
+            format!("I have {here} clients and {} servers", servers.saturating_sub(1)),
+        );
+        for (number, scope, now, peak) in [
+            (RPL_LOCALUSERS, "local", here, here_peak),
+            (RPL_GLOBALUSERS, "global", online, online_peak),
+        ] {
+            let text = format!("Current {scope} users {now}, max {peak}");
+            self.reply(number, &[&now.to_string(), &peak.to_string()], text);
+        }
+    }
+
+    fn show_motd(&mut self) {
+        self.reply(RPL_MOTDSTART, &[], format!("- {} -", self.settings.network));
+        let advice = match self.login {
+            Some(_) => {
+                "- You stay in your channels when you disconnect, and get what you missed when you return."
+            }
+            None => {
+                "- To keep your nick and channels, and get what you miss: /msg NickServ REGISTER <password>"
+            }
+        };
+        self.reply(
+            RPL_MOTD,
+            &[],
+            "- Messages are stored, and anyone who can read a channel can read its history.",
+        );
+        self.reply(RPL_MOTD, &[], advice);
+        self.reply(RPL_ENDOFMOTD, &[], "End of MOTD");
+    }
+}

@@ -1,0 +1,194 @@
+//! A user's own status and profile, and looking up single users.
+
+use chatty_core::chat::features::members::away::{AWAY_BYTES_MAX, SetAway};
+use chatty_core::chat::features::members::lookup::{FindUsers, FoundUser, User, UserList};
+use chatty_core::chat::features::members::profile::{Profile, SetProfile};
+use chatty_core::session::Why;
+use chatty_core::types::mask;
+
+use crate::client::{Client, away_text};
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::Host;
+use crate::line::Line;
+use crate::names;
+use crate::numeric::*;
+
+/// The maximum number of nicks in a `USERHOST`.
+const USERHOST_NICKS_MAX: usize = 5;
+
+impl<H: Host> Connection<H> {
+    /// Looks up users. What the client is not allowed to see, or can't exist, has none.
+    pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
+        match self.request(&query).await {
+            Ok(response) => Ok(response.facts().flat_map(|list: UserList| list.users).collect()),
+            Err(error) if error.why().is_some_and(|why| why != Why::Busy) => Ok(Vec::new()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Looks up the users who have these IRC nicks.
+    pub(crate) async fn find_nicks(&mut self, nicks: &[&str]) -> Outcome<Vec<FoundUser>> {
+        self.find_users(FindUsers::Named(
+            nicks.iter().copied().filter_map(names::parse_nick).collect(),
+        ))
+        .await
+    }
+
+    pub(crate) async fn find_nick(&mut self, nick: &str) -> Outcome<Option<FoundUser>> {
+        Ok(self.find_nicks(&[nick]).await?.pop())
+    }
+
+    pub(super) async fn away(&mut self, line: &Line) -> Outcome {
+        let mut reason = line.param(0).replace(char::is_control, "");
+        reason.truncate(reason.floor_char_boundary(AWAY_BYTES_MAX));
+        let is_back = reason.is_empty();
+        self.change(&SetAway { why: (!is_back).then_some(reason) }).await?;
+        if is_back {
+            self.client.reply(RPL_UNAWAY, &[], "You are no longer marked as being away");
+        } else {
+            self.client.reply(RPL_NOWAWAY, &[], "You have been marked as being away");
+        }
+        Ok(())
+    }
+
+    pub(super) async fn setname(&mut self, line: &Line) -> Outcome {
+        let profile =
+            Profile { real_name: line.param(0).to_owned(), ..self.client.profile.clone() };
+        self.change(&SetProfile(profile)).await.map(drop).map_err(|error| match error {
+            Error::Rejected(it) if it.why == Why::Invalid => {
+                Error::fail(&["INVALID_REALNAME"], it.reason)
+            }
+            error => error,
+        })
+    }
+
+    /// `MODE` for the client itself: `i` is invisible, and `B` is a bot.
+    pub(super) async fn user_mode(&mut self, line: &Line) -> Outcome {
+        let (nick, before) = (line.param(0), self.client.profile.clone());
+        if !names::same(nick, &self.client.nick()) {
+            self.find_nick(nick).await?.ok_or_else(|| Error::no_such_nick(nick))?;
+            return Err(Error::numeric(
+                ERR_USERSDONTMATCH,
+                &[],
+                "You can only see and change your own modes",
+            ));
+        }
+        let modes = |profile: &Profile| [('B', profile.bot), ('i', profile.invisible)];
+        if line.params.len() == 1 {
+            let letters =
+                modes(&before).into_iter().filter_map(|(letter, is_on)| is_on.then_some(letter));
+            let letters = String::from_iter(['+'].into_iter().chain(letters));
+            self.client.out.reply(&self.client.numeric(RPL_UMODEIS).param(letters));
+            return Ok(());
+        }
+        let (mut profile, mut is_on, mut outcome) = (before.clone(), true, Ok(()));
+        for letter in line.param(1).chars() {
+            match letter {
+                '+' | '-' => is_on = letter == '+',
+                'B' => profile.bot = is_on,
+                'i' => profile.invisible = is_on,
+                _ => {
+                    outcome =
+                        Err(Error::numeric(ERR_UMODEUNKNOWNFLAG, &[], "The user modes are B and i"))
+                }
+            }
+        }
+        if profile != before {
+            self.change(&SetProfile(profile.clone())).await?;
+            let changed = modes(&profile).into_iter().filter(|mode| !modes(&before).contains(mode));
+            let letters = String::from_iter(
+                changed.flat_map(|(letter, is_on)| [if is_on { '+' } else { '-' }, letter]),
+            );
+            self.client.profile = profile;
+            self.client
+                .out
+                .reply(&self.client.own_line("MODE").param(self.client.nick()).param(letters));
+        }
+        outcome
+    }
+
+    pub(super) async fn ison(&mut self, line: &Line) -> Outcome {
+        let nicks = Vec::from_iter(line.params.iter().flat_map(|param| param.split_whitespace()));
+        let found = self.find_nicks(&nicks).await?;
+        let online = found.iter().filter(|it| it.user.online).map(|it| names::nick(&it.user.nick));
+        self.client.reply(RPL_ISON, &[], Vec::from_iter(online).join(" "));
+        Ok(())
+    }
+
+    pub(super) async fn userhost(&mut self, line: &Line) -> Outcome {
+        let nicks = Vec::from_iter(line.params.iter().take(USERHOST_NICKS_MAX).map(String::as_str));
+        let entries =
+            self.find_nicks(&nicks).await?.into_iter().map(|FoundUser { user, .. }| {
+                let sign = if away_text(&user).is_some() { '-' } else { '+' };
+                format!(
+                    "{}={sign}{}@{}",
+                    names::nick(&user.nick),
+                    mask::USER,
+                    mask::host(user.account)
+                )
+            });
+        self.client.reply(RPL_USERHOST, &[], Vec::from_iter(entries).join(" "));
+        Ok(())
+    }
+
+    pub(super) async fn whois(&mut self, line: &Line) -> Outcome {
+        // A first parameter before the nick names the server to ask, and all know the same.
+        let asked = line
+            .params
+            .last()
+            .and_then(|nicks| nicks.split(',').next())
+            .filter(|it| !it.is_empty());
+        let asked = asked.ok_or_else(no_nickname)?;
+        let (found, client) = (self.find_nick(asked).await?, &mut self.client);
+        let Some(FoundUser { user, rooms }) = found else {
+            client.report("WHOIS", Err(Error::no_such_nick(asked)))?;
+            client.reply(RPL_ENDOFWHOIS, &[asked], "End of WHOIS list");
+            return Ok(());
+        };
+        let (nick, settings) = (names::nick(&user.nick), client.settings.clone());
+        client.show_user(RPL_WHOISUSER, &user);
+        let channels = rooms
+            .iter()
+            .map(|(room, it)| format!("{}{}", client.prefix(*it), names::channel(room)));
+        let channels = Vec::from_iter(channels);
+        client.reply_list(&client.numeric(RPL_WHOISCHANNELS).param(&nick), ' ', channels);
+        client.reply(RPL_WHOISSERVER, &[&nick, &settings.server_name], &settings.network);
+        if let Some(login) = &user.login {
+            client.reply(RPL_WHOISACCOUNT, &[&nick, &names::nick(login)], "is logged in as");
+        }
+        if user.profile.bot {
+            client.reply(RPL_WHOISBOT, &[&nick], "is a bot");
+        }
+        if let Some(reason) = away_text(&user) {
+            client.reply(RPL_AWAY, &[&nick], reason);
+        }
+        client.reply(RPL_ENDOFWHOIS, &[&nick], "End of WHOIS list");
+        Ok(())
+    }
+
+    pub(super) async fn whowas(&mut self, line: &Line) -> Outcome {
+        let nick = line.list(0).next().ok_or_else(no_nickname)?;
+        let count = line.param(1).parse().ok().filter(|count| *count > 0).unwrap_or(usize::MAX);
+        let found = self.find_users(FindUsers::Former(names::unescape(nick))).await?;
+        if found.is_empty() {
+            self.client.reply(ERR_WASNOSUCHNICK, &[nick], "There was no such nickname");
+        }
+        for FoundUser { user, .. } in found.iter().take(count) {
+            self.client.show_user(RPL_WHOWASUSER, user);
+        }
+        self.client.reply(RPL_ENDOFWHOWAS, &[nick], "End of WHOWAS");
+        Ok(())
+    }
+}
+
+impl Client {
+    fn show_user(&mut self, number: u16, user: &User) {
+        let (nick, host) = (names::nick(&user.nick), mask::host(user.account));
+        self.reply(number, &[&nick, mask::USER, &host, "*"], &user.profile.real_name);
+    }
+}
+
+fn no_nickname() -> Error {
+    Error::numeric(ERR_NONICKNAMEGIVEN, &[], "No nickname given")
+}

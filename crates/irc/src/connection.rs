@@ -1,0 +1,166 @@
+//! The main loop of a connection.
+//!
+//! Commands run one at a time. Messages don't wait for each other, but every other command first
+//! waits until the linked servers have delivered the effects of earlier ones, and is only answered
+//! once they have delivered its own. So what a client sent before a `PING` has reached everyone by
+//! its `PONG`, whichever servers they are on.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::chat::features::account::gateway::Quit;
+use chatty_core::session::{Plain, Request};
+
+use crate::capabilities::Cap;
+use crate::client::Client;
+use crate::commands::{DeferredParts, Registration};
+use crate::error::{Error, Outcome};
+use crate::host::{Host, Input, Settings};
+use crate::line::{BadLine, Line, LineReader, Message};
+use crate::numeric::ERR_INPUTTOOLONG;
+use crate::session::SessionState;
+
+/// The time that a client has to register.
+const REGISTRATION_LIMIT: Duration = Duration::from_secs(60);
+/// How long a client can be silent before it is sent a `PING`.
+const PING_AFTER: Duration = Duration::from_secs(60);
+/// How long it then has to send anything.
+const PONG_LIMIT: Duration = Duration::from_secs(90);
+/// Output is written once it has this many bytes, even if there is more input.
+const WRITE_BYTES: usize = 32 * 1024;
+
+/// A client, its session and its I/O.
+pub(crate) struct Connection<H> {
+    pub(crate) host: H,
+    pub(crate) client: Client,
+    pub(crate) session: SessionState,
+    /// What the client has said about itself, until it is welcomed.
+    pub(crate) registration: Registration,
+    pub(crate) parts: DeferredParts,
+    reader: LineReader,
+    /// When the client last sent anything.
+    heard_at: Duration,
+    /// Whether it was sent a `PING` since.
+    is_pinged: bool,
+}
+
+/// Serves one client until either side ends the connection.
+pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
+    let mut connection = Connection {
+        host,
+        client: Client::new(settings),
+        session: SessionState::default(),
+        registration: Registration::default(),
+        parts: DeferredParts::default(),
+        reader: LineReader::default(),
+        heard_at: Duration::ZERO,
+        is_pinged: false,
+    };
+    let reason = loop {
+        if let Err(Error::Closing(reason)) = connection.step().await {
+            break reason;
+        }
+    };
+    connection.client.out.send(&Message::new("", "ERROR").text(reason));
+    // The client may be gone already.
+    let _ = connection.flush().await;
+}
+
+impl<H: Host> Connection<H> {
+    /// Handles one line or one input. Rare paths are boxed, so that an idle connection's future is small.
+    async fn step(&mut self) -> Outcome {
+        self.handle_deliveries()?;
+        if let Some(line) = self.reader.next_line() {
+            Box::pin(self.on_line(line)).await?;
+            return self.flush_if_long().await;
+        }
+        self.flush().await?;
+        let deadline =
+            self.parts.deadline().unwrap_or(Duration::MAX).min(self.keep_alive_deadline());
+        match self.wait(true, deadline).await? {
+            Some(Input::Bytes(bytes)) => {
+                (self.heard_at, self.is_pinged) = (self.host.elapsed(), false);
+                self.reader.push(&bytes);
+            }
+            Some(Input::Disconnected) => return Box::pin(self.close("Connection closed")).await,
+            _ => {}
+        }
+        // Not only after a timeout: a busy room would keep that from ever happening.
+        if deadline <= self.host.elapsed() { Box::pin(self.on_deadline()).await } else { Ok(()) }
+    }
+
+    async fn on_line(&mut self, line: Result<Line, BadLine>) -> Outcome {
+        let line = match line {
+            Ok(line) => line,
+            Err(BadLine::TooLong) => {
+                self.client.reply(ERR_INPUTTOOLONG, &[], "The line is too long");
+                return Ok(());
+            }
+            Err(BadLine::NotText) => {
+                let text = "The line was ignored. Set your client's encoding to UTF-8.";
+                return self.client.report("*", Err(Error::fail(&["INVALID_UTF8"], text)));
+            }
+        };
+        self.prepare_for(&line).await?;
+        if let Some(label) = line.tag("label").filter(|_| self.client.has(Cap::LabeledResponse)) {
+            self.client.out.begin_label(label);
+        }
+        let outcome = self.execute(&line).await;
+        let outcome = self.client.report(&line.command, outcome);
+        self.client.out.end_label(&self.client.settings.server_name);
+        outcome
+    }
+
+    fn keep_alive_deadline(&self) -> Duration {
+        match (self.client.is_welcomed(), self.is_pinged) {
+            (false, _) => REGISTRATION_LIMIT,
+            (true, false) => self.heard_at + PING_AFTER,
+            (true, true) => self.heard_at + PING_AFTER + PONG_LIMIT,
+        }
+    }
+
+    async fn on_deadline(&mut self) -> Outcome {
+        let now = self.host.elapsed();
+        if self.parts.deadline().is_some_and(|deadline| deadline <= now) {
+            self.apply_parts().await?;
+        }
+        if now < self.keep_alive_deadline() {
+            return Ok(());
+        }
+        if !self.client.is_welcomed() {
+            return self.close("Registration timed out").await;
+        }
+        if self.is_pinged {
+            return self.close("Ping timeout").await;
+        }
+        self.is_pinged = true;
+        self.client.out.send(&Message::new("", "PING").text(&self.client.settings.server_name));
+        // The response corrects the connection's clock.
+        self.call(|request| Request::Ping(Plain { request })).await.map(drop)
+    }
+
+    /// Ends the user's presence, with a reason that others see if it is a visitor.
+    ///
+    /// # Errors
+    /// Always [`Error::Closing`].
+    pub(crate) async fn close(&mut self, reason: &str) -> Outcome {
+        if self.client.is_welcomed() {
+            // The session ends either way.
+            let _ = self.synchronize().await;
+            let _ = self.request(&Quit(reason.to_owned())).await;
+        }
+        Err(Error::Closing(reason.to_owned()))
+    }
+
+    pub(crate) async fn flush_if_long(&mut self) -> Outcome {
+        if self.client.out.len() < WRITE_BYTES { Ok(()) } else { self.flush().await }
+    }
+
+    async fn flush(&mut self) -> Outcome {
+        let lines = self.client.out.take();
+        if lines.is_empty() {
+            return Ok(());
+        }
+        self.host.write(lines).await.map_err(|_| Error::Closing("Write error".into()))
+    }
+}

@@ -1,0 +1,106 @@
+//! What the translator needs from the server that runs it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::members::lookup::User;
+use chatty_core::id::AccountId;
+use chatty_core::session::{Item, Request, Why};
+
+/// What a listener's clients are told about the server.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// The source of the server's lines. Like a host name, it has a dot and no spaces.
+    pub server_name: String,
+    /// The name of the chat.
+    pub network: String,
+    /// The server's version.
+    pub version: &'static str,
+    /// Whether clients can connect without logging in, and register.
+    pub allows_guests: bool,
+    /// Whether the listener uses TLS.
+    pub uses_tls: bool,
+}
+
+/// An item of a session, prepared once for all connections that receive it.
+#[derive(Debug)]
+pub struct Delivery {
+    pub(crate) item: Item,
+    /// The users who caused it.
+    users: Vec<User>,
+}
+
+impl Delivery {
+    /// Wraps an item. `user` describes an account.
+    pub fn new(item: Item, user: impl Fn(AccountId) -> User) -> Self {
+        let users = match &item {
+            Item::Event(shown) => vec![user(shown.line.event.actor)],
+            _ => Vec::new(),
+        };
+        Self { item, users }
+    }
+
+    /// One of the users who caused the item.
+    pub(crate) fn user(&self, account: AccountId) -> Option<&User> {
+        self.users.iter().find(|user| user.account == account)
+    }
+}
+
+/// Something that happened to a connection.
+#[derive(Debug)]
+pub enum Input {
+    /// The client sent these bytes.
+    Bytes(Vec<u8>),
+    /// The session received these items.
+    Deliveries(Arc<[Delivery]>),
+    /// The deadline has passed.
+    Timeout,
+    /// The client has closed the connection, or it was lost.
+    Disconnected,
+    /// The server is ending the session or the connection, for this reason.
+    Ended(String),
+}
+
+/// The client can't be written to any more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Disconnected;
+
+/// Why a request failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rejection {
+    /// The machine-readable reason.
+    pub why: Why,
+    /// The message for the user.
+    pub reason: String,
+    /// When to try again, or 0 if that would not help.
+    pub retry_ms: u32,
+}
+
+/// The I/O of one connection: its client, and at most one session with the server.
+pub trait Host: Send {
+    /// Waits for the next input, until [`Self::elapsed`] reaches the deadline. Reads from the client
+    /// only if `reads` is set. A call also means that the previous deliveries have been handled.
+    fn next(&mut self, reads: bool, deadline: Duration) -> impl Future<Output = Input> + Send;
+
+    /// Writes complete lines to the client.
+    fn write(&mut self, lines: Vec<u8>) -> impl Future<Output = Result<(), Disconnected>> + Send;
+
+    /// Opens a session, after closing the current one.
+    fn open_session(&mut self) -> impl Future<Output = Result<(), Rejection>> + Send;
+
+    /// Closes the current session, if any, without an [`Input::Ended`].
+    fn close_session(&mut self);
+
+    /// Sends a request in the current session. If that has ended, [`Self::next`] reports it.
+    fn submit(&mut self, request: Request) -> impl Future<Output = ()> + Send;
+
+    /// Logs in, using a separate session.
+    fn log_in(&mut self, login: Login) -> impl Future<Output = Result<LoggedIn, Rejection>> + Send;
+
+    /// The time since the connection began.
+    fn elapsed(&self) -> Duration;
+
+    /// Unpredictable bits.
+    fn random(&mut self) -> u128;
+}

@@ -1,0 +1,75 @@
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+use super::*;
+
+fn read(chunks: &[&[u8]]) -> Vec<Result<Line, BadLine>> {
+    let (mut reader, mut lines) = (LineReader::default(), Vec::new());
+    for chunk in chunks {
+        reader.push(chunk);
+        lines.extend(std::iter::from_fn(|| reader.next_line()));
+    }
+    lines
+}
+
+fn line(command: &str, params: &[&str]) -> Line {
+    let params = params.iter().map(ToString::to_string).collect();
+    Line { tags: Vec::new(), command: command.into(), params }
+}
+
+#[test]
+fn parses_tags_source_and_parameters() {
+    let tags = vec![("+a".into(), "x; y\\q".into()), ("b".into(), String::new())];
+    assert_eq!(
+        read(&[b"@+a=x\\:\\sy\\\\\\q\\;b :me  privmsg  #a : :b \r\n\r\nPING\nAWAY :\r"]),
+        [
+            Ok(Line { tags, ..line("PRIVMSG", &["#a", " :b "]) }),
+            Ok(line("PING", &[])),
+            Ok(line("AWAY", &[""]))
+        ]
+    );
+}
+
+#[test]
+fn bad_line_is_reported_once_and_never_split() {
+    let long = vec![b'x'; 5000];
+    assert_eq!(
+        read(&[&long, &long, b" QUIT\r\nA \xff\r\nA \0\r\nPI", b"NG\r\n"]),
+        [
+            Err(BadLine::TooLong),
+            Err(BadLine::NotText),
+            Err(BadLine::NotText),
+            Ok(line("PING", &[]))
+        ]
+    );
+}
+
+#[test]
+fn tags_and_text_may_be_as_long_as_their_limits() {
+    let fits = |tags: usize, text: usize| {
+        Line::parse(format!("@{} {}", "t".repeat(tags - 2), "X".repeat(text)).as_bytes()).is_ok()
+    };
+    assert_eq!([fits(4096, 510), fits(4097, 510), fits(4096, 511)], [true, false, false]);
+}
+
+#[test]
+fn long_text_is_cut_between_characters() {
+    let mut out = Vec::new();
+    Message::new("", "PONG").text("x".to_owned() + &"ä".repeat(300)).render(&mut out);
+    assert_eq!(String::from_utf8(out).unwrap(), format!("PONG :x{}\r\n", "ä".repeat(251)));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn any_parts_render_as_one_line(parts in prop::array::uniform4("[a: ;=@\\\\\r\n\0ä]{0,8}")) {
+        let [source, value, param, text] = &parts;
+        let mut out = Vec::new();
+        Message::new(source, "TOPIC").tag("k", value).param(param).text(text).render(&mut out);
+        let [Ok(line)] = &read(&[&out])[..] else { panic!("{out:?}") };
+        prop_assert_eq!((line.command.as_str(), line.params.len()), ("TOPIC", 2));
+        prop_assert_eq!(line.tag("k"), Some(&*value.replace('\0', "")));
+        prop_assert_eq!(line.param(1), text.replace(['\r', '\n', '\0'], " "));
+    }
+}

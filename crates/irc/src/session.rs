@@ -1,0 +1,279 @@
+//! Sends requests in a connection's session, and routes the items that it receives.
+
+use std::collections::VecDeque;
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::chat::features::account::gateway::Synchronize;
+use chatty_core::chat::features::refusal_detail::RefusalDetail;
+use chatty_core::chat::features::{Feature, Tell};
+use chatty_core::id::{Mid, RequestId};
+use chatty_core::session::{Asked, Fact, Item, Refused, Request, Why};
+use chatty_core::types::to_bytes;
+
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::{Delivery, Host, Input, Rejection};
+
+/// How long a request can take, including its retries after rate limiting.
+const REQUEST_LIMIT: Duration = Duration::from_secs(60);
+
+/// The requests and items of a session.
+#[derive(Debug, Default)]
+pub(crate) struct SessionState {
+    /// The items that have not been handled: a batch, and the position in it.
+    batch: Option<(Arc<[Delivery]>, usize)>,
+    /// While the client is being welcomed, the items that must follow the welcome. The server bounds
+    /// them: they are the user's rooms and the replay.
+    pub(crate) held: Option<VecDeque<Received>>,
+    detail: Option<RefusalDetail>,
+    last_request: u64,
+    last_mid: Mid,
+    /// The server's clock when the connection began, in Unix milliseconds.
+    start_ms: u64,
+    /// Whether a request may have effects that other servers have not delivered yet.
+    pub(crate) is_unsynchronized: bool,
+}
+
+/// One item of a shared batch.
+#[derive(Clone, Debug)]
+pub(crate) struct Received(Arc<[Delivery]>, usize);
+
+impl Deref for Received {
+    type Target = Delivery;
+
+    fn deref(&self) -> &Delivery {
+        &self.0[self.1]
+    }
+}
+
+/// The items that answer a request, in order.
+#[derive(Debug)]
+pub(crate) struct Response(pub(crate) Vec<Received>);
+
+impl Response {
+    pub(crate) fn items(&self) -> impl Iterator<Item = &Item> {
+        self.0.iter().map(|received| &received.item)
+    }
+
+    /// Its updates of one type.
+    pub(crate) fn facts<T: Tell>(&self) -> impl Iterator<Item = T> {
+        self.items().filter_map(|item| match item {
+            Item::Fact(fact) => T::read(fact),
+            _ => None,
+        })
+    }
+
+    /// The update that the request is answered by.
+    pub(crate) fn fact<T: Tell>(&self) -> Outcome<T> {
+        self.facts()
+            .next()
+            .ok_or_else(|| Error::Closing("The server's response is incomplete".into()))
+    }
+}
+
+impl SessionState {
+    fn next_item(&mut self) -> Option<Received> {
+        let (batch, next) = self.batch.as_mut().filter(|(batch, next)| *next < batch.len())?;
+        *next += 1;
+        Some(Received(batch.clone(), *next - 1))
+    }
+
+    /// Converts a refusal, using the more specific reason that preceded it.
+    pub(crate) fn rejection(&mut self, refused: &Refused) -> Rejection {
+        let detail = self.detail.take().filter(|detail| detail.request == refused.request);
+        let why = detail.map_or_else(|| refused.code.into(), |detail| detail.why);
+        Rejection { why, reason: refused.reason.clone(), retry_ms: refused.retry_ms }
+    }
+
+    /// Remembers an update if it is the reason for the next refusal.
+    fn note_detail(&mut self, fact: &Fact) {
+        self.detail = RefusalDetail::read(fact).or(self.detail);
+    }
+}
+
+impl<H: Host> Connection<H> {
+    /// Replaces the session by a new one, dropping the old one's remaining items.
+    pub(crate) async fn open_session(&mut self) -> Outcome {
+        self.close_session();
+        self.host.open_session().await.map_err(Error::Rejected)
+    }
+
+    pub(crate) fn close_session(&mut self) {
+        self.host.close_session();
+        (self.session.batch, self.session.held, self.session.is_unsynchronized) =
+            (None, None, false);
+    }
+
+    pub(crate) const fn next_request(&mut self) -> RequestId {
+        self.session.last_request += 1;
+        RequestId(self.session.last_request)
+    }
+
+    /// An ID for a message or a change. Each is greater than the one before.
+    pub(crate) fn next_mid(&mut self) -> Mid {
+        let next = Mid::new(u128::from_be_bytes(self.session.last_mid.to_bytes()) + 1);
+        self.session.last_mid = Mid::at(self.client.now_ms, self.host.random()).max(next);
+        self.session.last_mid
+    }
+
+    /// Sets the connection's clock to the server's.
+    pub(crate) fn set_clock(&mut self, clock_ms: u64) {
+        self.session.start_ms = clock_ms.saturating_sub(self.elapsed_ms());
+        self.client.now_ms = clock_ms;
+    }
+
+    fn elapsed_ms(&self) -> u64 {
+        u64::try_from(self.host.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Waits for an input. Returns `None` if it was a batch of items, which is then pending.
+    pub(crate) async fn wait(&mut self, reads: bool, deadline: Duration) -> Outcome<Option<Input>> {
+        let input = self.host.next(reads, deadline).await;
+        self.client.now_ms = self.session.start_ms + self.elapsed_ms();
+        match input {
+            Input::Deliveries(batch) => self.session.batch = Some((batch, 0)),
+            Input::Ended(reason) => return Err(Error::Closing(reason)),
+            input => return Ok(Some(input)),
+        }
+        Ok(None)
+    }
+
+    /// Handles the pending items, while no request is waiting for its response.
+    pub(crate) fn handle_deliveries(&mut self) -> Outcome {
+        let Some((batch, next)) = self.session.batch.take() else { return Ok(()) };
+        batch[next..].iter().try_for_each(|delivery| self.on_delivery(delivery).map(drop))
+    }
+
+    /// Handles the items that were held back.
+    pub(crate) fn release_deliveries(&mut self) -> Outcome {
+        let held = self.session.held.take().unwrap_or_default();
+        held.iter().try_for_each(|delivery| self.on_delivery(delivery).map(drop))
+    }
+
+    /// Handles an item that is not the end of a response. Returns whether it had a meaning of its own.
+    fn on_delivery(&mut self, delivery: &Delivery) -> Outcome<bool> {
+        match &delivery.item {
+            Item::Refused(refused) if refused.request == RequestId(0) => {
+                return Err(Error::Closing(refused.reason.clone()));
+            }
+            Item::Leaving(_) => {
+                return Err(Error::Closing(
+                    "This server is stopping. Connect to another one.".into(),
+                ));
+            }
+            Item::Fact(fact) => self.session.note_detail(fact),
+            _ => {}
+        }
+        Ok(self.on_message_item(delivery) || self.client.on_update(delivery))
+    }
+
+    /// Waits for the next item, until the deadline.
+    pub(crate) async fn receive(&mut self, deadline: Duration) -> Outcome<Option<Received>> {
+        loop {
+            if let Some(received) = self.session.next_item() {
+                return Ok(Some(received));
+            }
+            self.flush_if_long().await?;
+            match self.wait(false, deadline).await? {
+                Some(Input::Disconnected) => {
+                    return Err(Error::Closing("Connection closed".into()));
+                }
+                Some(_) => return Ok(None),
+                None => {}
+            }
+        }
+    }
+
+    /// Handles or holds an item that arrived while a request was waiting. Returns it if it may be a
+    /// part of the response.
+    fn route(&mut self, received: Received) -> Outcome<Option<Received>> {
+        if let Item::Fact(fact) = &received.item {
+            self.session.note_detail(fact);
+        }
+        if let Some(held) = &mut self.session.held {
+            held.push_back(received.clone());
+            return Ok(Some(received));
+        }
+        Ok((!self.on_delivery(&received)?).then_some(received))
+    }
+
+    /// Sends a request and waits for its response, retrying while it is rate limited. An attach has
+    /// the ID 0, and is not retried.
+    pub(crate) async fn exchange(&mut self, id: RequestId, request: Request) -> Outcome<Response> {
+        let deadline = self.host.elapsed() + REQUEST_LIMIT;
+        let (mut parts, mut retry_at) = (Vec::new(), None);
+        self.host.submit(request.clone()).await;
+        loop {
+            let Some(received) = self.receive(retry_at.unwrap_or(deadline)).await? else {
+                if retry_at.take().is_none() {
+                    return Err(Error::Closing("The server is not responding".into()));
+                }
+                self.host.submit(request.clone()).await;
+                continue;
+            };
+            let is_last = match &received.item {
+                Item::Refused(refused) if refused.request == id => {
+                    let rejection = self.session.rejection(refused);
+                    let at = self.host.elapsed() + Duration::from_millis(rejection.retry_ms.into());
+                    if rejection.why != Why::Busy || id == RequestId(0) || at >= deadline {
+                        return Err(Error::Rejected(rejection));
+                    }
+                    retry_at = Some(at);
+                    continue;
+                }
+                Item::Welcome(_) => true,
+                Item::Rooms(list) if list.more => false,
+                item => id != RequestId(0) && item.request() == id,
+            };
+            if !is_last {
+                parts.extend(self.route(received)?);
+                continue;
+            }
+            if let Item::Pong(pong) = &received.item {
+                self.set_clock(pong.clock_ms);
+            }
+            parts.push(received);
+            return Ok(Response(parts));
+        }
+    }
+
+    /// Sends a request that has its ID in its body.
+    pub(crate) async fn call(
+        &mut self,
+        request: impl FnOnce(RequestId) -> Request,
+    ) -> Outcome<Response> {
+        let id = self.next_request();
+        self.exchange(id, request(id)).await
+    }
+
+    /// Sends a feature's request.
+    pub(crate) async fn request<F: Feature + Sync>(&mut self, feature: &F) -> Outcome<Response> {
+        let (mid, what) = (self.next_mid(), to_bytes(feature));
+        self.call(|request| Request::Feature(Asked { request, mid, number: F::NUMBER, what })).await
+    }
+
+    /// Like [`Self::request`], for a request whose effects other users see.
+    pub(crate) async fn change<F: Feature + Sync>(&mut self, feature: &F) -> Outcome<Response> {
+        self.session.is_unsynchronized = true;
+        self.request(feature).await
+    }
+
+    /// Like [`Self::call`], for a request whose effects other users see.
+    pub(crate) async fn call_change<R: Into<Request>>(
+        &mut self,
+        request: impl FnOnce(RequestId) -> R,
+    ) -> Outcome<Response> {
+        self.session.is_unsynchronized = true;
+        self.call(|id| request(id).into()).await
+    }
+
+    /// Waits until the linked servers have delivered the effects of everything that the client sent.
+    pub(crate) async fn synchronize(&mut self) -> Outcome {
+        if std::mem::take(&mut self.session.is_unsynchronized) {
+            self.request(&Synchronize).await?;
+        }
+        Ok(())
+    }
+}

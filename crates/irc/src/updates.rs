@@ -1,0 +1,212 @@
+//! Shows what happens to users and rooms, apart from messages.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
+use chatty_core::chat::features::members::lookup::User;
+use chatty_core::chat::features::room::entry::UserInvited;
+use chatty_core::chat::features::room::modes::{ModeChanged, RoomMode};
+use chatty_core::event::{Body, Event};
+use chatty_core::id::RoomId;
+use chatty_core::session::{ClosedWhy, Fact, Item, RoomClosed};
+
+use crate::capabilities::Cap;
+use crate::client::{Client, away_text};
+use crate::host::Delivery;
+use crate::line::Message;
+use crate::names;
+
+impl Client {
+    /// Handles an item if it is such an update, and returns whether it was.
+    pub(crate) fn on_update(&mut self, delivery: &Delivery) -> bool {
+        match &delivery.item {
+            Item::Fact(fact) => return self.on_fact(fact),
+            Item::Event(shown) => self.on_event(&shown.line.event, delivery),
+            Item::RoomClosed(closed) => self.on_room_closed(closed),
+            Item::Named(named) => self.rename(&named.nick),
+            Item::Token(_) => {}
+            _ => return false,
+        }
+        true
+    }
+
+    fn on_fact(&mut self, fact: &Fact) -> bool {
+        if let Some(changed) = UserChanged::read(fact) {
+            self.on_user_changed(&changed);
+        } else if let Some(entered) = RoomEntered::read(fact) {
+            self.on_room_entered(&entered);
+        } else if let Some(ModeChanged { room, by, mode }) = ModeChanged::read(fact) {
+            match &mut self.own_modes {
+                Some(changes) if by.0 == self.account => changes.push((room, mode)),
+                _ => self.show_modes((by.0, &by.1), room, &[mode]),
+            }
+        } else if let Some(invited) = UserInvited::read(fact) {
+            self.on_invited(&invited);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn on_event(&mut self, event: &Event, delivery: &Delivery) {
+        let (Some(channel), Some(by)) = (self.rooms.get(&event.room), delivery.user(event.actor))
+        else {
+            return;
+        };
+        match event.body() {
+            Some(Body::Topic(topic)) => {
+                self.announce(
+                    by.account,
+                    &self.user_line(by, "TOPIC").param(channel).text(topic.text),
+                );
+            }
+            Some(Body::Kick(kick)) => {
+                let reason =
+                    if kick.reason.is_empty() { names::nick(&by.nick) } else { kick.reason };
+                let line = self.user_line(by, "KICK").param(channel);
+                self.announce(
+                    by.account,
+                    &line.param(names::nick(&kick.account_nick)).text(reason),
+                );
+                if kick.account == self.account {
+                    self.rooms.remove(&event.room);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn on_room_entered(&mut self, entered: &RoomEntered) {
+        if !self.rooms.contains_key(&entered.room) {
+            let channel = names::channel(&entered.name);
+            let join = self.own_line("JOIN").param(&channel);
+            self.out.reply(&self.extend_join(join, self.login.as_deref(), &self.profile.real_name));
+            if let Some(topic) = &entered.topic {
+                self.show_topic(&channel, topic);
+            }
+            self.rooms.insert(entered.room, channel);
+        }
+        let channel = self.rooms[&entered.room].clone();
+        let members = entered.members.iter().map(|(user, privileges)| (user, *privileges));
+        self.show_names(&channel, entered.hidden, members);
+        if !entered.more {
+            self.end_names(&channel);
+        }
+    }
+
+    fn extend_join(&self, join: Message, login: Option<&str>, real_name: &str) -> Message {
+        if !self.has(Cap::ExtendedJoin) {
+            return join;
+        }
+        join.param(login.map(names::nick).unwrap_or_default()).text(real_name)
+    }
+
+    /// Handles a removal that no event has shown, such as the room's deletion.
+    fn on_room_closed(&mut self, closed: &RoomClosed) {
+        match &closed.why {
+            ClosedWhy::Left => self.show_own_part(closed.room, ""),
+            ClosedWhy::Kicked { reason, .. } => {
+                if let Some(channel) = self.rooms.remove(&closed.room) {
+                    self.out.send(
+                        &self.server_line("KICK").param(channel).param(self.nick()).text(reason),
+                    );
+                }
+            }
+        }
+    }
+
+    /// Tells the client that it has left a room, unless it knows.
+    pub(crate) fn show_own_part(&mut self, room: RoomId, reason: &str) {
+        if let Some(channel) = self.rooms.remove(&room) {
+            self.out.reply(&with_reason(self.own_line("PART").param(channel), reason));
+        }
+    }
+
+    /// Tells the client its user's name, if that has changed.
+    pub(crate) fn rename(&mut self, name: &str) {
+        if name != self.name {
+            self.out.reply(&self.own_line("NICK").param(names::nick(name)));
+            name.clone_into(&mut self.name);
+        }
+    }
+
+    fn on_invited(&mut self, UserInvited { room, by, invited }: &UserInvited) {
+        if invited.0 == self.account || (self.has(Cap::InviteNotify) && by.0 != self.account) {
+            let line = self.line_from((by.0, &by.1), None, "INVITE");
+            self.out.send(&line.param(names::nick(&invited.1)).param(names::channel(room)));
+        }
+    }
+
+    fn on_user_changed(&mut self, UserChanged { user, change, is_neighbor }: &UserChanged) {
+        self.show_to_monitor(user, change);
+        if user.account == self.account {
+            return self.on_own_change(user, change);
+        }
+        let is_followed = *is_neighbor || self.has(Cap::ExtendedMonitor);
+        let line = match change {
+            UserChange::Joined(room, privileges) => {
+                let Some(channel) = self.rooms.get(room) else { return };
+                let join = self.user_line(user, "JOIN").param(channel);
+                self.out.send(&self.extend_join(
+                    join,
+                    user.login.as_deref(),
+                    &user.profile.real_name,
+                ));
+                let modes = [
+                    privileges.moderator.then(|| RoomMode::Moderator(user.nick.clone(), true)),
+                    privileges.voiced.then(|| RoomMode::Voice(user.nick.clone(), true)),
+                ];
+                self.show_server_modes(*room, &Vec::from_iter(modes.into_iter().flatten()));
+                away_text(user).and_then(|_| self.away_line(user))
+            }
+            UserChange::Left(room, reason) => (self.rooms.get(room))
+                .map(|channel| with_reason(self.user_line(user, "PART").param(channel), reason)),
+            UserChange::Quit(reason) if *is_neighbor => {
+                Some(self.user_line(user, "QUIT").text(reason))
+            }
+            UserChange::Renamed(before) if *is_neighbor => {
+                let line = self.line_from((user.account, before), user.login.as_deref(), "NICK");
+                Some(line.param(names::nick(&user.nick)))
+            }
+            UserChange::Online | UserChange::Offline if *is_neighbor => self.away_line(user),
+            UserChange::Away if is_followed => self.away_line(user),
+            UserChange::RealName if is_followed => self.real_name_line(user),
+            UserChange::Registered if is_followed => self.account_line(user),
+            _ => None,
+        };
+        line.inspect(|line| self.out.send(line));
+    }
+
+    fn on_own_change(&mut self, user: &User, change: &UserChange) {
+        let line = match change {
+            UserChange::Renamed(_) => return self.rename(&user.nick),
+            UserChange::Left(room, reason) => return self.show_own_part(*room, reason),
+            UserChange::RealName => {
+                self.profile.real_name.clone_from(&user.profile.real_name);
+                self.real_name_line(user)
+            }
+            UserChange::Registered => self.account_line(user),
+            _ => None,
+        };
+        line.inspect(|line| self.out.reply(line));
+    }
+
+    fn away_line(&self, user: &User) -> Option<Message> {
+        let line =
+            || with_reason(self.user_line(user, "AWAY"), away_text(user).unwrap_or_default());
+        self.has(Cap::AwayNotify).then(line)
+    }
+
+    fn real_name_line(&self, user: &User) -> Option<Message> {
+        self.has(Cap::SetName)
+            .then(|| self.user_line(user, "SETNAME").text(&user.profile.real_name))
+    }
+
+    fn account_line(&self, user: &User) -> Option<Message> {
+        let login = user.login.as_deref().filter(|_| self.has(Cap::AccountNotify))?;
+        Some(self.user_line(user, "ACCOUNT").param(names::nick(login)))
+    }
+}
+
+fn with_reason(line: Message, reason: &str) -> Message {
+    if reason.is_empty() { line } else { line.text(reason) }
+}
