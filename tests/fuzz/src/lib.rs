@@ -10,6 +10,7 @@ mod database;
 mod decode;
 mod files;
 mod input;
+mod irc;
 pub mod kinds;
 pub mod memory;
 mod replica;
@@ -50,6 +51,7 @@ targets! {
     "token" decode::token, 8 MiB: "session tokens, with and without the cluster's hand";
     "text" decode::text, 8 MiB: "keys, ids, names, fingerprints, URLs";
     "framing" decode::framing, 8 MiB: "a stream that is cut into frames, in pieces of any length";
+    "irc" irc::lines, 8 MiB: "lines from IRC clients, and any text in a line for them";
     "certificate" files::certificate, 16 MiB: "certificates and keys";
     "config" files::config, 32 MiB: "a server's configuration, and a replica with its bounds";
     "client_files" files::client_files, 16 MiB: "cluster files, accounts, outboxes";

@@ -51,6 +51,7 @@ corpora! {
     the_corpus_of_tokens_holds "token";
     the_corpus_of_texts_holds "text";
     the_corpus_of_framings_holds "framing";
+    the_corpus_of_irc_lines_holds "irc";
     the_corpus_of_certificates_holds "certificate";
     the_corpus_of_configurations_holds "config";
     the_corpus_of_client_files_holds "client_files";
