@@ -358,6 +358,10 @@ mod chosen {
         PushMuted = "push-muted",
         /// A room's messages are pushed after the user has turned that off.
         PushUnwanted = "push-unwanted",
+        /// A visitor takes a name without waiting for the linked servers.
+        VisitorNameUnconfirmed = "visitor-name-unconfirmed",
+        /// A visitor's quit or a barrier is applied before the messages that it follows.
+        NoticeOvertakes = "notice-overtakes",
         /// An imported message is pushed.
         ImportPushed = "import-pushed",
         /// Imported messages are delivered like new ones.

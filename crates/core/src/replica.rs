@@ -26,6 +26,7 @@ use crate::chat::features::admin::health;
 use crate::chat::features::invite::LinkPreview;
 use crate::chat::salts::Salts;
 use crate::chat::sessions::auth::reset::operator_link;
+use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::{Chat, handover};
 use crate::config::{Config, Members};
 use crate::io::{Input, Output, Peer, Severity};
@@ -183,6 +184,7 @@ impl Replica {
         handover::advance(chat, node, now.time);
         chat.shed_slow_clients(node);
         health::notify_owner(chat);
+        GatewayContext::new(chat, node, now).poll();
         chat.collect_presence_changes(now);
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for update in chat.presence.changes() {
@@ -192,6 +194,7 @@ impl Replica {
         }
         chat.write_marks(node, now);
         chat.broadcast_ephemeral(node, &links);
+        GatewayContext::new(chat, node, now).confirm_barriers();
         node.flush(now);
     }
 
@@ -259,6 +262,7 @@ impl Replica {
                 node.broadcast.send_presence(vec![link], Frame::Presence(update));
             }
             chat.send_ephemeral_state(node, link);
+            GatewayContext::new(chat, node, now).on_link_up(link, peer.origin);
         }
     }
 
@@ -280,6 +284,7 @@ impl Replica {
         self.chat.balance.link_down(link);
         self.chat.problems.forget(&peer.slot);
         self.chat.presence.link_down(now, &peer.slot);
+        GatewayContext::new(&mut self.chat, &mut self.node, now).on_link_down(peer.origin);
         self.chat.servers_changed();
     }
 
@@ -294,6 +299,9 @@ impl Replica {
                 }
             }
             frame => {
+                if matches!(frame, Frame::Leaving(_)) {
+                    GatewayContext::new(&mut self.chat, &mut self.node, now).on_leaving(link);
+                }
                 if let Err(why) = self.node.frame(now, link, frame) {
                     let what = format!("closed the link to {slot}: it sent {why}");
                     self.node.log(Severity::Warn, what);

@@ -7,7 +7,9 @@
 
 use super::Chat;
 use super::account_cache::AccountCache;
+use crate::chat::features::members::activity::UserChange;
 use crate::chat::features::members::away::AWAY_BYTES_MAX;
+use crate::chat::sessions::gateway::GatewayContext;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
@@ -41,6 +43,10 @@ impl AwayStatuses {
     pub(crate) fn of(&self, account: AccountId) -> Option<(u64, &str)> {
         let (since_ms, said) = self.0.get(account)?;
         Some((since_ms, said.reason.as_deref()?))
+    }
+
+    fn reason(&self, account: AccountId) -> Option<String> {
+        self.of(account).map(|(_, reason)| reason.to_owned())
     }
 
     /// The events to send to a new link.
@@ -103,25 +109,47 @@ fn away_event(account: AccountId, since_ms: u64, why: Option<&str>) -> RawEpheme
 
 impl Chat {
     /// Handles a status change from a local client.
-    pub(crate) fn set_away(&mut self, now: Now, account: AccountId, why: Option<String>) {
+    pub(crate) fn set_away(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        account: AccountId,
+        why: Option<String>,
+    ) {
+        let before = self.away_statuses.reason(account);
         if let Some(word) = self.away_statuses.set_local(now.wall_ms, account, why) {
             self.ephemeral_outbox.push(word);
-            self.sessions.subscriptions.account_changed(account);
+            self.away_changed(node, now, account, before);
         }
     }
 
     /// Handles a status change from another server's client.
     pub(crate) fn on_remote_away(
         &mut self,
-        _node: &Node,
+        node: &mut Node,
+        now: Now,
         account: AccountId,
         word: (u64, Option<String>),
     ) {
         // Presence is sent first, so a status for an absent user is late, and no disconnect would
         // ever clear it.
         if self.presence.is_attached(account) {
+            let before = self.away_statuses.reason(account);
             self.away_statuses.set_remote(account, word);
-            self.sessions.subscriptions.account_changed(account);
+            self.away_changed(node, now, account, before);
+        }
+    }
+
+    fn away_changed(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        account: AccountId,
+        before: Option<String>,
+    ) {
+        self.sessions.subscriptions.account_changed(account);
+        if self.away_statuses.reason(account) != before {
+            GatewayContext::new(self, node, now).announce(account, UserChange::Away);
         }
     }
 }

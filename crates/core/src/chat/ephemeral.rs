@@ -4,6 +4,9 @@
 
 use crate::chat::features::timeline::typing;
 use crate::chat::push::notices::PUSH_EVENT;
+use crate::chat::sessions::gateway::GatewayContext;
+use crate::chat::sessions::gateway::notices::NOTICE_EVENT;
+use crate::chat::sessions::gateway::users::PROFILE_EVENT;
 use crate::chat::{
     Chat, address_bans, away_status, listeners, login_cache, problems, read_markers,
 };
@@ -30,7 +33,7 @@ impl Chat {
             read_markers::READ_EVENT => self.on_remote_read(node, now, &word),
             away_status::AWAY_EVENT => {
                 if let Ok(said) = postcard::from_bytes(&word.what) {
-                    self.on_remote_away(node, word.account, said);
+                    self.on_remote_away(node, now, word.account, said);
                 }
             }
             login_cache::LOGIN_EVENT | address_bans::ADDRESS_EVENT
@@ -44,6 +47,8 @@ impl Chat {
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
             typing::TYPING_EVENT => typing::on_remote(self, node, &word),
             problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
+            NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(slot, &word),
+            PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&word),
             PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &word),
             _ => {
                 // A kind from a newer server.
@@ -77,7 +82,7 @@ impl Chat {
     }
 }
 
-fn send(node: &mut Node, links: &[LinkId], words: Vec<RawEphemeral>) {
+pub(super) fn send(node: &mut Node, links: &[LinkId], words: Vec<RawEphemeral>) {
     for words in frames(words) {
         node.broadcast.send_presence(links.to_vec(), Frame::Words(EphemeralBatch { words }));
     }

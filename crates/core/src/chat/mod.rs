@@ -55,6 +55,7 @@ use retention::RetentionState;
 use rooms::Rooms;
 use salts::Salts;
 use sessions::Sessions;
+use sessions::gateway::{GatewayContext, Gateways};
 use withheld::Withheld;
 
 /// A server's state of rooms and users, and its client sessions.
@@ -65,6 +66,7 @@ pub(crate) struct Chat {
     pub(crate) away_statuses: AwayStatuses,
     pub(crate) login_cache: LoginCache,
     pub(crate) sessions: Sessions,
+    pub(crate) gateways: Gateways,
     pub(crate) retention: RetentionState,
     pub(crate) balance: Balance,
     handover: Handover,
@@ -97,6 +99,7 @@ impl Chat {
             login_cache: LoginCache::default(),
             sessions: Sessions::new(config, loaded, now),
             retention: RetentionState::new(config.timing.floor_period, now),
+            gateways: Gateways::default(),
             balance: Balance::default(),
             handover: Handover::new(node),
             tails: HistoryCache::load(loaded),
@@ -119,6 +122,7 @@ impl Chat {
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         push::handle_timeout(self, node, now);
+        GatewayContext::new(self, node, now).poll();
     }
 
     pub(crate) fn next_deadline(&self, grace: Duration) -> Option<Time> {
@@ -126,6 +130,7 @@ impl Chat {
             self.presence.next_deadline(grace),
             self.sessions.next_deadline(),
             self.sessions.subscriptions.next_deadline(),
+            self.gateways.next_deadline(),
             self.retention.next_deadline(),
             self.marks.next_deadline(),
             self.handover.next_deadline(),
@@ -164,7 +169,11 @@ impl Chat {
                 continue;
             }
             let read = self.merged_read_state(&entry.event);
+            let before = GatewayContext::new(self, node, now).before_event(entry);
             let applied = self.rooms.apply(entry.log, &entry.event);
+            if let Some(before) = before {
+                GatewayContext::new(self, node, now).after_event(entry, before);
+            }
             // A thread's update goes first, because its reply advances the client's cursor.
             self.show_updates(node, now, (entry, *outcome), &committed.annotated);
             let current = self.on_durable(node, now, (entry, *outcome), &committed.annotated);

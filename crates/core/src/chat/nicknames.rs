@@ -1,5 +1,5 @@
 //! Nickname ownership. A name has one holder: the first to register it, or else the first of its
-//! current claimants. The others get it with a suffix.
+//! current claimants, accounts before visitors. The others get it with a suffix.
 //!
 //! The name of a long-absent guest is released (`sessions/auth/guest_expiry.rs`). Their claim
 //! remains with the lowest priority: it no longer holds the name, but they can still be found by
@@ -9,15 +9,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::{GuestUsage, LAST_USED, NAME};
 use super::rooms::Rooms;
+use super::rooms::visitors::Visitor;
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey};
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, Origin};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 
 /// The maximum number of accounts tried for a name at login: its holder, and others who registered
 /// it during a partition.
 const LOGINS_MAX: usize = 3;
+
+/// How many claims to a name decide its next holder. One user can have two of them.
+const DECISIVE_CLAIMS: usize = 3;
+
+/// A visitor whose name this server does not remember is shown under this one, with their suffix.
+const VISITOR_NAME: &str = "visitor";
 
 /// Deleted accounts are shown under this name, with their suffix.
 const DELETED_NAME: &str = "deleted";
@@ -47,6 +54,8 @@ enum ClaimKind {
     Registered,
     /// It requested the name as its nickname.
     Requested,
+    /// It is a visitor who has or has reserved the name.
+    Visiting,
     /// It requested the name, which was later released.
     Freed,
 }
@@ -64,6 +73,21 @@ impl NickIndex {
     ) -> BTreeSet<AccountId> {
         let (before, now) = (self.claims_of(account, before), self.claims_of(account, now));
         self.replace(account, before, now)
+    }
+
+    /// Handles a change to a visitor's names.
+    pub(super) fn on_visitor_change(
+        &mut self,
+        account: AccountId,
+        before: &Visitor,
+        now: &Visitor,
+    ) {
+        let claims = |visitor: &Visitor| {
+            // No event makes the claim, so the ID breaks ties.
+            let key = |hlc| Key { hlc, origin: Origin::new(account.bits()), seq: 0 };
+            visitor.claims().map(|it| (fold(&it.nick), (ClaimKind::Visiting, key(it.at)))).collect()
+        };
+        self.replace(account, claims(before), claims(now));
     }
 
     /// Adds a guest who got their first name and has no recorded visit yet.
@@ -205,6 +229,10 @@ impl Rooms {
             None if self.is_account_deleted(account) => {
                 format!("{DELETED_NAME}~{}", suffix(account))
             }
+            None if account.is_of_visitor() => {
+                let nick = self.former_visitor_nick(account).unwrap_or(VISITOR_NAME);
+                format!("{nick}~{}", suffix(account))
+            }
             None => "guest".into(),
         }
     }
@@ -214,9 +242,16 @@ impl Rooms {
         self.names.deleted.len()
     }
 
-    /// The nickname that an account last requested.
+    /// The nickname that an account or a visitor last requested.
     pub fn wanted_nick(&self, account: AccountId) -> Option<&str> {
-        self.nick_request(account).map(|(_, nick)| nick)
+        let visiting = || Some(self.visitor(account)?.name.as_ref()?.nick.as_str());
+        self.nick_request(account).map(|(_, nick)| nick).or_else(visiting)
+    }
+
+    /// The users who hold a name or would be the next to.
+    pub(super) fn first_claimants(&self, nick: &str) -> impl Iterator<Item = AccountId> + use<'_> {
+        let claims = self.names.claims.get(&fold(nick)).into_iter().flat_map(BTreeMap::values);
+        claims.take(DECISIVE_CLAIMS).copied()
     }
 
     /// The last requested nickname, with the event that requested it.

@@ -9,6 +9,7 @@
 //! - `modes.rs` and `masks.rs`: a room's key, limit, voiced members and lists of masks
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
+//! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
 //! - `simulation_accessors.rs`: accessors for simulations only
 
 pub(crate) mod bans;
@@ -21,11 +22,13 @@ mod membership;
 pub(crate) mod members;
 pub(crate) mod ownership;
 pub(crate) mod rules;
+pub(crate) mod visitors;
 #[cfg(any(test, feature = "models"))]
 mod simulation_accessors;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::account_cache::AccountCache;
 use super::accounts::ACCOUNT;
 use super::nicknames::NickIndex;
 use super::register_kinds::{
@@ -48,6 +51,7 @@ use masks::MaskIndex;
 pub use naming::NameResolution;
 pub(crate) use naming::Naming;
 use naming::RoomNames;
+use visitors::Visitor;
 
 /// Why a request is refused: a code for programs, and a text that says what to do.
 pub(crate) type Refusal = (Why, String);
@@ -84,6 +88,10 @@ pub struct Rooms {
     heirs: Heirs,
     /// The imported identities, with their rooms and holders.
     identities: IdentityIndex,
+    /// The visitors of all servers.
+    visitors: BTreeMap<AccountId, Visitor>,
+    /// The last names of visitors who are gone.
+    former_visitors: AccountCache<String>,
 }
 
 /// What an event changed besides its register.
@@ -215,6 +223,10 @@ impl Rooms {
                 }
                 applied.renamed =
                     self.names.on_nick_change(account, before, Some((*key, nick.as_str())));
+                if self.is_visitor(account) {
+                    // They have registered, and their rooms were stored before their name.
+                    self.set_visitor(account, None);
+                }
             }
             (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { key, value, by, .. }) => {
                 let asked = match self.registers.get(&RegisterKey::Nick(*by)) {
@@ -281,9 +293,15 @@ impl Rooms {
         }
     }
 
-    /// An account's membership register and the event that wrote it, or else its membership through
-    /// an imported identity. This ignores bans: see [`Self::is_member`].
+    /// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
+        let stored = self.stored_membership(room, account);
+        stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)
+    }
+
+    /// An account's membership register and the event that wrote it, or else its membership through
+    /// an imported identity.
+    fn stored_membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         match self.registers.get(&RegisterKey::Member(room, account)) {
             Some(Register::Member { key, state }) => Some((*key, state)),
             _ => Some((self.joined_by_identity(room, account)?, &Membership::Joined)),

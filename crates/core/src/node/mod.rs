@@ -16,7 +16,7 @@ mod catch_up;
 mod cluster_time;
 mod date;
 pub mod observation;
-mod settle;
+pub(crate) mod settle;
 mod startup;
 mod version;
 mod write;

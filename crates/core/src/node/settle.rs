@@ -25,7 +25,7 @@ use crate::wire::frame::{Frame, SETTLES_FROM, Settle, Settled};
 /// How long to wait for peers, or two round trips of the slowest link if that is longer.
 const WAIT: Duration = Duration::from_millis(250);
 /// The upper limit of that wait: twice around the world.
-const WAIT_MAX: Duration = Duration::from_millis(600);
+pub(crate) const WAIT_MAX: Duration = Duration::from_millis(600);
 /// The maximum number of events being settled at once. Beyond that, local state decides.
 const PENDING_MAX: usize = 4096;
 /// The maximum number of pending responses to peers. A peer that gets none waits at most

@@ -94,7 +94,8 @@ impl Node {
         self.require_version(self.version.since.needed(feature))
     }
 
-    fn require_version(&self, needed: u16) -> Result<(), String> {
+    /// Checks that every server has this minor version.
+    pub(crate) fn require_version(&self, needed: u16) -> Result<(), String> {
         if self.version.needed >= needed {
             return Ok(());
         }

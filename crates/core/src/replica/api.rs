@@ -2,20 +2,13 @@
 
 use super::Replica;
 use crate::chat::features::members::lookup::User;
+use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
 
 impl Replica {
     /// What everyone can know about a user.
     pub fn user(&self, account: AccountId) -> User {
-        User {
-            account,
-            nick: self.chat.nick_of(account),
-            login: None,
-            profile: Default::default(),
-            away: None,
-            online: self.chat.presence.is_attached(account),
-            since_ms: 0,
-        }
+        users::user(&self.chat, account)
     }
 
     /// The name of a room, or `@` and that of the other user in an account's direct conversation.

@@ -203,6 +203,9 @@ const fn uuid_v8(hash: u128, kind: u8) -> u128 {
 /// The bits that [`uuid_v8`] doesn't take from the hash.
 const V8_MASK: u128 = (0xf << 76) | (0x3 << 62) | 0xff;
 
+/// The bits of a visitor's ID that depend on their address.
+const HOST_MASK: u128 = 0xffff_ffff << 8;
+
 const fn is_uuid_v8(bits: u128, kind: u8) -> bool {
     bits & V8_MASK == uuid_v8(0, kind)
 }
@@ -261,6 +264,23 @@ impl AccountId {
     /// Whether it was made by [`Self::of_guest`].
     pub const fn is_of_guest(self) -> bool {
         self.0 & u32::MAX as u128 == GUEST_TAG as u128
+    }
+
+    /// A new visitor. The ID holds its time, and 32 bits of `host`, which is a hash of their address.
+    /// It stays the same if they register.
+    pub const fn of_visitor(unix_ms: u64, host: u128, random: u128) -> Self {
+        let random = random & ((1 << 80) - 1) & !HOST_MASK;
+        Self(uuid_v8(((unix_ms as u128) << 80) | random | (host & HOST_MASK), b'v'))
+    }
+
+    /// Whether it was made by [`Self::of_visitor`].
+    pub const fn is_of_visitor(self) -> bool {
+        is_uuid_v8(self.0, b'v')
+    }
+
+    /// The bits from which the user's host name is derived. Visitors from one address share them.
+    pub(crate) const fn host_bits(self) -> u128 {
+        if self.is_of_visitor() { self.0 & HOST_MASK } else { self.0 }
     }
 
     /// The placeholder for a user of another chat. It claims no name, and nobody can log in to it.

@@ -10,7 +10,7 @@ pub const HOST_LETTERS: usize = 10;
 
 /// A user's host name, which reveals no address.
 pub fn host(account: AccountId) -> String {
-    let hash = blake3::derive_key("chatty host name", &account.to_bytes());
+    let hash = blake3::derive_key("chatty host name", &account.host_bits().to_be_bytes());
     hash.iter().take(HOST_LETTERS).map(|byte| char::from(b'a' + byte % 26)).collect()
 }
 

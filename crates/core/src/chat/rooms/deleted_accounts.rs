@@ -11,7 +11,7 @@ use super::{Applied, Rooms, members};
 use crate::bugs::bug;
 use crate::chat::register_kinds::{BANS, ERASED_ACCOUNT, QUIET, ROOM};
 use crate::store::deleted_accounts::{PERSONAL_FEATURES, deletion_registers};
-use crate::store::register::RegisterKey;
+use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
@@ -121,7 +121,9 @@ impl Rooms {
     /// Joins and promotions after the deletion do not count. Otherwise a stranger could take over an
     /// empty room, and an heir would lose the room by appointing a moderator.
     fn candidate(&self, room: RoomId, account: AccountId, deletion: Key) -> Option<Heir> {
-        let (joined, _) = self.membership(room, account)?;
+        // Visitors don't count, because servers can disagree about them.
+        let stored = self.stored_membership(room, account);
+        let (joined, _) = stored.filter(|(_, state)| **state == Membership::Joined)?;
         if !self.is_member(room, account) || joined > deletion || bug!(RoomsOrphaned) {
             return None;
         }

@@ -11,6 +11,7 @@
 //!   writes to its response, and the contexts that features use
 //! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as shown
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
+//! - `gateway`: sessions of clients that keep no state, and visitors
 //! - `delivery`: fan-out, message updates, history pages, subscriptions, unread counts, long lists and send queues
 
 pub(crate) mod auth;
@@ -18,6 +19,7 @@ pub(crate) mod request;
 pub(crate) mod rooms;
 pub(crate) mod connect;
 pub(crate) mod delivery;
+pub(crate) mod gateway;
 pub(crate) mod messages;
 #[cfg(test)]
 mod tests;
@@ -43,6 +45,7 @@ use delivery::pending::PendingOutput;
 use delivery::schedule::SessionSchedule;
 use delivery::send_queue::TrafficCounters;
 use delivery::subscriptions::Subscriptions;
+use gateway::GatewaySession;
 use messages::acks::PendingAcks;
 use messages::recent::RecentCaches;
 use request::disk_reads::PendingReads;
@@ -70,6 +73,7 @@ pub(crate) struct Session {
     /// Its unsettled nickname claim.
     claim: Option<NickClaim>,
     credentials: Credentials,
+    gateway: Option<Box<GatewaySession>>,
 }
 
 /// How a client connected, and what it accepts.
@@ -193,6 +197,7 @@ impl Sessions {
         let is_idle = |(id, session): &(&SessionId, &Session)| {
             session.is_live()
                 && !session.is_api()
+                && !session.is_gateway()
                 && now.since(session.attached_at) >= settled
                 && session.is_idle(now)
                 && !self.acks.has(**id)
@@ -306,6 +311,7 @@ impl Session {
             nick: String::new(),
             claim: None,
             credentials: Credentials::default(),
+            gateway: None,
         }
     }
 

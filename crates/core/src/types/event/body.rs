@@ -192,7 +192,23 @@ impl Kick {
     }
 }
 
+impl Leave {
+    /// Encodes a leave with a reason. It follows the fields, where older programs ignore it.
+    pub(crate) fn with_reason(&self, reason: &str) -> EncodedBody {
+        let mut bytes = crate::types::to_bytes(self);
+        if !reason.is_empty() {
+            bytes.extend(crate::types::to_bytes(&reason));
+        }
+        EncodedBody(Self::KIND, bytes)
+    }
+}
+
 impl super::Event {
+    /// The reason of a leave, which is empty if it has none.
+    pub(crate) fn leave_reason(&self) -> String {
+        postcard::from_bytes::<(Leave, String)>(&self.body).map(|(_, it)| it).unwrap_or_default()
+    }
+
     /// Whether this is a kick that accompanies a ban. Older servers do not mark those.
     pub fn is_ban(&self) -> bool {
         self.kind == Kick::KIND

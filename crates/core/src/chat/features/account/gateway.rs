@@ -5,8 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::register::device_text;
 use crate::chat::features::members::profile::Profile;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::wire::session::TOPIC_BYTES_MAX;
 
 /// Makes this a gateway session. Sent before the attach, and answered by done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,7 +29,7 @@ pub struct StartGateway {
 pub struct Synchronize;
 
 /// Ends the user's presence in this session, with a reason that may be empty. Answered by done once
-/// the linked servers know, so that a visitor's name is free on all of them.
+/// the linked servers know, so that a visitor's name is free on all of them. The session then closes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quit(pub String);
 
@@ -35,11 +39,16 @@ impl Feature for StartGateway {
 
 impl FeatureHandler for StartGateway {
     fn cost(&self) -> u64 {
-        cost::READ
+        cost::LOOKUP
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![self.profile.text(), device_text(&self.device)]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.profile.check()?;
+        turn.start_gateway(self)
     }
 }
 
@@ -49,11 +58,11 @@ impl Feature for Synchronize {
 
 impl FeatureHandler for Synchronize {
     fn cost(&self) -> u64 {
-        cost::READ
+        cost::LOOKUP
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.synchronize()
     }
 }
 
@@ -63,10 +72,14 @@ impl Feature for Quit {
 
 impl FeatureHandler for Quit {
     fn cost(&self) -> u64 {
-        cost::READ
+        cost::LOOKUP
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "reason", text: &self.0, max: TOPIC_BYTES_MAX }]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        turn.quit(&self.0)
     }
 }

@@ -7,6 +7,7 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
+use crate::chat::sessions::gateway::Progress;
 use crate::types::event;
 use crate::types::id::RequestId;
 use crate::wire::session::{Why, check_nick};
@@ -31,7 +32,13 @@ impl FeatureHandler for Nick {
 
     fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_nick(&self.nick).map_err(|why| (Why::Invalid, why))?;
-        if turn.claim_nick(&self.nick)? == ClaimStatus::Settled {
+        if turn.rooms().is_visitor(turn.account()) {
+            let id = turn.id;
+            match turn.gateway().name_visitor(id, &self.nick)? {
+                Progress::Done => turn.answer_with_name(),
+                Progress::Waiting => turn.rerun_when_durable(),
+            }
+        } else if turn.claim_nick(&self.nick)? == ClaimStatus::Settled {
             turn.answer_with_name();
         }
         Ok(())

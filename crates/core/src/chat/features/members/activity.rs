@@ -3,8 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::lookup::{Privileges, User};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
 use crate::types::id::RoomId;
+use crate::wire::session::Why;
 
 /// The maximum number of names that a session can watch.
 pub const WATCHED_NICKS_MAX: usize = 100;
@@ -28,7 +31,7 @@ pub enum UserChange {
     Joined(RoomId, Privileges),
     /// They left a room, with a reason that may be empty.
     Left(RoomId, String),
-    /// They were a visitor and are gone, with a reason that may be empty.
+    /// They were a visitor and are gone, or their account was deleted, with a reason that may be empty.
     Quit(String),
     /// They had this name before.
     Renamed(String),
@@ -79,7 +82,16 @@ impl FeatureHandler for WatchNicks {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        self.0.iter().map(|nick| TextField::name(nick)).collect()
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.0.len() > WATCHED_NICKS_MAX {
+            return Err((Why::Full, format!("you can watch at most {WATCHED_NICKS_MAX} names")));
+        }
+        turn.watch_nicks(&self.0)?;
+        turn.done();
+        Ok(())
     }
 }

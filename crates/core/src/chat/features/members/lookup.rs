@@ -3,9 +3,23 @@
 use serde::{Deserialize, Serialize};
 
 use super::profile::Profile;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::access::{Permission, is_public};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
 pub use crate::chat::rooms::modes::Privileges;
-use crate::types::id::AccountId;
+use crate::chat::rooms::modes::privileges;
+use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::sessions::gateway::users::user;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::mask;
+use crate::types::strings::name::fold;
+use crate::wire::session::{Item, Why};
+
+/// The maximum number of names in one lookup.
+pub const NAMES_MAX: usize = 100;
+/// The encoded size of a [`User`] without their texts, in bytes.
+const USER_BYTES: usize = 48;
 
 /// What everyone can know about a user.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -24,6 +38,13 @@ pub struct User {
     pub online: bool,
     /// Since when the user has been connected or disconnected, in Unix milliseconds, or 0 if unknown.
     pub since_ms: u64,
+}
+
+impl ListEntry for User {
+    fn bytes(&self) -> usize {
+        let optional: usize = self.login.iter().chain(&self.away).map(String::len).sum();
+        USER_BYTES + self.nick.len() + self.profile.real_name.len() + optional
+    }
 }
 
 /// Looks up users. Answered by any number of [`UserList`]s, then done.
@@ -46,6 +67,12 @@ pub struct FoundUser {
     pub user: User,
     /// Names of rooms, and the user's privileges in each.
     pub rooms: Vec<(String, Privileges)>,
+}
+
+impl ListEntry for FoundUser {
+    fn bytes(&self) -> usize {
+        self.user.bytes() + self.rooms.iter().map(|(name, _)| name.len() + 4).sum::<usize>()
+    }
 }
 
 /// A part of the response to [`FindUsers`].
@@ -91,9 +118,102 @@ impl FeatureHandler for FindUsers {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        match self {
+            Self::Named(nicks) => nicks.iter().map(|nick| TextField::name(nick)).collect(),
+            Self::InRoom(name) | Self::Matching(name) | Self::Former(name) => {
+                vec![TextField::name(name)]
+            }
+        }
     }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let found = match self {
+            Self::InRoom(room) => in_room(turn, room)?,
+            Self::Named(nicks) => named(turn, nicks)?,
+            Self::Matching(pattern) => matching(turn, pattern),
+            Self::Former(nick) => {
+                Some(turn.chat.gateways.users.former(nick).cloned().map(without_rooms).collect())
+            }
+        };
+        if let Some(found) = found {
+            turn.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
+            turn.done();
+        }
+        Ok(())
+    }
+}
+
+/// The users that were found, or `None` if the request was refused for the server's list limit.
+type Found = Option<Vec<FoundUser>>;
+
+const fn without_rooms(user: User) -> FoundUser {
+    FoundUser { user, rooms: Vec::new() }
+}
+
+/// Whether the requester can see that a user is in a room.
+fn sees_member(turn: &RequestContext<'_>, room: RoomId, member: AccountId) -> bool {
+    turn.rooms().is_member(room, turn.account())
+        || (is_public(turn.rooms(), room) && !turn.chat.gateways.users.is_invisible(member))
+}
+
+fn with_rooms(
+    turn: &RequestContext<'_>,
+    account: AccountId,
+    rooms: impl Iterator<Item = RoomId>,
+) -> FoundUser {
+    let state = turn.rooms();
+    let entry = |room| Some((state.name(room)?.to_owned(), privileges(state, room, account)));
+    FoundUser { user: user(turn.chat, account), rooms: rooms.filter_map(entry).collect() }
+}
+
+fn in_room(turn: &mut RequestContext<'_>, name: &str) -> Result<Found, Refusal> {
+    let room = turn.room_to_read(name)?;
+    Ok(turn.pay_list(turn.rooms().members(room).count()).then(|| {
+        let visible = turn.rooms().members(room).filter(|member| sees_member(turn, room, *member));
+        visible.map(|member| with_rooms(turn, member, [room].into_iter())).collect()
+    }))
+}
+
+fn named(turn: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
+    if nicks.len() > NAMES_MAX {
+        return Err((Why::Invalid, format!("look up at most {NAMES_MAX} names at a time")));
+    }
+    let rooms = turn.rooms();
+    // A name can also be held by someone who has only reserved or registered it.
+    let holder = |nick: &String| {
+        rooms.account(nick).filter(|it| rooms.nick(*it).is_some_and(|own| fold(&own) == fold(nick)))
+    };
+    let accounts = Vec::from_iter(nicks.iter().filter_map(holder));
+    let entries = accounts.iter().map(|account| rooms.memberships(*account).count()).sum();
+    Ok(turn.pay_list(entries).then(|| {
+        let describe = |account| {
+            let is_visible = |room: &RoomId| {
+                sees_member(turn, *room, account) && turn.authorize(*room, Permission::Read).is_ok()
+            };
+            with_rooms(turn, account, turn.rooms().memberships(account).filter(is_visible))
+        };
+        accounts.into_iter().map(describe).collect()
+    }))
+}
+
+fn matching(turn: &mut RequestContext<'_>, pattern: &str) -> Found {
+    let entries = turn.chat.gateways.users.online().len();
+    turn.pay_list(entries).then(|| {
+        let (rooms, users, me) = (turn.rooms(), &turn.chat.gateways.users, turn.account());
+        let is_visible = |account: &AccountId| {
+            !users.is_invisible(*account)
+                || *account == me
+                || rooms.memberships(*account).any(|room| rooms.is_member(room, me))
+        };
+        let matches = |account: &AccountId| mask::matches(pattern, &turn.nick_of(*account));
+        let found = users.online().filter(matches).filter(is_visible);
+        found.map(|account| without_rooms(user(turn.chat, account))).collect()
+    })
 }
 
 impl Feature for CountUsers {
@@ -105,7 +225,10 @@ impl FeatureHandler for CountUsers {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let counts = turn.gateway().count_users();
+        turn.answer(Item::Fact(counts.to_fact()));
+        turn.done();
+        Ok(())
     }
 }

@@ -2,13 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::wire::session::Why;
 
 /// The maximum length of a real name, in bytes.
 pub const REAL_NAME_BYTES_MAX: usize = 150;
 
 /// How a user describes themselves.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct Profile {
     /// Free text, which may be empty.
     pub real_name: String,
@@ -16,6 +19,20 @@ pub struct Profile {
     pub invisible: bool,
     /// Whether they are a program.
     pub bot: bool,
+}
+
+impl Profile {
+    /// The real name as a text field, for the length check.
+    pub(crate) fn text(&self) -> TextField<'_> {
+        TextField { what: "real name", text: &self.real_name, max: REAL_NAME_BYTES_MAX }
+    }
+
+    pub(crate) fn check(&self) -> Result<(), Refusal> {
+        if self.real_name.contains(['\r', '\n', '\0']) {
+            return Err((Why::Invalid, "a real name can't contain line breaks or NUL".into()));
+        }
+        Ok(())
+    }
 }
 
 /// Replaces the requester's profile. Answered by done.
@@ -28,10 +45,20 @@ impl Feature for SetProfile {
 
 impl FeatureHandler for SetProfile {
     fn cost(&self) -> u64 {
-        cost::READ
+        // It is broadcast to every server.
+        cost::WRITE
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![self.0.text()]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.0.check()?;
+        turn.require_gateway()?;
+        let account = turn.account();
+        turn.gateway().set_profile(account, self.0.clone());
+        turn.done();
+        Ok(())
     }
 }

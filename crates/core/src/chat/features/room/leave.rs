@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::wire::session::{TOPIC_BYTES_MAX, Why, id_and_name};
 
 /// Leaves a room on all of the user's devices. Answered by done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,7 +25,17 @@ impl FeatureHandler for LeaveRoom {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let reason = TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX };
+        vec![TextField::name(&self.room), reason]
+    }
+
+    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = turn.room(&self.room)?;
+        if !turn.leave(room, &self.reason)? {
+            return Err((Why::NotIn, format!("you are not in {}", id_and_name(&self.room).1)));
+        }
+        turn.done();
+        Ok(())
     }
 }

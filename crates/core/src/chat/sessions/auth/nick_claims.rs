@@ -52,7 +52,7 @@ pub(crate) enum ClaimStatus {
     Pending,
 }
 
-fn nick_taken(name: &str) -> Refusal {
+pub(crate) fn nick_taken(name: &str) -> Refusal {
     (Why::NameTaken, format!("{name:?} is taken; choose another nick"))
 }
 
@@ -133,6 +133,7 @@ impl RequestContext<'_> {
         name: &str,
         proved: &PasswordCheck,
     ) -> Result<ClaimStatus, Refusal> {
+        self.persist_visitor()?;
         // A retry after a failover is recognised by the password, which is written last.
         let mid = self.mid.take();
         let taken = self.claim_nick(name);
@@ -257,7 +258,9 @@ impl Session {
     pub(crate) fn has_settled(&self, node: &Node, durable: u64) -> bool {
         let claimed = self.claim.as_ref().map(|claim| claim.event);
         let mut settling = self.causal.settling.into_iter().chain(claimed);
-        self.causal.barrier <= durable && settling.all(|event| node.is_settled(event))
+        self.causal.barrier <= durable
+            && !self.is_synchronizing()
+            && settling.all(|event| node.is_settled(event))
     }
 }
 

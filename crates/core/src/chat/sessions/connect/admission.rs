@@ -34,7 +34,7 @@ pub(crate) struct ClientAdmission {
     /// Its address, used to throttle password attempts.
     pub(crate) from: AddressHash,
     /// The same address, unless it is a shared one.
-    identifying_address: Option<AddressHash>,
+    pub(crate) identifying_address: Option<AddressHash>,
     /// The link that it presented, until redeemed.
     presented_link: Option<PresentedLink>,
 }

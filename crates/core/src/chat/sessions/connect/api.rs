@@ -122,14 +122,17 @@ impl Chat {
         }
     }
 
-    fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) {
+    /// Opens one of its user's rooms in a session, and returns whether they can watch it.
+    pub(crate) fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) -> bool {
         let account = self.sessions.account(id);
-        if self.check_access(now_ms, (account, room), Permission::Watch).is_ok() {
+        let can_watch = self.check_access(now_ms, (account, room), Permission::Watch).is_ok();
+        if can_watch {
             let name = self.rooms.name(room).unwrap_or_default().to_owned();
             // Leaving closes the room only in sessions that opened it earlier.
             let since =
                 self.rooms.membership(room, account).map_or_else(Hlc::default, |it| it.0.hlc);
             self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });
         }
+        can_watch
     }
 }

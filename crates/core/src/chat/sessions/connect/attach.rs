@@ -14,10 +14,11 @@ use crate::chat::features::account::delete::deletion;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::cost;
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::Phase;
 use crate::chat::sessions::auth::nick_claims::NickClaim;
+use crate::chat::sessions::gateway::{GatewayContext, Progress};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
+use crate::chat::sessions::{Phase, Session};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Body, Nick};
@@ -108,13 +109,14 @@ impl Chat {
             session.client.addressing = RoomAddressing::of(attach.minor);
             session.client.message_updates =
                 attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
+            session.gateway.take_if(|_| has_api_token(&attach));
         }
         if let Err(no) = self.check_admission(node, now, id, &attach) {
             return self.reject_session(node, id, no);
         }
         let whose =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
-        match self.admit(node, now, &mut attach) {
+        match self.admit(node, now, id, &mut attach) {
             Ok(Admitted { account, given, api_token, seen, need }) => {
                 if let Some(no) = self.suspended(node.clock.client_time_ms(now), account) {
                     return self.reject_session(node, id, no);
@@ -152,6 +154,7 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
+        id: SessionId,
         attach: &mut Attach,
     ) -> Result<Admitted, RequestRejection> {
         Self::check_ready(node, SESSION)?;
@@ -177,6 +180,12 @@ impl Chat {
         attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
         if attach.token.is_empty() {
             Self::check_writable(node, SESSION)?;
+            if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
+                let nick = attach.nick.as_deref();
+                let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
+                let (seen, need) = (Hlc::default(), Vector::new());
+                return Ok(Admitted { account, given: None, api_token: None, seen, need });
+            }
             if self.rooms.accounts() >= node.config.limits.accounts {
                 let why =
                     "this cluster has reached its account limit; log in with an existing account";
@@ -248,7 +257,13 @@ impl Chat {
                     return;
                 }
                 let Some(claim) = self.sessions.take_claim(id) else {
-                    return self.welcome(node, now, id);
+                    return match GatewayContext::new(self, node, now).introduce(id) {
+                        Ok(Progress::Done) => self.welcome(node, now, id),
+                        Ok(Progress::Waiting) => {}
+                        Err((why, reason)) => {
+                            self.reject_session(node, id, refusal(SESSION, why, reason))
+                        }
+                    };
                 };
                 // A client that loses the claim is welcomed with its previous name, or with a
                 // suffix.
@@ -268,6 +283,10 @@ impl Chat {
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         let whose = attaching.whose;
         attaching.stage = Stage::Naming;
+        if whose == AccountOrigin::Created && session.gateway.is_some() {
+            // A visitor's name is not written.
+            return self.advance(node, now, id);
+        }
         let (account, seen) = (session.account, session.causal.seen);
         let held = self.rooms.wanted_nick(account).map(str::to_string);
         let is_freed = self.rooms.is_freed(account);

@@ -29,7 +29,8 @@ impl Chat {
     ) {
         // Withheld messages are read too. After a restart, this is how those behind a withheld one are found.
         let within = node.broadcast.durable().clone();
-        let takes_direct = attach.direct == Direct::Take;
+        // Nothing records what a visitor has read, so all of their direct messages would repeat.
+        let takes_direct = attach.direct == Direct::Take && !self.rooms.is_visitor(account);
         if attach.cursor.is_empty() {
             let rooms: Vec<_> =
                 self.rooms.directs(account).map(|room| (room, self.seen_by(id, room))).collect();

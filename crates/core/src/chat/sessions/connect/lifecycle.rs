@@ -76,9 +76,11 @@ impl Chat {
         Some(open)
     }
 
-    /// Removes a session from all indexes. Its send queue remains until the connection closes.
-    pub(crate) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
+    /// Closes a session's rooms, and detaches it from its user, who stays present until `linger`.
+    pub(crate) fn withdraw_presence(&mut self, id: SessionId, linger: Option<Time>) {
         let Some(session) = self.sessions.all.get(&id) else { return };
+        self.gateways.forget(id, session);
+        let linger = linger.filter(|_| !session.is_visitor());
         let account = session.account;
         let rooms: Vec<RoomId> = session.rooms.keys().copied().collect();
         for room in rooms {
@@ -87,6 +89,11 @@ impl Chat {
         if self.sessions.index.detach(account, id) && !self.sessions.is_api(id) {
             self.presence.leave(account, None, linger);
         }
+    }
+
+    /// Removes a session from all indexes. Its send queue remains until the connection closes.
+    pub(crate) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
+        self.withdraw_presence(id, linger);
         self.sessions.unfollow(id);
         self.sessions.schedule.blocked.remove(&id);
         self.sessions.forget_read(id);

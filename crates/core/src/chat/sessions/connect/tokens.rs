@@ -31,7 +31,8 @@ impl Chat {
         let durable = self.withheld.shown(node.broadcast.durable());
         let Some(session) = self.sessions.all.get(&id) else { return };
         let same = session.causal.token_vector == durable;
-        if !session.is_live() || !session.pending.gapped.is_empty() || same {
+        if !session.is_live() || !session.pending.gapped.is_empty() || same || session.is_visitor()
+        {
             return;
         }
         let vector: Vector = durable
@@ -63,9 +64,9 @@ impl Chat {
 }
 
 impl Session {
-    /// Its token, which is empty if it attached with an API token.
+    /// Its token, which is empty if it attached with an API token or is a visitor's.
     pub(crate) fn token(&self, node: &Node, vector: Vector) -> Vec<u8> {
-        if self.is_api() {
+        if self.is_api() || self.is_visitor() {
             return Vec::new();
         }
         seal(node, self.account, self.credentials.given, vector)

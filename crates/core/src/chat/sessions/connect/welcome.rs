@@ -7,6 +7,7 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::moderation::removed::Removed;
 use crate::chat::features::room::naming::DELETED_REASON;
+use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::request::refuse::SESSION;
 use crate::chat::sessions::{OpenRoom, Phase, Session};
 use crate::node::Node;
@@ -84,6 +85,7 @@ impl Chat {
         {
             self.send_update(node, vec![id], &listeners);
         }
+        GatewayContext::new(self, node, now).welcomed(id);
         self.read_missed(node, now, id, account, &attach, place);
     }
 

@@ -150,6 +150,7 @@ impl Chat {
                 Some(room) => self.sessions.subscriptions.room_changed(room),
                 None => {
                     self.sessions.subscriptions.account_changed(account);
+                    self.gateways.users.moved.insert(account);
                     if !self.presence.is_attached(account) {
                         self.away_statuses.forget(account);
                     }
@@ -308,7 +309,7 @@ impl RequestContext<'_> {
     /// Sets the requester's away status.
     pub(crate) fn set_away(&mut self, why: Option<String>) {
         let account = self.account();
-        self.chat.set_away(self.now, account, why);
+        self.chat.set_away(self.node, self.now, account, why);
     }
 }
 

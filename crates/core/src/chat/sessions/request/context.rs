@@ -12,6 +12,7 @@ use crate::chat::Chat;
 use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
 use crate::chat::features::{Open, Refusal};
 use crate::chat::presence::Presence;
+use crate::chat::register_kinds::INVITED;
 use crate::chat::retention::write_cutoff;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::AddressBan;
@@ -282,8 +283,18 @@ impl RequestContext<'_> {
             .insert((room, kick.account), UncommittedKick { seq, out });
     }
 
-    /// Makes a user a member, as if they had joined.
+    /// Makes a user a member, as if they had joined. A visitor is only admitted, because a stored
+    /// membership would outlast them.
     pub(crate) fn add_member(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
+        if !self.rooms().is_visitor(account) {
+            return self.write_join(room, account);
+        }
+        let by = (self.account(), None, self.chat.sessions.seen(self.id));
+        self.change_as(by, (INVITED, room, account.bits()), Merge::Last, &()).map(drop)
+    }
+
+    /// Writes a join on a user's behalf.
+    pub(crate) fn write_join(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, Hlc::default(), member)?;
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());

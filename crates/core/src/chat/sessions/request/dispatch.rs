@@ -11,6 +11,7 @@ use super::refuse::{BUSY_MS, busy, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::check_name::CheckName;
+use crate::chat::features::account::gateway::{StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
@@ -19,6 +20,7 @@ use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
+use crate::chat::sessions::gateway::needs_account;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
 use crate::io::Output;
@@ -109,6 +111,11 @@ impl Chat {
                     let no = refusal(request_id(&request), Why::Forbidden, why);
                     return self.refuse_at_once(node, id, no);
                 }
+                if session.is_visitor() && needs_account(&request) {
+                    let why = "you need an account for that; register first";
+                    let no = refusal(request_id(&request), Why::Forbidden, why);
+                    return self.refuse_at_once(node, id, no);
+                }
                 if let Some(why) = size::too_long(&request) {
                     let no = refusal(request_id(&request), Why::Invalid, why);
                     return self.refuse_at_once(node, id, no);
@@ -161,6 +168,9 @@ impl Chat {
 
     fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
         let asked = request_id(&request);
+        if let Some(gateway) = self.sessions.all.get_mut(&id).and_then(|it| it.gateway.as_mut()) {
+            gateway.is_synchronized &= is_inert(&request);
+        }
         if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {
             let why = "read the responses to your earlier requests first";
             return self.refuse(node, id, busy(asked, why, BUSY_MS));
@@ -269,14 +279,27 @@ fn not_durable(node: &Node, key: Key) -> Option<u64> {
     waits.then_some(event.seq)
 }
 
+/// Requests that leave a gateway session nothing to synchronize.
+const fn is_inert(request: &Request) -> bool {
+    match request {
+        Request::Feature(asked) => asked.number == Synchronize::NUMBER,
+        request => matches!(request, Request::Ping(_)),
+    }
+}
+
 fn is_login(request: &Request) -> bool {
     matches!(request, Request::Feature(asked) if asked.number == Login::NUMBER)
 }
 
 /// Features that are queued and run like any other, but before the session has an account.
 fn precedes_attach(request: &Request) -> bool {
-    let numbers =
-        [ResetPassword::NUMBER, CheckName::NUMBER, GetHealth::NUMBER, PostWebhook::NUMBER];
+    let numbers = [
+        ResetPassword::NUMBER,
+        CheckName::NUMBER,
+        GetHealth::NUMBER,
+        PostWebhook::NUMBER,
+        StartGateway::NUMBER,
+    ];
     matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
 }
 

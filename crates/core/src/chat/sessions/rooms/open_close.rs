@@ -7,6 +7,7 @@ use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::delivery::pages::newest_lines;
+use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::messages::recent::CachedEntry;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -31,6 +32,16 @@ impl RequestContext<'_> {
     /// Closes a room for the requester, and leaves it if requested.
     pub(crate) fn close_room(&mut self, close: &Close) -> Result<(), Refusal> {
         self.chat.close_room(self.node, self.now, self.id, close, self.mid)
+    }
+
+    /// Leaves a room on all of the requester's devices, and returns whether they were a member.
+    pub(crate) fn leave(&mut self, room: RoomId, reason: &str) -> Result<bool, Refusal> {
+        let left =
+            self.chat.end_membership(self.node, self.now, self.id, (room, self.mid), reason)?;
+        if left {
+            self.chat.leave_room(self.id, room, None);
+        }
+        Ok(left)
     }
 
     /// Closes a room in this session only, if it is open.
@@ -71,7 +82,18 @@ impl Chat {
                 // The join carries the change ID and marks completion, because the server may crash
                 // between the two writes.
                 self.create_room(node, now, id, (room, name), None)?;
-                self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;
+                if self.rooms.is_visitor(account) {
+                    GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
+                } else {
+                    self.write(
+                        node,
+                        now,
+                        id,
+                        (RegisterKey::Member(room, account), mid),
+                        room,
+                        &body,
+                    )?;
+                }
                 self.sessions.uncommitted.kicking.remove(&(room, account));
             }
             // The membership must be on the disk before the room is shown as open.
@@ -142,6 +164,30 @@ impl Chat {
         self.cover_with_token(node, id, &shown);
     }
 
+    /// Ends the membership of a session's user, and returns whether they had one.
+    fn end_membership(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        (room, mid): (RoomId, Option<Mid>),
+        reason: &str,
+    ) -> Result<bool, Refusal> {
+        let account = self.sessions.account(id);
+        // A user who is being kicked cannot turn that into a voluntary leave.
+        let is_kicked = self.sessions.uncommitted.kicking.contains_key(&(room, account));
+        if is_kicked || !self.rooms.is_member(room, account) {
+            return Ok(false);
+        }
+        if self.rooms.is_visitor(account) {
+            GatewayContext::new(self, node, now).leave_as_visitor(id, room, reason)?;
+        } else {
+            let body = Leave { nick: self.nick_of(account) }.with_reason(reason);
+            self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, body)?;
+        }
+        Ok(true)
+    }
+
     fn close_room(
         &mut self,
         node: &mut Node,
@@ -153,16 +199,11 @@ impl Chat {
         let (room, name) = self.resolve_room(node, id, &close.room)?;
         let account = self.sessions.account(id);
         let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
-        // A user who is being kicked cannot turn that into a voluntary leave.
-        let is_coming = self.sessions.uncommitted.kicking.contains_key(&(room, account));
-        let stays = self.rooms.is_member(room, account) && !is_coming;
         // This may be a retry after a failover.
         let left = matches!(self.rooms.membership(room, account), Some((_, Membership::Left)));
-        if close.mode == CloseMode::Leave && stays {
-            let nick = self.nick_of(account);
-            let body = Body::Leave(Leave { nick });
-            self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;
-        } else if !open && !left {
+        let leaves = close.mode == CloseMode::Leave
+            && self.end_membership(node, now, id, (room, mid), "")?;
+        if !leaves && !open && !left {
             return Err((Why::NotIn, format!("you are not in {name}")));
         }
         self.leave_room(id, room, None);

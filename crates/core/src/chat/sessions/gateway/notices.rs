@@ -1,0 +1,164 @@
+//! Notices: ephemeral events that are applied in order with the logs.
+//!
+//! An ephemeral event needs no disk, so it would overtake messages, and a visitor would quit before
+//! their last one. A notice therefore names the events that it follows. The receiver queues each
+//! server's notices, and applies one when it has delivered those events.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::GatewayContext;
+use crate::bugs::bug;
+use crate::chat::ephemeral;
+use crate::chat::rooms::visitors::Visitor;
+use crate::types::id::{AccountId, EventId, LinkId, Origin, RoomId, Slot};
+use crate::types::time::Time;
+use crate::types::to_bytes;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of this [`RawEphemeral`]. Its payload is `(Vec<EventId>, Notice)`.
+pub(crate) const NOTICE_EVENT: u16 = 20;
+/// How long a notice waits for its events, which a crashed server or a failing disk may never supply.
+const WAIT_MAX: Duration = Duration::from_secs(2);
+/// The maximum number of queued notices per server. Beyond it, the oldest stop waiting.
+const QUEUED_MAX: usize = 16_384;
+
+/// What a server tells the others.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Notice {
+    /// The state of one of its visitors, and their reason if they have just left a room.
+    Visitor(Visitor, String),
+    /// One of its visitors is gone, for this reason.
+    Gone(String),
+    /// It has sent all of its visitors on this new link.
+    AllSent,
+    /// It waits at the barrier with this number.
+    Barrier(u64),
+    /// It has reached the receiver's barriers up to this number.
+    Confirmed(u64),
+}
+
+impl Notice {
+    pub(super) fn encode(&self, account: AccountId, after: &[EventId]) -> RawEphemeral {
+        let what = to_bytes(&(after, self));
+        RawEphemeral { account, room: RoomId::new(0), number: NOTICE_EVENT, what }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Queued {
+    account: AccountId,
+    after: Vec<EventId>,
+    notice: Notice,
+    deadline: Time,
+}
+
+/// The notices that wait for events, by sender.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(super) struct Inboxes(BTreeMap<Origin, VecDeque<Queued>>);
+
+impl Inboxes {
+    pub(super) fn next_deadline(&self) -> Option<Time> {
+        self.0.values().filter_map(|queue| Some(queue.front()?.deadline)).min()
+    }
+}
+
+impl GatewayContext<'_> {
+    /// The last event in this server's log.
+    pub(super) fn end_of_log(&self) -> EventId {
+        EventId { log: self.node.own_log(), seq: self.node.broadcast.next_seq() - 1 }
+    }
+
+    pub(super) fn broadcast(&mut self, account: AccountId, after: &[EventId], notice: &Notice) {
+        self.chat.ephemeral_outbox.push(notice.encode(account, after));
+    }
+
+    /// Handles another server's notice.
+    pub(crate) fn on_notice(&mut self, slot: &Slot, event: &RawEphemeral) {
+        let sender = self.node.links.values().find(|peer| peer.slot == *slot).map(|it| it.origin);
+        if let (Some(sender), Ok((after, notice))) = (sender, postcard::from_bytes(&event.what)) {
+            self.enqueue(sender, event.account, after, notice);
+        }
+    }
+
+    /// Applies a notice once it is its turn.
+    pub(super) fn enqueue(
+        &mut self,
+        sender: Origin,
+        account: AccountId,
+        after: Vec<EventId>,
+        notice: Notice,
+    ) {
+        let queued = Queued { account, after, notice, deadline: self.now.time + WAIT_MAX };
+        self.chat.gateways.inboxes.0.entry(sender).or_default().push_back(queued);
+        self.apply_ready_from(sender);
+    }
+
+    pub(super) fn apply_ready_notices(&mut self) {
+        for sender in Vec::from_iter(self.chat.gateways.inboxes.0.keys().copied()) {
+            self.apply_ready_from(sender);
+        }
+    }
+
+    fn apply_ready_from(&mut self, sender: Origin) {
+        let delivered = self.chat.withheld.shown(self.node.broadcast.durable());
+        while let Some(queue) = self.chat.gateways.inboxes.0.get_mut(&sender) {
+            let is_waiting = |first: &Queued| {
+                let lacks = |event: &EventId| delivered.upto(event.log) < event.seq;
+                first.after.iter().any(lacks) && self.now.time < first.deadline
+            };
+            let is_full = queue.len() > QUEUED_MAX;
+            if queue.front().is_some_and(is_waiting) && !is_full && !bug!(NoticeOvertakes) {
+                return;
+            }
+            match queue.pop_front() {
+                Some(queued) => self.apply(sender, queued),
+                None => drop(self.chat.gateways.inboxes.0.remove(&sender)),
+            }
+        }
+    }
+
+    fn apply(&mut self, sender: Origin, Queued { account, notice, .. }: Queued) {
+        match notice {
+            Notice::Visitor(visitor, reason) => self.on_visitor(sender, account, visitor, &reason),
+            Notice::Gone(reason) => self.on_gone(sender, account, &reason),
+            Notice::AllSent => self.end_lost_visitors(sender),
+            Notice::Barrier(number) => self.chat.gateways.barriers.reach(sender, number),
+            Notice::Confirmed(number) => self.chat.gateways.barriers.confirm(sender, number),
+        }
+    }
+
+    /// Sends this server's visitors and profiles on a new link.
+    pub(crate) fn on_link_up(&mut self, link: LinkId, peer: Origin) {
+        // The new link may replace one that has not been reported as down.
+        self.on_link_down(peer);
+        let (chat, nobody) = (&self.chat, AccountId::new(0));
+        let visitors = chat.gateways.homes.local().filter_map(|account| {
+            let visitor = chat.rooms.visitor(account)?.clone();
+            Some(Notice::Visitor(visitor, String::new()).encode(account, &[]))
+        });
+        let profiles = chat.gateways.users.events_for_new_link(&chat.presence);
+        let events = profiles.chain(visitors).chain([Notice::AllSent.encode(nobody, &[])]);
+        ephemeral::send(self.node, &[link], events.collect());
+    }
+
+    /// Stops waiting for a server. Its visitors stay for a while.
+    pub(crate) fn on_link_down(&mut self, peer: Origin) {
+        for queued in self.chat.gateways.inboxes.0.remove(&peer).unwrap_or_default() {
+            self.apply(peer, queued);
+        }
+        self.chat.gateways.barriers.confirm(peer, u64::MAX);
+        self.chat.gateways.homes.lose(peer, self.now.time);
+    }
+
+    /// Ends the visitors of a server that is stopping.
+    pub(crate) fn on_leaving(&mut self, link: LinkId) {
+        if let Some(peer) = self.node.links.get(&link).map(|peer| peer.origin) {
+            self.on_link_down(peer);
+            self.chat.gateways.homes.mark_stopped(peer);
+            self.end_lost_visitors(peer);
+        }
+    }
+}

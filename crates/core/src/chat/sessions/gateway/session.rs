@@ -1,0 +1,188 @@
+//! A gateway session's attach, synchronization and end.
+
+use super::{GATEWAYS_FROM, GatewayContext, Gateways};
+use crate::chat::features::Refusal;
+use crate::chat::features::account::gateway::StartGateway;
+use crate::chat::features::members::profile::Profile;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::{Phase, Session};
+use crate::io::Output;
+use crate::types::id::SessionId;
+use crate::types::strings::name::fold;
+use crate::wire::session::Why;
+
+/// What a gateway session has in addition to any other.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct GatewaySession {
+    /// See [`StartGateway::device`].
+    pub(crate) device: String,
+    /// See [`StartGateway::fetches_history`].
+    pub(crate) fetches_history: bool,
+    /// The user's profile, until the attach publishes it.
+    profile: Option<Profile>,
+    /// The folded names that it watches.
+    watched: Vec<String>,
+    /// Whether it waits for the linked servers.
+    pub(super) is_waiting: bool,
+    /// Whether it has made no request since it last waited for them.
+    pub(crate) is_synchronized: bool,
+    has_quit: bool,
+}
+
+/// How far an operation that involves the linked servers has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Progress {
+    /// It is complete.
+    Done,
+    /// The session waits for them. Call the operation again when it resumes.
+    Waiting,
+}
+
+impl Session {
+    pub(crate) const fn is_gateway(&self) -> bool {
+        self.gateway.is_some()
+    }
+
+    /// Whether its user has no account, and therefore gets no token.
+    pub(crate) const fn is_visitor(&self) -> bool {
+        self.account.is_of_visitor() && self.credentials.given.is_none()
+    }
+
+    /// Whether it waits for the linked servers.
+    pub(crate) fn is_synchronizing(&self) -> bool {
+        self.gateway.as_ref().is_some_and(|gateway| gateway.is_waiting)
+    }
+}
+
+fn not_a_gateway() -> Refusal {
+    (Why::Invalid, "only a gateway session can do that; start one before attaching".into())
+}
+
+impl GatewayContext<'_> {
+    pub(super) fn session(&mut self, id: SessionId) -> Option<&mut GatewaySession> {
+        self.chat.sessions.all.get_mut(&id)?.gateway.as_deref_mut()
+    }
+
+    /// Makes the user of an attaching session known on the linked servers. Any other kind of
+    /// session is done at once.
+    pub(crate) fn introduce(&mut self, id: SessionId) -> Result<Progress, Refusal> {
+        let Some(session) = self.chat.sessions.all.get(&id).filter(|it| it.is_gateway()) else {
+            return Ok(Progress::Done);
+        };
+        let Phase::Attaching(attaching) = &session.phase else { return Ok(Progress::Done) };
+        let (account, is_visitor) = (session.account, session.is_visitor());
+        let nick = attaching.attach.nick.clone().unwrap_or_default();
+        if let Some(profile) = self.session(id).and_then(|gateway| gateway.profile.take()) {
+            self.set_profile(account, profile);
+            if is_visitor {
+                self.add_visitor(id);
+            }
+        } else if self.session(id).is_some_and(|gateway| gateway.is_synchronized) {
+            return Ok(Progress::Done);
+        }
+        if is_visitor && self.name_visitor(id, &nick)? == Progress::Waiting {
+            return Ok(Progress::Waiting);
+        }
+        self.update_online(account);
+        Ok(self.synchronize(id))
+    }
+
+    /// Opens all of the user's rooms in a session that has just been welcomed, if it is a gateway.
+    pub(crate) fn welcomed(&mut self, id: SessionId) {
+        if self.session(id).is_some() {
+            self.chat.gateways.sessions.insert(id);
+            let account = self.chat.sessions.account(id);
+            for room in Vec::from_iter(self.chat.rooms.memberships(account)) {
+                self.enter_room(id, room);
+            }
+        }
+    }
+
+    /// Waits for the linked servers, unless the session has made no request since it last did.
+    fn synchronize(&mut self, id: SessionId) -> Progress {
+        let Some(gateway) = self.session(id) else { return Progress::Done };
+        match std::mem::replace(&mut gateway.is_synchronized, true) {
+            true => Progress::Done,
+            false => self.await_peers(id),
+        }
+    }
+}
+
+impl Gateways {
+    /// Forgets a session that is ending. If its user is a visitor, they are gone.
+    pub(crate) fn forget(&mut self, id: SessionId, session: &Session) {
+        let Some(gateway) = &session.gateway else { return };
+        self.sessions.remove(&id);
+        for name in &gateway.watched {
+            self.watchers.remove(&(name.clone(), id));
+        }
+        self.homes.disconnect(id, session.account, session.causal.barrier);
+    }
+}
+
+impl RequestContext<'_> {
+    pub(crate) fn start_gateway(&mut self, start: &StartGateway) -> Result<(), Refusal> {
+        self.require_before_attach()?;
+        self.node.require_version(GATEWAYS_FROM).map_err(|why| (Why::Forbidden, why))?;
+        if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+            session.gateway = Some(Box::new(GatewaySession {
+                device: start.device.clone(),
+                fetches_history: start.fetches_history,
+                profile: Some(start.profile.clone()),
+                watched: Vec::new(),
+                is_waiting: false,
+                is_synchronized: false,
+                has_quit: false,
+            }));
+        }
+        self.done();
+        Ok(())
+    }
+
+    /// The requester's session, which must be a gateway session.
+    pub(crate) fn require_gateway(&mut self) -> Result<&mut GatewaySession, Refusal> {
+        let session = self.chat.sessions.all.get_mut(&self.id);
+        session.and_then(|session| session.gateway.as_deref_mut()).ok_or_else(not_a_gateway)
+    }
+
+    /// Responds once the linked servers have delivered the effects of the earlier requests.
+    pub(crate) fn synchronize(&mut self) -> Result<(), Refusal> {
+        self.require_gateway()?;
+        let id = self.id;
+        match self.gateway().synchronize(id) {
+            Progress::Done => self.done(),
+            Progress::Waiting => self.rerun_when_durable(),
+        }
+        Ok(())
+    }
+
+    /// Takes the requester offline, and closes the session once the linked servers know.
+    pub(crate) fn quit(&mut self, reason: &str) -> Result<(), Refusal> {
+        let (id, account) = (self.id, self.account());
+        if !std::mem::replace(&mut self.require_gateway()?.has_quit, true) {
+            self.gateway().quit_visitor(account, reason);
+            self.chat.withdraw_presence(id, None);
+            if self.gateway().await_peers(id) == Progress::Waiting {
+                self.rerun_when_durable();
+                return Ok(());
+            }
+        }
+        self.gateway().announce_presence();
+        self.done();
+        self.chat.end_session(id, None);
+        self.node.emit(Output::CloseSession(id));
+        Ok(())
+    }
+
+    /// Replaces the names that the requester's session watches.
+    pub(crate) fn watch_nicks(&mut self, nicks: &[String]) -> Result<(), Refusal> {
+        let names = Vec::from_iter(nicks.iter().map(|nick| fold(nick)));
+        let before = std::mem::replace(&mut self.require_gateway()?.watched, names.clone());
+        let watchers = &mut self.chat.gateways.watchers;
+        for name in before {
+            watchers.remove(&(name, self.id));
+        }
+        watchers.extend(names.into_iter().map(|name| (name, self.id)));
+        Ok(())
+    }
+}

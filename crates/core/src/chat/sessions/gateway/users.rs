@@ -1,0 +1,205 @@
+//! What is known about users besides their registers: their profiles, who is online, and who had a
+//! name before. None of it is persisted.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::GatewayContext;
+use crate::chat::account_cache::AccountCache;
+use crate::chat::features::members::activity::UserChange;
+use crate::chat::features::members::lookup::{User, UserCounts};
+use crate::chat::features::members::profile::Profile;
+use crate::chat::presence::Presence;
+use crate::chat::{Chat, access};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::strings::name::fold;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of this [`RawEphemeral`]. Its payload is `(u64, Profile)`: when the profile was set, in
+/// Unix milliseconds, and the profile. The latest one wins.
+pub(crate) const PROFILE_EVENT: u16 = 21;
+/// The maximum number of former names remembered. The oldest is forgotten first.
+const FORMER_MAX: usize = 1024;
+
+/// The users as gateway sessions have been told of them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Users {
+    profiles: AccountCache<Profile>,
+    /// Since when each user has been online, in Unix milliseconds.
+    online: BTreeMap<AccountId, u64>,
+    /// The online users who are invisible.
+    invisible: BTreeSet<AccountId>,
+    /// Accounts whose presence has changed in this tick.
+    pub(crate) moved: BTreeSet<AccountId>,
+    /// Users as they were when they gave up a name, with that name folded, oldest first.
+    former: VecDeque<(String, User)>,
+    online_peak: usize,
+    here_peak: usize,
+    /// The number of public rooms, unless a room has changed since they were counted.
+    pub(super) public_rooms: Option<usize>,
+}
+
+fn profile_event(account: AccountId, since_ms: u64, profile: &Profile) -> RawEphemeral {
+    let what = crate::types::to_bytes(&(since_ms, profile));
+    RawEphemeral { account, room: RoomId::new(0), number: PROFILE_EVENT, what }
+}
+
+impl Users {
+    pub(crate) fn online(&self) -> impl ExactSizeIterator<Item = AccountId> + '_ {
+        self.online.keys().copied()
+    }
+
+    /// Those who gave up a name, newest first.
+    pub(crate) fn former(&self, nick: &str) -> impl Iterator<Item = &User> {
+        let name = fold(nick);
+        self.former.iter().rev().filter(move |(former, _)| *former == name).map(|(_, user)| user)
+    }
+
+    pub(crate) fn is_invisible(&self, account: AccountId) -> bool {
+        self.profiles.get(account).is_some_and(|(_, profile)| profile.invisible)
+    }
+
+    pub(super) fn remember(&mut self, user: User, now_ms: u64) {
+        if self.former.len() >= FORMER_MAX {
+            self.former.pop_front();
+        }
+        self.former.push_back((fold(&user.nick), User { online: false, since_ms: now_ms, ..user }));
+    }
+
+    pub(super) fn forget_profile(&mut self, account: AccountId) {
+        self.profiles.forget(account);
+    }
+
+    /// Forgets everything about a deleted account.
+    pub(super) fn forget(&mut self, account: AccountId) {
+        self.forget_profile(account);
+        self.former.retain(|(_, user)| user.account != account);
+    }
+
+    /// The profiles of the users who are online.
+    pub(super) fn events_for_new_link<'a>(
+        &'a self,
+        presence: &'a Presence,
+    ) -> impl Iterator<Item = RawEphemeral> + 'a {
+        let attached = self.profiles.iter().filter(|(account, ..)| presence.is_attached(*account));
+        attached.map(|(account, since_ms, profile)| profile_event(account, since_ms, profile))
+    }
+
+    fn index_visibility(&mut self, account: AccountId) {
+        if self.is_invisible(account) && self.online.contains_key(&account) {
+            self.invisible.insert(account);
+        } else {
+            self.invisible.remove(&account);
+        }
+    }
+}
+
+/// What everyone can know about a user.
+pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
+    let (rooms, users) = (&chat.rooms, &chat.gateways.users);
+    let online = users.online.get(&account).copied();
+    let former = rooms.former_visitor_nick(account).map(str::to_owned);
+    User {
+        account,
+        nick: rooms.nick(account).or(former).unwrap_or_else(|| rooms.display_name(account)),
+        login: rooms.registered_name(account).map(str::to_owned),
+        profile: users.profiles.get(account).map(|(_, it)| it.clone()).unwrap_or_default(),
+        away: chat.away_statuses.of(account).map(|(_, reason)| reason.to_owned()),
+        online: online.is_some(),
+        since_ms: online.or_else(|| chat.presence.gone_since(account)).unwrap_or(0),
+    }
+}
+
+impl GatewayContext<'_> {
+    /// Sets a local user's profile.
+    pub(crate) fn set_profile(&mut self, account: AccountId, profile: Profile) {
+        // This must supersede the previous profile even if its server's clock is ahead.
+        let held = self.chat.gateways.users.profiles.get(account);
+        let since_ms = self.now.wall_ms.max(held.map_or(0, |(ms, _)| ms.saturating_add(1)));
+        self.chat.ephemeral_outbox.push(profile_event(account, since_ms, &profile));
+        self.apply_profile(account, since_ms, profile);
+    }
+
+    /// Handles a profile from another server.
+    pub(crate) fn on_profile(&mut self, event: &RawEphemeral) {
+        let held = self.chat.gateways.users.profiles.get(event.account);
+        if let Ok((since_ms, profile)) = postcard::from_bytes::<(u64, Profile)>(&event.what)
+            && held.is_none_or(|(held_ms, held)| (held_ms, held) < (since_ms, &profile))
+            && !self.chat.rooms.is_account_deleted(event.account)
+        {
+            self.apply_profile(event.account, since_ms, profile);
+        }
+    }
+
+    fn apply_profile(&mut self, account: AccountId, since_ms: u64, profile: Profile) {
+        let users = &mut self.chat.gateways.users;
+        let before =
+            users.profiles.get(account).map_or("", |(_, before)| before.real_name.as_str());
+        let is_renamed = before != profile.real_name && users.online.contains_key(&account);
+        users.profiles.set(account, since_ms, profile);
+        users.index_visibility(account);
+        if is_renamed {
+            self.announce(account, UserChange::RealName);
+        }
+    }
+
+    /// Announces the accounts that have come online or gone offline in this tick.
+    pub(super) fn announce_presence(&mut self) {
+        self.chat.collect_presence_changes(self.now);
+        for account in std::mem::take(&mut self.chat.gateways.users.moved) {
+            self.update_online(account);
+        }
+    }
+
+    /// Announces a user who has come online or gone offline. Nobody is online without a name.
+    pub(super) fn update_online(&mut self, account: AccountId) {
+        let (rooms, now_ms) = (&self.chat.rooms, self.clock_ms());
+        let is_present = rooms.is_visitor(account) || self.chat.presence.is_attached(account);
+        if !is_present || rooms.wanted_nick(account).is_none() {
+            return self.take_offline(account, UserChange::Offline);
+        }
+        let users = &mut self.chat.gateways.users;
+        if !users.online.contains_key(&account) {
+            users.online.insert(account, now_ms);
+            users.index_visibility(account);
+            users.online_peak = users.online_peak.max(users.online.len());
+            users.here_peak =
+                users.here_peak.max(self.chat.sessions.accounts().min(users.online.len()));
+            self.announce(account, UserChange::Online);
+        }
+    }
+
+    /// Announces that a user is no longer online, if they were.
+    pub(super) fn take_offline(&mut self, account: AccountId, change: UserChange) {
+        if self.chat.gateways.users.online.remove(&account).is_some() {
+            let (user, now_ms) = (user(self.chat, account), self.clock_ms());
+            self.chat.gateways.users.index_visibility(account);
+            self.chat.gateways.users.remember(user, now_ms);
+            self.announce(account, change);
+        }
+    }
+
+    /// Records that an account has been deleted, and is no longer online.
+    pub(super) fn forget_account(&mut self, account: AccountId) {
+        let users = &mut self.chat.gateways.users;
+        users.online.remove(&account);
+        users.forget(account);
+        users.index_visibility(account);
+    }
+
+    pub(crate) fn count_users(&mut self) -> UserCounts {
+        self.announce_presence();
+        let (rooms, users) = (&self.chat.rooms, &mut self.chat.gateways.users);
+        let count = || rooms.rooms().filter(|(room, _)| access::is_public(rooms, *room)).count();
+        let here = self.chat.sessions.accounts().min(users.online.len());
+        users.here_peak = users.here_peak.max(here);
+        UserCounts {
+            online: users.online.len(),
+            invisible: users.invisible.len(),
+            here,
+            online_peak: users.online_peak,
+            here_peak: users.here_peak,
+            rooms: *users.public_rooms.get_or_insert_with(count),
+            servers: self.node.links.len() + 1,
+        }
+    }
+}

@@ -1,0 +1,401 @@
+//! Visitors: users without an account, whose name and rooms end with their connection.
+//!
+//! A visitor's server broadcasts their whole [`Visitor`] record whenever it changes. Every server,
+//! including that one, compares it with the previous record to find what its clients must be told.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::notices::Notice;
+use super::{GatewayContext, Progress};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::api_tokens::CreateApiToken;
+use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::push::{SetNotifyAll, SubscribePush};
+use crate::chat::features::account::settings::ChangeSetting;
+use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::invite::Invite;
+use crate::chat::features::members::activity::UserChange;
+use crate::chat::features::room::webhooks::CreateWebhook;
+use crate::chat::features::{Feature as _, Refusal};
+use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor};
+use crate::chat::sessions::auth::nick_claims::nick_taken;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
+use crate::store::register::RegisterKey;
+use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};
+use crate::types::strings::name::fold;
+use crate::types::time::{Hlc, Key, Time};
+use crate::types::to_bytes;
+use crate::wire::session::{ClosedWhy, ROOMS_OPEN_MAX, Request, Why};
+
+/// How long the visitors of an unreachable server stay. Some clients take five minutes to reconnect.
+const LOST_GRACE: Duration = Duration::from_secs(6 * 60);
+/// The maximum number of visitors on all servers. Further ones on other servers are not shown.
+const VISITORS_MAX: usize = 1 << 20;
+/// The reason shown for a visitor who is gone without having quit.
+const CONNECTION_LOST: &str = "Connection closed";
+/// The context that the token key signs to derive a visitor's host from their address.
+const HOST_CONTEXT: &str = "chatty host of a visitor";
+
+/// Whether a request stores something for its user that would outlast a visitor.
+pub(crate) fn needs_account(request: &Request) -> bool {
+    let numbers = [
+        ChangeSetting::NUMBER,
+        ClaimOwnership::NUMBER,
+        CreateApiToken::NUMBER,
+        CreateWebhook::NUMBER,
+        DeleteAccount::NUMBER,
+        Invite::NUMBER,
+        SetNotifyAll::NUMBER,
+        SubscribePush::NUMBER,
+    ];
+    matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
+}
+
+/// Where a visitor is connected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Home {
+    Local(SessionId),
+    /// They were on this server, and stay until their last message is delivered.
+    Disconnected,
+    Remote(Origin),
+    /// They were on a server whose link has gone down since.
+    Lost(Origin),
+}
+
+/// Where all visitors are connected.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(super) struct Homes {
+    of: BTreeMap<AccountId, Home>,
+    /// Local visitors whose sessions ended in this tick, with their last events in this server's log.
+    disconnected: Vec<(AccountId, u64)>,
+    /// When the lost visitors of each server are given up.
+    deadlines: BTreeMap<Origin, Time>,
+    /// The last server that announced its stop. Notices that it sent earlier can still arrive.
+    stopped: Option<Origin>,
+}
+
+impl Homes {
+    pub(super) fn next_deadline(&self) -> Option<Time> {
+        self.deadlines.values().min().copied()
+    }
+
+    /// The visitors who are connected to this server.
+    pub(super) fn local(&self) -> impl Iterator<Item = AccountId> + '_ {
+        self.of.iter().filter(|(_, home)| matches!(home, Home::Local(_))).map(|(who, _)| *who)
+    }
+
+    pub(super) fn disconnect(&mut self, id: SessionId, account: AccountId, last_seq: u64) {
+        if let Some(home) = self.of.get_mut(&account).filter(|home| **home == Home::Local(id)) {
+            *home = Home::Disconnected;
+            self.disconnected.push((account, last_seq));
+        }
+    }
+
+    pub(super) const fn has_disconnected(&self) -> bool {
+        !self.disconnected.is_empty()
+    }
+
+    /// Starts the grace period of a server's visitors.
+    pub(super) fn lose(&mut self, server: Origin, now: Time) {
+        for home in self.of.values_mut().filter(|home| **home == Home::Remote(server)) {
+            *home = Home::Lost(server);
+            self.deadlines.insert(server, now + LOST_GRACE);
+        }
+    }
+
+    pub(super) const fn mark_stopped(&mut self, server: Origin) {
+        self.stopped = Some(server);
+    }
+
+    /// Forgets a visitor who has become an account.
+    pub(super) fn forget(&mut self, account: AccountId) {
+        self.of.remove(&account);
+    }
+}
+
+impl GatewayContext<'_> {
+    /// Chooses the ID of a visitor who attaches. One whose server is unreachable gets their own back
+    /// by using the same name from the same address.
+    pub(crate) fn admit_visitor(
+        &mut self,
+        id: SessionId,
+        nick: Option<&str>,
+    ) -> Result<AccountId, RequestRejection> {
+        let nick = nick.ok_or_else(|| refusal(SESSION, Why::Invalid, "a visitor needs a nick"))?;
+        let admission = self.chat.sessions.all.get(&id).map(|it| it.client.admission);
+        let admission = admission.unwrap_or_default();
+        let address = admission.identifying_address;
+        let lost = self.lost_holder(nick).filter(|lost| self.chat.addresses.of(*lost) == address);
+        if lost.is_none() {
+            let is_free = self.chat.require_free_nick(self.node, AccountId::new(0), nick);
+            is_free.map_err(|(why, reason)| refusal(SESSION, why, reason))?;
+        }
+        let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
+        self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
+        match lost {
+            Some(lost) if address.is_some() => return Ok(lost),
+            // An address that many users share frees the name, but proves nothing.
+            Some(lost) => self.end_lost_visitor(lost),
+            None => {}
+        }
+        let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
+        Ok(AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128()))
+    }
+
+    /// The holder of a name, if that is a visitor whose server is unreachable.
+    fn lost_holder(&self, nick: &str) -> Option<AccountId> {
+        let holder = self.chat.rooms.account(nick)?;
+        let Home::Lost(server) = self.chat.gateways.homes.of.get(&holder)? else { return None };
+        self.node.links.values().all(|peer| peer.origin != *server).then_some(holder)
+    }
+
+    /// Makes an attaching session the home of its visitor.
+    pub(super) fn add_visitor(&mut self, id: SessionId) {
+        let account = self.chat.sessions.account(id);
+        self.chat.gateways.homes.of.insert(account, Home::Local(id));
+        let before = self.chat.rooms.visitor(account).cloned().unwrap_or_default();
+        let connected = self.node.clock.stamp(self.now, before.connected);
+        let visitor = Visitor { connected, reserved: None, ..before };
+        self.publish(id, visitor, Vec::new(), "");
+    }
+
+    /// Gives a local visitor a name. It is reserved first, so that nobody sees the loser of a race
+    /// under that name.
+    pub(crate) fn name_visitor(&mut self, id: SessionId, nick: &str) -> Result<Progress, Refusal> {
+        let account = self.chat.sessions.account(id);
+        let Some(mut visitor) = self.chat.rooms.visitor(account).cloned() else {
+            return Ok(Progress::Done);
+        };
+        let is_free = self.chat.require_free_nick(self.node, account, nick);
+        let claim = match (visitor.reserved.take(), &visitor.name) {
+            (Some(reserved), _) => reserved,
+            (None, Some(own)) if fold(&own.nick) == fold(nick) && is_free.is_ok() => {
+                NameClaim { nick: nick.to_owned(), at: own.at }
+            }
+            (None, _) => {
+                is_free?;
+                let at = self.node.clock.stamp(self.now, Hlc::default());
+                visitor.reserved = Some(NameClaim { nick: nick.to_owned(), at });
+                self.publish(id, visitor, Vec::new(), "");
+                if !bug!(VisitorNameUnconfirmed) && self.await_peers(id) == Progress::Waiting {
+                    return Ok(Progress::Waiting);
+                }
+                return self.name_visitor(id, nick);
+            }
+        };
+        if is_free.is_ok() {
+            visitor.name = Some(claim);
+        }
+        self.publish(id, visitor, Vec::new(), "");
+        is_free.map(|()| Progress::Done).map_err(|_| nick_taken(nick))
+    }
+
+    /// Makes a local visitor a member of a room, which may still be being created.
+    pub(crate) fn join_as_visitor(&mut self, id: SessionId, room: RoomId) -> Result<(), Refusal> {
+        if self.chat.rooms.name(room).is_none() {
+            let last = self.end_of_log();
+            if let Some(session) = self.chat.sessions.all.get_mut(&id) {
+                session.causal.barrier = last.seq;
+            }
+        }
+        self.visit(id, room, true, "")?;
+        self.pass_on(room);
+        Ok(())
+    }
+
+    pub(crate) fn leave_as_visitor(
+        &mut self,
+        id: SessionId,
+        room: RoomId,
+        reason: &str,
+    ) -> Result<(), Refusal> {
+        self.visit(id, room, false, reason)?;
+        let account = self.chat.sessions.account(id);
+        self.chat.close_rooms(self.node, room, account, None, &ClosedWhy::Left);
+        Ok(())
+    }
+
+    fn visit(
+        &mut self,
+        id: SessionId,
+        room: RoomId,
+        is_join: bool,
+        reason: &str,
+    ) -> Result<(), Refusal> {
+        let (account, rooms) = (self.chat.sessions.account(id), &self.chat.rooms);
+        let last = rooms.membership(room, account).map_or_else(Hlc::default, |(key, _)| key.hlc);
+        let member = RegisterKey::Member(room, account);
+        let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
+        let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
+        let full = || (Why::Full, format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms"));
+        let visitor = rooms.with_visit(account, visit).ok_or_else(full)?;
+        let after = rooms.join_dependencies(room, account).into_iter().map(Key::event).collect();
+        self.publish(id, visitor, after, reason);
+        Ok(())
+    }
+
+    /// Changes a local visitor here, and on the other servers after the visitor's own events.
+    fn publish(&mut self, id: SessionId, visitor: Visitor, mut after: Vec<EventId>, reason: &str) {
+        let Some(session) = self.chat.sessions.all.get(&id) else { return };
+        let account = session.account;
+        after.push(EventId { log: self.node.own_log(), seq: session.causal.barrier });
+        self.broadcast(account, &after, &Notice::Visitor(visitor.clone(), reason.to_owned()));
+        self.replace_visitor(account, visitor, reason);
+    }
+
+    /// Ends a local user, if they are a visitor. Their events must have been delivered here.
+    pub(super) fn quit_visitor(&mut self, account: AccountId, reason: &str) {
+        if self.chat.rooms.is_visitor(account) {
+            self.broadcast(account, &[self.end_of_log()], &Notice::Gone(reason.to_owned()));
+            self.remove_visitor(account, reason).into_iter().for_each(|room| self.pass_on(room));
+        }
+    }
+
+    pub(super) fn end_disconnected_visitors(&mut self) {
+        for (account, seq) in std::mem::take(&mut self.chat.gateways.homes.disconnected) {
+            let after = vec![EventId { log: self.node.own_log(), seq }];
+            let gone = Notice::Gone(CONNECTION_LOST.into());
+            self.broadcast(account, &after, &gone);
+            self.enqueue(self.node.config.me.origin, account, after, gone);
+        }
+    }
+
+    /// The server whose notices about a visitor count.
+    fn server_of(&self, account: AccountId) -> Option<Origin> {
+        Some(match self.chat.gateways.homes.of.get(&account)? {
+            Home::Local(_) | Home::Disconnected => self.node.config.me.origin,
+            Home::Remote(server) | Home::Lost(server) => *server,
+        })
+    }
+
+    /// Handles the state of another server's visitor.
+    pub(super) fn on_visitor(
+        &mut self,
+        sender: Origin,
+        account: AccountId,
+        visitor: Visitor,
+        reason: &str,
+    ) {
+        let (rooms, homes) = (&self.chat.rooms, &self.chat.gateways.homes);
+        // A visitor can reconnect while their first connection survives behind a partition.
+        let held = rooms.visitor(account).map(|it| it.connected).zip(self.server_of(account));
+        let is_superseded = held > Some((visitor.connected, sender));
+        let is_account = rooms.nick_request(account).is_some() || rooms.is_account_deleted(account);
+        let is_surplus = held.is_none() && homes.of.len() >= VISITORS_MAX;
+        if is_superseded || is_account || is_surplus || homes.stopped == Some(sender) {
+            return;
+        }
+        let visits = visitor.visits.iter().map(|visit| visit.at);
+        for at in visits.chain(visitor.claims().map(|claim| claim.at)).chain([visitor.connected]) {
+            self.node.clock.observe(self.now, at);
+        }
+        let before = self.chat.gateways.homes.of.insert(account, Home::Remote(sender));
+        if let Some(Home::Local(id)) = before {
+            let why = "you have connected to another server under this name";
+            self.chat.reject_session(self.node, id, refusal(SESSION, Why::NameTaken, why));
+        }
+        // The sender has given up this visitor, or has restarted and never knew them.
+        if let Some(lost) = visitor.reserved.as_ref().and_then(|it| self.lost_holder(&it.nick)) {
+            self.end_lost_visitor(lost);
+        }
+        self.replace_visitor(account, visitor, reason);
+    }
+
+    pub(super) fn on_gone(&mut self, sender: Origin, account: AccountId, reason: &str) {
+        if self.server_of(account) == Some(sender) {
+            let rooms = self.remove_visitor(account, reason);
+            if sender == self.node.config.me.origin {
+                rooms.into_iter().for_each(|room| self.pass_on(room));
+            }
+        }
+    }
+
+    pub(super) fn expire_lost_visitors(&mut self) {
+        let deadlines = self.chat.gateways.homes.deadlines.iter();
+        let due = deadlines.filter(|(_, at)| **at <= self.now.time).map(|(server, _)| *server);
+        for server in Vec::from_iter(due) {
+            self.end_lost_visitors(server);
+        }
+    }
+
+    /// Ends the visitors that a server has not reported since its link went down.
+    pub(super) fn end_lost_visitors(&mut self, server: Origin) {
+        let homes = &mut self.chat.gateways.homes;
+        if homes.deadlines.remove(&server).is_none() {
+            return;
+        }
+        let lost = homes.of.iter().filter(|(_, home)| **home == Home::Lost(server));
+        let mut rooms = std::collections::BTreeSet::new();
+        for account in Vec::from_iter(lost.map(|(account, _)| *account)) {
+            rooms.extend(self.remove_visitor(account, CONNECTION_LOST));
+        }
+        rooms.into_iter().for_each(|room| self.pass_on(room));
+    }
+
+    fn end_lost_visitor(&mut self, account: AccountId) {
+        self.remove_visitor(account, CONNECTION_LOST)
+            .into_iter()
+            .for_each(|room| self.pass_on(room));
+    }
+
+    /// Applies a visitor's new state, and tells the sessions what has changed.
+    fn replace_visitor(&mut self, account: AccountId, visitor: Visitor, reason: &str) {
+        let rooms = &self.chat.rooms;
+        let names = self.names_before(account, visitor.claims().map(|claim| claim.nick.as_str()));
+        let visited = visitor.visits.iter().map(|visit| visit.room);
+        let mut were_in: BTreeMap<RoomId, bool> = visited.map(|room| (room, false)).collect();
+        were_in.extend(rooms.memberships(account).map(|room| (room, true)));
+        self.chat.rooms.set_visitor(account, Some(visitor));
+        self.announce_renames(names);
+        self.update_online(account);
+        for (room, was_in) in were_in {
+            match (was_in, self.chat.rooms.is_member(room, account)) {
+                (false, true) => self.announce_join(room, account),
+                (true, false) => self.announce_leave(room, account, reason),
+                _ => continue,
+            }
+            self.chat.sessions.subscriptions.room_changed(room);
+        }
+    }
+
+    /// Removes a visitor, and returns the rooms that they have been in.
+    fn remove_visitor(&mut self, account: AccountId, reason: &str) -> Vec<RoomId> {
+        self.chat.gateways.homes.forget(account);
+        let Some(visitor) = self.chat.rooms.visitor(account) else { return Vec::new() };
+        let rooms = Vec::from_iter(visitor.visits.iter().map(|visit| visit.room));
+        let names = self.names_before(account, None);
+        self.take_offline(account, UserChange::Quit(reason.to_owned()));
+        self.chat.rooms.set_visitor(account, None);
+        self.chat.gateways.users.forget_profile(account);
+        self.announce_renames(names);
+        rooms.iter().for_each(|room| self.chat.sessions.subscriptions.room_changed(*room));
+        self.chat.follow_name(self.now, account);
+        rooms
+    }
+}
+
+impl RequestContext<'_> {
+    /// Stores the requester's rooms if they are a visitor, before their name makes them an account.
+    pub(crate) fn persist_visitor(&mut self) -> Result<(), Refusal> {
+        let account = self.account();
+        if !self.rooms().is_visitor(account) {
+            return Ok(());
+        }
+        Chat::check_writable(self.node, self.request)?;
+        if self.rooms().accounts() >= self.node.config.limits.accounts {
+            let why = "this cluster has reached its account limit; log in with an existing account";
+            return Err((Why::Full, why.into()));
+        }
+        for room in Vec::from_iter(self.rooms().memberships(account)) {
+            if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {
+                self.write_join(room, account)?;
+            }
+        }
+        // If the registration goes no further, the name expires as a guest's does.
+        self.chat.start_guest_expiry(self.node, self.now, account);
+        Ok(())
+    }
+}
