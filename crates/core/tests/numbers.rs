@@ -101,6 +101,7 @@ const REQUESTS: Numbers = &[
     ("admin::identities::ListIdentities", 69),
     ("admin::identities::AssignIdentity", 70),
     ("room::export::NextExportStep", 73),
+    ("account::certificate::AddCertificate", 99),
 ];
 
 /// The updates.

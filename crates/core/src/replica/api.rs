@@ -1,6 +1,8 @@
 //! What the HTTP API and the IRC gateway read outside their sessions. None of it checks access.
 
 use super::Replica;
+use crate::chat::features::account::certificate::{self, Fingerprint};
+use crate::chat::features::account::login::LoggedIn;
 use crate::chat::features::members::lookup::User;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -18,6 +20,11 @@ impl Replica {
             Some(other) => format!("@{}", rooms.display_name(other)),
             None => rooms.name(room).map_or_else(|| room.to_string(), str::to_owned),
         }
+    }
+
+    /// Logs in a client that has proved that it holds this certificate's key.
+    pub fn certificate_login(&self, name: &str, certificate: Fingerprint) -> Option<LoggedIn> {
+        certificate::log_in(&self.chat.rooms, &self.node, name, certificate)
     }
 
     /// The rooms of which an account is a member.

@@ -225,6 +225,7 @@ features! {
     84 => room::entry::JoinRoom,
     85 => room::entry::InviteUser,
     86 => room::entry::ListInvitedRooms,
+    99 => account::certificate::AddCertificate,
 }
 
 macro_rules! told {

@@ -1,6 +1,7 @@
 //! Features for a user's own account: names, passwords, devices and settings.
 
 pub mod api_tokens;
+pub mod certificate;
 pub mod check_name;
 pub mod delete;
 pub mod devices;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::chat::features::account::api_tokens::{CreateApiToken, ListApiTokens, RevokeApiToken};
+use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
@@ -177,6 +178,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &SetNotifyAll::new(room, Switch::On)),
         asked(n, &CreateApiToken::new("bot".into())),
         asked(n, &ListApiTokens {}),
+        asked(n, &AddCertificate(Fingerprint([1; 32]))),
         asked(n, &RevokeApiToken::new("1".parse().unwrap())),
         asked(n, &CreateWebhook::new(room, name())),
         asked(n, &ListWebhooks::new(room)),

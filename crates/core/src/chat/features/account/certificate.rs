@@ -1,0 +1,98 @@
+//! Logging in with a TLS client certificate.
+//!
+//! A certificate is stored as one of the account's devices. It is therefore listed and revoked like
+//! any other, and stops working when the password changes.
+
+use serde::{Deserialize, Serialize};
+
+use super::login::LoggedIn;
+use crate::chat::accounts::{DEVICES_MAX, DeviceAccess, StoredDevice};
+use crate::chat::features::kept::DEVICE;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::connect::tokens::seal;
+use crate::node::Node;
+use crate::types::event::Merge;
+use crate::types::first_sixteen;
+use crate::types::id::{DeviceId, RoomId};
+use crate::types::strings::hex;
+use crate::types::token::LoginClaims;
+use crate::wire::session::Why;
+
+/// What the device name of a certificate starts with. Its fingerprint follows.
+pub const DEVICE_PREFIX: &str = "IRC certificate ";
+
+/// The SHA-256 hash of a certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fingerprint(pub [u8; 32]);
+
+impl Fingerprint {
+    /// Reads hex digits, which colons may separate.
+    pub fn parse(text: &str) -> Option<Self> {
+        hex::decode(&text.replace(':', "").to_ascii_lowercase())?.try_into().ok().map(Self)
+    }
+
+    /// The ID of its device. No device name yields the same one.
+    pub fn device(self) -> DeviceId {
+        DeviceId::new(first_sixteen(
+            &blake3::derive_key("chatty certificate device", &self.0).into(),
+        ))
+    }
+
+    /// The name of its device.
+    pub fn device_name(self) -> String {
+        format!("{DEVICE_PREFIX}{}", hex::encode(&self.0))
+    }
+}
+
+/// Lets the holder of a certificate log in to the requester's account. Answered by done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddCertificate(pub Fingerprint);
+
+impl Feature for AddCertificate {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for AddCertificate {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (account, id) = (context.account(), self.0.device());
+        let Some(LoginClaims { password, .. }) = context.login() else {
+            return Err((Why::Forbidden, "register or log in before adding a certificate".into()));
+        };
+        let before = context.rooms().device(account, id);
+        if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
+            return Err((Why::Conflict, "that certificate was revoked; create a new one".into()));
+        }
+        let full = format!("your account has reached the limit of {DEVICES_MAX} devices");
+        context.require_capacity(DEVICE, RoomId::own(account), id.bits(), DEVICES_MAX, full)?;
+        let device =
+            StoredDevice { name: self.0.device_name(), password, access: DeviceAccess::Open };
+        context.change(DEVICE, RoomId::own(account), id.bits(), Merge::Last, &device)?;
+        context.done();
+        Ok(())
+    }
+}
+
+/// Issues a token for the account with this name, if it has added the certificate since its password
+/// last changed. The caller must have verified that the client holds the certificate's key.
+pub(crate) fn log_in(
+    rooms: &Rooms,
+    node: &Node,
+    name: &str,
+    certificate: Fingerprint,
+) -> Option<LoggedIn> {
+    let device = certificate.device();
+    rooms.login_candidates(name).into_iter().find_map(|account| {
+        rooms.devices(account).iter().find(|(id, ..)| *id == device)?;
+        let password = rooms.password(account)?;
+        let claims = LoginClaims { password: password.event, set_at: password.set_at, device };
+        Some(LoggedIn {
+            account,
+            token: seal(node, account, Some(claims), node.broadcast.not_everywhere()),
+        })
+    })
+}
