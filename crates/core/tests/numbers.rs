@@ -101,6 +101,14 @@ const REQUESTS: Numbers = &[
     ("admin::identities::ListIdentities", 69),
     ("admin::identities::AssignIdentity", 70),
     ("room::export::NextExportStep", 73),
+    ("account::gateway::StartGateway", 74),
+    ("account::gateway::Synchronize", 75),
+    ("account::gateway::Quit", 76),
+    ("members::lookup::FindUsers", 77),
+    ("members::lookup::CountUsers", 78),
+    ("members::profile::SetProfile", 79),
+    ("members::activity::WatchNicks", 80),
+    ("room::leave::LeaveRoom", 81),
     ("account::certificate::AddCertificate", 99),
 ];
 
@@ -140,6 +148,10 @@ const UPDATES: Numbers = &[
     ("admin::identities::IdentityList", 43),
     ("admin::identities::OwnIdentities", 44),
     ("room::export::ExportStep", 45),
+    ("members::lookup::UserList", 46),
+    ("members::lookup::UserCounts", 47),
+    ("members::activity::UserChanged", 48),
+    ("members::activity::RoomEntered", 49),
 ];
 
 /// The values stored on disk.
@@ -207,6 +219,8 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("problems.rs PROBLEMS_EVENT", 6),
     ("features/timeline/typing.rs TYPING_EVENT", 7),
     ("push/notices.rs PUSH_EVENT", 8),
+    ("sessions/gateway/notices.rs NOTICE_EVENT", 20),
+    ("sessions/gateway/users.rs PROFILE_EVENT", 21),
 ];
 
 /// The advice for a new entry in a list.

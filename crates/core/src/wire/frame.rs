@@ -133,6 +133,9 @@ pub const ROSTERS_FROM: u16 = 4;
 /// From this minor version on a server reads [`FileClaims`].
 pub const FILES_FROM: u16 = 4;
 
+/// The first minor version that knows of visitors and confirms the barriers of gateway sessions.
+pub const GATEWAYS_FROM: u16 = 4;
+
 /// Changes to what a server holds of files. The first frames on a link list all whole files.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct FileClaims {

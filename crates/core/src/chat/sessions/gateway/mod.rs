@@ -23,6 +23,7 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::time::{Now, Time};
+use crate::wire::frame::GATEWAYS_FROM;
 
 use barrier::Barriers;
 use notices::Inboxes;
@@ -30,9 +31,6 @@ pub(crate) use session::{GatewaySession, Progress};
 use users::Users;
 use visitors::Homes;
 pub(crate) use visitors::needs_account;
-
-/// The first [version](crate::wire::frame::SERVER_MINOR) of servers that know of gateway sessions.
-const GATEWAYS_FROM: u16 = 4;
 
 /// The state that a server's gateway sessions share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

@@ -7,6 +7,7 @@ use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
+use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::push::{
@@ -24,14 +25,18 @@ use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
+use crate::chat::features::members::activity::WatchNicks;
 use crate::chat::features::members::away::SetAway;
+use crate::chat::features::members::lookup::{CountUsers, FindUsers};
 use crate::chat::features::members::member_list::WatchMembers;
+use crate::chat::features::members::profile::{Profile, SetProfile};
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::room::export::NextExportStep;
 use crate::chat::features::room::group::CreateGroup;
+use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::webhooks::{
@@ -184,6 +189,20 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &ListWebhooks::new(room)),
         asked(n, &RevokeWebhook::new(room, name())),
         asked(n, &PostWebhook::new(password(), name(), None)),
+        asked(
+            n,
+            &StartGateway { profile: Profile::default(), device: name(), fetches_history: true },
+        ),
+        asked(n, &Synchronize),
+        asked(n, &Quit(name())),
+        asked(n, &FindUsers::InRoom(name())),
+        asked(n, &FindUsers::Named(vec![ann()])),
+        asked(n, &FindUsers::Matching("*".into())),
+        asked(n, &FindUsers::Former(ann())),
+        asked(n, &CountUsers),
+        asked(n, &SetProfile(Profile::default())),
+        asked(n, &WatchNicks(vec![ann()])),
+        asked(n, &LeaveRoom { room: name(), reason: String::new() }),
         reply(&name()),
         reply("lobby"),
     ];
