@@ -328,6 +328,12 @@ mod chosen {
         PushNotRetried = "push-not-retried",
         /// A push service's `Retry-After` is ignored.
         PushRetriesEarly = "push-retries-early",
+        /// Outsiders can read and post in a room that has a key.
+        KeyBypassed = "key-bypassed",
+        /// Ban masks have no effect.
+        MaskIgnored = "mask-ignored",
+        /// Messages do not name a new key or ban mask.
+        ModesUnnamed = "modes-unnamed",
         /// A revoked API token still works.
         RevokedApiTokenWorks = "revoked-api-token-works",
         /// An API token outlives the login that created it.

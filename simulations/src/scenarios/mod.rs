@@ -13,6 +13,7 @@ pub mod files;
 pub mod imports;
 mod retries;
 mod room_access;
+mod room_modes;
 mod identities;
 mod invitations;
 pub mod membership;
@@ -170,6 +171,10 @@ scenes! {
     ApiTokenMisused = "api-token-misused": api_tokens::a_token_is_misused,
     /// Private messages reach a server before the revocation of an API token does.
     MessageBeforeApiRevocation = "message-before-api-revocation": api_tokens::a_token_is_revoked,
+    /// A message reaches a watcher's server before the room's new key does.
+    MessageBeforeKey = "message-before-key": room_modes::a_message_overtakes_a_key,
+    /// A message reaches a watcher's server before a ban mask that matches them does.
+    MessageBeforeMask = "message-before-mask": room_modes::a_message_overtakes_a_mask,
 }
 
 /// A scenario that is scheduled in a world.

@@ -132,7 +132,7 @@ impl ScenarioContext<'_> {
 
     /// Sends the secret at a server that knows `out`, the event that removed the listener, and
     /// checks that they don't receive it.
-    fn send_secret_and_check(
+    pub(super) fn send_secret_and_check(
         &mut self,
         (speaker, room): (Visitor, &str),
         (listener, n): (&Guest, usize),

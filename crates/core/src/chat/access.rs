@@ -2,7 +2,7 @@
 //! checks it.
 //!
 //! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
-//! depends on the room's write policy. Only the server that receives a request checks it. The
+//! depends on the room's write policy, and its modes restrict more: see `access/modes.rs`. Only the server that receives a request checks it. The
 //! others apply the result unchecked: with different knowledge they could decide differently and
 //! diverge permanently.
 //!
@@ -14,11 +14,14 @@
 //! `access/denied.rs`.
 
 mod denied;
+mod modes;
 
 use crate::bugs::bug;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::StoredBan;
+use crate::chat::rooms::masks::{self, MaskList};
 use crate::chat::rooms::members;
+use crate::chat::rooms::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
 use crate::chat::rooms::ownership::owner;
 use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
 use crate::store::register::Membership;
@@ -29,6 +32,7 @@ use crate::chat::rooms::Refusal;
 pub(crate) use denied::{
     BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
 };
+pub(crate) use modes::{check_entry, is_kept_out_by_mask};
 
 /// A user's relationship to a room, from least to most privileged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -135,6 +139,13 @@ deeds! {
     Delete = "delete it": Founder, Founder;
 }
 
+impl Permission {
+    /// Whether it adds something that the room's readers see.
+    const fn is_posting(self) -> bool {
+        matches!(self, Self::Say | Self::React | Self::SetTopic)
+    }
+}
+
 /// The tables of `docs/permissions.md`.
 pub fn tables() -> String {
     let deeds = TABLE.iter().map(|(what, open, invited)| {
@@ -144,7 +155,7 @@ pub fn tables() -> String {
         ("all", "everyone who can post according to the table above"),
         ("members", "members"),
         ("registered", "registered users and moderators"),
-        ("ops", "moderators"),
+        ("ops", "moderators and voiced members"),
     ];
     let writers = writers.map(|(writers, who)| format!("| `{writers}` | {who} |"));
     let head = ["| who can … | in a public room | in a private room |", "|---|---|---|"];
@@ -202,7 +213,15 @@ pub(crate) fn check_permission(
         }
         return Err(denial_reason(rooms, (by, room), rules, footing(), least, out));
     }
-    if !matches!(deed, Permission::Say | Permission::React | Permission::SetTopic) {
+    // A founder who has stepped down can only appoint moderators, including themselves.
+    let is_moderating = least == AccessLevel::Op && deed != Permission::Appoint;
+    if is_moderating && has_stepped_down(rooms, room, by) {
+        return Err(Denied::SteppedDown);
+    }
+    let footing =
+        || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { footing() };
+    modes::check(rooms, (by, room), deed, footing)?;
+    if !deed.is_posting() {
         return Ok(());
     }
     // The user may have become the founder since.
@@ -215,8 +234,17 @@ pub(crate) fn check_permission(
         _ if deed == Permission::React => true,
         Writers::All => true,
         Writers::Members => footing() >= AccessLevel::Member,
+        Writers::Registered
+            if footing() < AccessLevel::Member
+                && Posting::of(rooms, room).members_only == Some(true) =>
+        {
+            return Err(Denied::Writers(Writers::Members));
+        }
         Writers::Registered => footing() >= AccessLevel::Op || rooms.has_registered(by),
-        Writers::Ops => footing() >= AccessLevel::Op,
+        Writers::Ops => {
+            footing() >= AccessLevel::Op
+                || (rooms.is_member(room, by) && is_voiced(rooms, room, by))
+        }
     };
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
 }
@@ -259,13 +287,19 @@ pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, door: Door) -
     }
 }
 
+/// Whether a user was admitted to a room, or matches one of its invitation masks.
+fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    members::is_admitted(rooms, room, account)
+        || masks::is_matched(rooms, room, MaskList::Invited, account)
+}
+
 fn access_level(
     rooms: &Rooms,
     (by, room): (AccountId, RoomId),
     door: Door,
     out: Option<&Removal>,
 ) -> AccessLevel {
-    let is_let_in = || door == Door::Invited && members::is_admitted(rooms, room, by);
+    let is_let_in = || door == Door::Invited && is_invited(rooms, room, by);
     match out {
         Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
         Some(_) if is_let_in() => return AccessLevel::Admitted,
@@ -332,11 +366,11 @@ pub(crate) fn directory_visibility(
 ) -> DirectoryVisibility {
     let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
     match (door, listing) {
-        (Door::Open, Listing::Listed) => DirectoryVisibility::All,
+        (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
         _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => {
             DirectoryVisibility::All
         }
-        (Door::Invited, Listing::Listed) => DirectoryVisibility::Name,
+        (_, Listing::Listed) => DirectoryVisibility::Name,
         (Door::Invited, Listing::Hidden) if members::is_admitted(rooms, room, by) => {
             DirectoryVisibility::Name
         }
@@ -347,7 +381,12 @@ pub(crate) fn directory_visibility(
 /// Whether everyone can see a room's name and activity in lists.
 pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
     let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
-    (door, listing) == (Door::Open, Listing::Listed)
+    (door, listing) == (Door::Open, Listing::Listed) && key(rooms, room).is_none()
+}
+
+/// Whether some users are not allowed to read a room: it is private, or has a key or ban masks.
+pub(crate) fn is_restricted(rooms: &Rooms, room: RoomId) -> bool {
+    RoomRules::of(rooms, room).door == Door::Invited || restricts_readers(rooms, room)
 }
 
 /// Refuses a name that leads to `found` if the user may mean a private room instead.

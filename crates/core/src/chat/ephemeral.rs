@@ -2,6 +2,7 @@
 //!
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
+use crate::chat::features::room::entry;
 use crate::chat::features::timeline::typing;
 use crate::chat::push::notices::PUSH_EVENT;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -46,6 +47,9 @@ impl Chat {
             }
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
             typing::TYPING_EVENT => typing::on_remote(self, node, &word),
+            entry::INVITATION_EVENT => {
+                entry::on_remote(self, node, now, &word);
+            }
             problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(slot, &word),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&word),

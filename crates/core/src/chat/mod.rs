@@ -42,6 +42,7 @@ use crate::wire::session::{Item, Moving};
 use address_bans::Addresses;
 use away_status::AwayStatuses;
 use balance::Balance;
+use features::room::modes::ModesBefore;
 use handover::Handover;
 use history_cache::HistoryCache;
 use invitation_uses::InvitationUses;
@@ -170,6 +171,7 @@ impl Chat {
             }
             let read = self.merged_read_state(&entry.event);
             let before = GatewayContext::new(self, node, now).before_event(entry);
+            let modes = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
             let applied = self.rooms.apply(entry.log, &entry.event);
             if let Some(before) = before {
                 GatewayContext::new(self, node, now).after_event(entry, before);
@@ -183,6 +185,9 @@ impl Chat {
             }
             for account in &applied.renamed {
                 self.sessions.subscriptions.account_changed(*account);
+            }
+            if let Some(modes) = modes {
+                modes.announce(self, node);
             }
             self.feature_changed(node, now, entry);
             for room in applied.renamed_rooms {

@@ -7,6 +7,8 @@
 //! some server may lack. A server that lacks one withholds the message. It is still stored,
 //! forwarded and acknowledged, but neither shown nor counted.
 //!
+//! A room with a key or a ban mask counts as private here.
+//!
 //! Suspending or deleting an account revokes access to all rooms, and a change of the cluster's owner
 //! revokes it for rooms that the old owner never joined. These are stored in the cluster's own room,
 //! and messages name them only while some server may lack them.
@@ -37,9 +39,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Chat;
+use super::access::is_restricted;
 use super::accounts::{ACCOUNT, DeviceAccess, PASSWORD};
 use super::features::account::devices;
-use super::features::room::policy::{Door, RoomRules};
 use super::register_kinds::API_TOKEN;
 use super::rooms::Rooms;
 use crate::bugs::bug;
@@ -342,9 +344,7 @@ impl Withheld {
         room: Option<RoomId>,
         implied: Option<Log>,
     ) -> Vec<EventId> {
-        if room.is_some_and(|room| RoomRules::of(rooms, room).door == Door::Open)
-            || bug!(AccessUnnamed)
-        {
+        if room.is_some_and(|room| !is_restricted(rooms, room)) || bug!(AccessUnnamed) {
             return Vec::new();
         }
         let mut others =
@@ -523,7 +523,7 @@ mod tests {
     fn access_change_cache_is_bounded() {
         let ((node, _), mut withheld, mut rooms) = (node(), Withheld::default(), Rooms::default());
         let room = RoomId::new(u128::MAX);
-        let value = postcard::to_allocvec(&Door::Invited).unwrap();
+        let value = postcard::to_allocvec(&crate::chat::rooms::rules::Door::Invited).unwrap();
         let (key, merge, by) = (Key::MIN, Merge::Last, AccountId::new(1));
         let closed = Register::Feature { key, merge, value, by };
         rooms.write_for_tests(RegisterKey::Feature(policy::FEATURE_ID, room, 1), closed);

@@ -63,6 +63,18 @@ pub(crate) enum Denied {
     Quiet,
     /// Only this group can post.
     Writers(Writers),
+    /// The user is not a member, and matches a ban mask.
+    MaskBanned,
+    /// The user is a member, and matches a ban mask.
+    Silenced,
+    /// The room has a key, and the user has not presented one.
+    NeedsKey,
+    /// The user presented another key.
+    WrongKey,
+    /// The room has reached its member limit.
+    Full,
+    /// The user is the founder, but has stopped moderating.
+    SteppedDown,
 }
 
 /// The refusal for a room that does not exist.
@@ -132,6 +144,20 @@ impl Denied {
                 format!("only registered users can post in {name}")
             }
             Self::Writers(Writers::Ops) => format!("only the founder and ops write in {name}"),
+            Self::MaskBanned => format!("you match a ban in {name}; a moderator can change that"),
+            Self::Silenced => {
+                format!(
+                    "you match a ban in {name}, so you can only read; a moderator can change that"
+                )
+            }
+            Self::NeedsKey => {
+                format!("{name} needs a key; join it with /join {name} KEY, or `chatty join --key`")
+            }
+            Self::WrongKey => format!("that is not the key of {name}; ask a member for it"),
+            Self::Full => format!("{name} is full; try again later, or ask a moderator to add you"),
+            Self::SteppedDown => {
+                format!("you stopped moderating {name}; make yourself a moderator again with /op")
+            }
         };
         (self.reason_code(deed), reason)
     }
@@ -145,8 +171,11 @@ impl Denied {
             Self::Unknown | Self::Uninvited => Why::ByInvitation,
             Self::Unjoined => Why::JoinFirst,
             Self::AddressBanned => Why::AddressBanned,
-            Self::BelowLevel(_) | Self::Writers(Writers::Ops) => Why::OpsOnly,
-            Self::Quiet | Self::Writers(_) => Why::Forbidden,
+            Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
+            Self::Quiet | Self::Silenced | Self::Writers(_) => Why::Forbidden,
+            Self::MaskBanned => Why::Banned,
+            Self::NeedsKey | Self::WrongKey => Why::WrongKey,
+            Self::Full => Why::RoomFull,
         }
     }
 

@@ -292,6 +292,8 @@ fn changed(after: &mut CommitContext<'_>) {
         kept::BANS => moderation::ban::changed(after),
         kept::QUIET => moderation::quiet::changed(after),
         kept::INVITED => moderation::admit::changed(after),
+        kept::ROOM_MODES | kept::ROOM_MASKS => room::modes::changed(after),
+        kept::VOICED => room::modes::voice_changed(after),
         kept::ACCOUNT => account::register::changed(after),
         kept::DEVICE => account::devices::changed(after),
         kept::OWNER => admin::owner::changed(after),

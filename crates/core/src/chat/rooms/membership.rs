@@ -72,10 +72,12 @@ impl Rooms {
         let members =
             self.registers.range(least..=RegisterKey::Member(room, AccountId::new(u128::MAX)));
         let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
+        let modes = [kinds::ROOM_MODES, kinds::ROOM_MASKS];
+        let modes = modes.into_iter().filter(|_| !bug!(ModesUnnamed));
         let deletions = [kinds::DELETED_ACCOUNT, kinds::ERASED_ACCOUNT];
         let deletions = deletions.into_iter().filter(|_| !bug!(DeletionUnnamed));
         let assignments = (!bug!(AssignmentUnnamed)).then_some(kinds::ASSIGNMENT);
-        let kept = (features.into_iter().chain(deletions).chain(assignments))
+        let kept = (features.into_iter().chain(modes).chain(deletions).chain(assignments))
             .flat_map(|feature| self.registers.range(RegisterKey::all_of(feature, room)));
         let mut changes: BTreeMap<Log, Key> = BTreeMap::new();
         for (_, value) in members.chain(kept) {

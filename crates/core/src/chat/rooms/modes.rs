@@ -113,6 +113,18 @@ pub(crate) fn is_voiced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool
     rooms.feature(VOICED, room, account.bits()).and_then(|(value, _)| read(value)).unwrap_or(false)
 }
 
+/// A room's voiced members.
+pub(crate) fn voiced_members(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = AccountId> {
+    let stored = rooms.features(VOICED, room).map(|(subkey, ..)| AccountId::new(subkey));
+    stored
+        .filter(move |account| rooms.is_member(room, *account) && is_voiced(rooms, room, *account))
+}
+
+/// Whether a key or a ban mask keeps some outsiders from reading a room, even if it is public.
+pub(crate) fn restricts_readers(rooms: &Rooms, room: RoomId) -> bool {
+    key(rooms, room).is_some() || super::masks::has_bans(rooms, room)
+}
+
 /// The privileges that a user has as a member of a room.
 pub(crate) fn privileges(rooms: &Rooms, room: RoomId, account: AccountId) -> Privileges {
     let moderator =

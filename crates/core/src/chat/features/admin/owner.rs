@@ -8,8 +8,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::access::is_restricted;
 use crate::chat::features::kept::OWNER;
-use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -181,7 +181,7 @@ pub(crate) fn changed(after: &mut CommitContext<'_>) {
     }
     after.changed_for_all_devices();
     for room in after.open_rooms() {
-        if RoomRules::of(after.rooms(), room).door == Door::Invited {
+        if is_restricted(after.rooms(), room) {
             let why = "the room is private, and you no longer own the cluster";
             after.evict_unauthorized(room, after.change.nick.clone(), why);
         }

@@ -1,12 +1,10 @@
-//! Admits a user to a private room, which allows one join. After leaving or being kicked, they must
-//! be admitted again.
+//! Admits a user to a room, which allows one join even if the room is private, has a key or is
+//! full. After leaving or being kicked, they must be admitted again.
 
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::account::settings::ignores;
 use crate::chat::features::kept::INVITED;
-use crate::chat::features::room::policy::{RoomDetails, RoomRelation};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
@@ -46,19 +44,27 @@ impl FeatureHandler for AdmitUser {
     fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
         turn.authorize(self.room, Permission::LetIn)?;
         let account = self.whom.resolve(turn)?;
-        if turn.is_banned(self.room, account) {
-            let nick = turn.nick_of(account);
-            return Err((Why::Conflict, format!("{nick} is banned; lift the ban first")));
-        }
-        let rooms = turn.rooms();
-        if rooms.is_member(self.room, account) && turn.is_caught_up() {
-            let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
-            return Err((Why::PersonIn, format!("{nick} is already in {name}")));
-        }
+        check_admissible(turn, self.room, account)?;
         admit_user(turn, self.room, account)?;
         turn.done();
         Ok(())
     }
+}
+
+/// Checks that a user is neither banned from a room nor in it.
+pub(crate) fn check_admissible(
+    turn: &RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let nick = turn.nick_of(account);
+    if turn.is_banned(room, account) {
+        return Err((Why::Conflict, format!("{nick} is banned; lift the ban first")));
+    }
+    if turn.rooms().is_member(room, account) && turn.is_caught_up() {
+        return Err((Why::PersonIn, format!("{nick} is already in {}", turn.name_of(room)?)));
+    }
+    Ok(())
 }
 
 /// Admits a user on behalf of a moderator, directly or through a link. Idempotent.
@@ -70,6 +76,15 @@ pub(crate) fn admit_user(
     if is_admitted(turn.rooms(), room, account) && turn.is_caught_up() {
         return Ok(());
     }
+    write_admission(turn, room, account)
+}
+
+/// Admits a user, even if they are admitted already.
+pub(crate) fn write_admission(
+    turn: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
     let full = format!("this room has reached the limit of {ADMITTED_STORED_MAX} invited users");
     turn.require_capacity(FEATURE_ID, room, account.bits(), ADMITTED_STORED_MAX, full)?;
     turn.change(FEATURE_ID, room, account.bits(), Merge::Last, &())
@@ -77,16 +92,8 @@ pub(crate) fn admit_user(
 
 /// Notifies the user that they can join, if someone else admitted them.
 pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let (room, account) = (after.event.room, after.subject());
-    if account == after.event.actor {
-        return; // they joined by a link, which already opens the room
-    }
-    // The event may be stale and the user banned by now, in which case they must not learn the
-    // room's name.
-    let may = after.is_allowed(account, Permission::Join) && after.rooms().name(room).is_some();
-    if may && !ignores(after.rooms(), account, after.event.actor) {
-        let to_you = RoomRelation::Joinable { by: after.change.nick.clone() };
-        let told = RoomDetails::of(after.rooms(), room, to_you);
-        after.notify(account, &told);
+    // A user who joins by a link admits themselves, and the link already opens the room.
+    if after.subject() != after.event.actor {
+        after.announce_invitation();
     }
 }

@@ -144,8 +144,7 @@ impl Ban {
 
     fn lift(&self, turn: &mut RequestContext<'_>, account: AccountId) -> Result<(), Refusal> {
         if self.active_ban(turn, account).is_some() {
-            let lifted: Option<(u64, &str)> = None;
-            return turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &lifted);
+            return lift_ban(turn, self.room, account);
         }
         if !turn.is_caught_up() {
             // The requester may have seen the ban on another server.
@@ -155,6 +154,16 @@ impl Ban {
         let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
         Err((Why::Unknown, format!("{nick} is not banned from {name}")))
     }
+}
+
+/// Ends a user's ban.
+pub(crate) fn lift_ban(
+    turn: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let lifted: Option<(u64, &str)> = None;
+    turn.change(FEATURE_ID, room, account.bits(), Merge::Last, &lifted)
 }
 
 /// Removes the user, unless the ban has been lifted or has expired.

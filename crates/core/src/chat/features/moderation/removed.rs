@@ -39,7 +39,8 @@ impl Removed {
 
     /// The removal of a user whose join would be denied for this reason.
     pub(crate) const fn because(room: RoomId, denied: &Denied) -> Self {
-        let is_ban = matches!(denied, Denied::Removal(Removal { ban: Some(_), .. }, _));
+        let is_ban =
+            matches!(denied, Denied::Removal(Removal { ban: Some(_), .. }, _) | Denied::MaskBanned);
         Self::new(room, if is_ban { Rejoin::Banned } else { Rejoin::NeedsInvitation })
     }
 }

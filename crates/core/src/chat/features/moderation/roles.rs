@@ -3,9 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
+use crate::chat::features::room::modes::resume_moderating;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::rooms::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::types::event::{self, Body, Rank};
 use crate::types::id::{AccountId, RequestId, RoomId};
@@ -37,10 +39,11 @@ impl FeatureHandler for Role {
         let room = turn.authorize_named(&self.room, Permission::Appoint)?;
         let account = turn.account_named(&self.nick)?;
         let rank = turn.rooms().rank(room, account);
-        if self.rank == Rank::Founder || rank == Rank::Founder {
+        if self.rank == Rank::Op && has_stepped_down(turn.rooms(), room, account) {
+            resume_moderating(turn, room)?;
+        } else if self.rank == Rank::Founder || rank == Rank::Founder {
             return Err((Why::Invalid, "the founder's role can't be changed".into()));
-        }
-        if rank != self.rank || !turn.is_caught_up() {
+        } else if rank != self.rank || !turn.is_caught_up() {
             set_rank(turn, room, account, self.rank)?;
         }
         turn.done();

@@ -2,8 +2,29 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::types::id::AccountId;
+use super::modes::KEY_BYTES_MAX;
+use super::open::Open;
+use super::policy::{Door, RoomDetails, RoomRelation, RoomRules};
+use crate::chat::Chat;
+use crate::chat::access::{self, Permission};
+use crate::chat::features::account::settings::ignores;
+use crate::chat::features::moderation::admit;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::rooms::modes::privileges;
+use crate::chat::sessions::gateway::activity::own_sessions;
+use crate::node::Node;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Now;
+use crate::wire::frame::RawEphemeral;
+use crate::wire::session::{Item, Mode, Why, id_and_name};
+
+/// The number of the ephemeral event for an invitation that admits nobody. Its payload is the
+/// invited account.
+pub(crate) const INVITATION_EVENT: u16 = 25;
+/// The maximum number of rooms in [`InvitedRooms`].
+const INVITED_ROOMS_MAX: usize = 200;
 
 /// Joins a room, creating it if necessary. Answered like [`Open`](super::open::Open).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +69,13 @@ pub struct InvitedRooms(pub Vec<String>);
 
 impl Tell for InvitedRooms {}
 
+impl JoinRoom {
+    fn as_open(&self, context: &RequestContext<'_>) -> Open {
+        let (request, room) = (context.request, self.room.clone());
+        Open { request, room, last: self.last, mode: Mode::Join }
+    }
+}
+
 impl Feature for JoinRoom {
     const EFFECT: Effect = Effect::Changes;
 }
@@ -57,9 +85,35 @@ impl FeatureHandler for JoinRoom {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        // A key that is too long is merely wrong.
+        let key = TextField { what: "key", text: &self.key, max: 8 * KEY_BYTES_MAX };
+        vec![TextField::name(&self.room), key]
     }
+
+    fn has_long_response(&self) -> bool {
+        self.last > 0
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.as_open(context).execute_with_key(context, &self.key)
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.as_open(context).execute_retry(context)
+    }
+}
+
+/// Checks a join against the room's key and limit. It passes if the join fails for another reason,
+/// whose refusal reveals less.
+pub(super) fn check_entry(
+    context: &mut RequestContext<'_>,
+    room_ref: &str,
+    key: &str,
+) -> Result<(), Refusal> {
+    let Ok(room) = context.authorize_named(room_ref, Permission::Join) else { return Ok(()) };
+    access::check_entry(context.rooms(), (context.account(), room), key)
+        .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
 }
 
 impl Feature for InviteUser {
@@ -68,12 +122,89 @@ impl Feature for InviteUser {
 
 impl FeatureHandler for InviteUser {
     fn cost(&self) -> u64 {
-        cost::READ
+        cost::WRITE
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.room), TextField::name(&self.nick)]
     }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let invited = context.account_named(&self.nick)?;
+        let (room, by) = (find_as_member(context, &self.room)?, context.account());
+        if !context.rooms().is_member(room, by) {
+            return Err(not_in(&self.room));
+        }
+        let admits = context.authorize(room, Permission::LetIn);
+        if RoomRules::of(context.rooms(), room).door == Door::Invited {
+            admits.clone()?;
+        }
+        admit::check_admissible(context, room, invited)?;
+        if admits.is_ok() {
+            // Written even if they are already admitted, so that they are notified again.
+            admit::write_admission(context, room, invited)?;
+        } else {
+            let (number, what) = (INVITATION_EVENT, crate::types::to_bytes(&invited));
+            context.chat.ephemeral_outbox.push(RawEphemeral { account: by, room, number, what });
+            let (now_ms, by) = (context.clock_ms(), (by, context.nick()));
+            announce(context.chat, context.node, now_ms, room, by, invited);
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// Resolves a room for a request that is meant for its members. A private room then refuses
+/// outsiders because they are not in it, as they are not trying to join.
+pub(super) fn find_as_member(
+    context: &mut RequestContext<'_>,
+    room_ref: &str,
+) -> Result<RoomId, Refusal> {
+    context.room(room_ref).map_err(|refusal| match refusal {
+        (Why::ByInvitation, _) => not_in(room_ref),
+        refusal => refusal,
+    })
+}
+
+fn not_in(room_ref: &str) -> Refusal {
+    (Why::NotIn, format!("you are not in {}", id_and_name(room_ref).1))
+}
+
+/// Announces an invitation that a member made on another server.
+pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
+    if let Ok(invited) = postcard::from_bytes(&event.what) {
+        let by = (event.account, chat.nick_of(event.account));
+        let now_ms = node.clock.client_time_ms(now);
+        announce(chat, node, now_ms, event.room, by, invited);
+    }
+}
+
+/// Tells an invited user that they can join, unless they have blocked the inviter, and tells the
+/// room's other moderators.
+pub(crate) fn announce(
+    chat: &mut Chat,
+    node: &mut Node,
+    now_ms: u64,
+    room: RoomId,
+    by: (AccountId, String),
+    invited: AccountId,
+) {
+    // The invitation may be stale and the user banned by now, in which case they must not learn
+    // the room's name.
+    let can_join = chat.check_access(now_ms, (invited, room), Permission::Join).is_ok();
+    let Some(name) = chat.rooms.name(room).filter(|_| can_join).map(str::to_owned) else { return };
+    let is_told = |account| {
+        account != by.0 && account != invited && privileges(&chat.rooms, room, account).moderator
+    };
+    let mut gateways = chat.gateways_of_members(room, is_told);
+    if !ignores(&chat.rooms, invited, by.0) {
+        gateways.extend(own_sessions(chat, invited));
+        let to_you = RoomRelation::Joinable { by: by.1.clone() };
+        let details = RoomDetails::of(&chat.rooms, room, to_you);
+        chat.send_update(node, chat.sessions.followers_of(invited), &details);
+    }
+    let update = UserInvited { room: name, by, invited: (invited, chat.nick_of(invited)) };
+    chat.send_update(node, gateways, &update);
 }
 
 impl Feature for ListInvitedRooms {
@@ -85,7 +216,23 @@ impl FeatureHandler for ListInvitedRooms {
         cost::READ
     }
 
-    fn execute(&self, _: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((crate::wire::session::Why::UnknownRequest, "not supported".into()))
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !context.pay_list(context.rooms().count()) {
+            return Ok(());
+        }
+        let (rooms, account) = (context.rooms(), context.account());
+        let invited = rooms.rooms().filter(|(room, _)| {
+            admit::is_admitted(rooms, *room, account)
+                && !rooms.is_member(*room, account)
+                && context.authorize(*room, Permission::Join).is_ok()
+        });
+        let names = invited.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();
+        context.answer(Item::Fact(InvitedRooms(names).to_fact()));
+        context.done();
+        Ok(())
     }
 }

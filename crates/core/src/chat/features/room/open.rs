@@ -6,7 +6,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::policy::{Door, RoomRules};
+use super::entry::check_entry;
+use crate::chat::access::is_restricted;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -42,6 +43,23 @@ pub struct Close {
     pub mode: CloseMode,
 }
 
+impl Open {
+    /// Executes the request for a user who presents this key, which may be empty.
+    pub(super) fn execute_with_key(
+        &self,
+        turn: &mut RequestContext<'_>,
+        key: &str,
+    ) -> Result<(), Refusal> {
+        if self.mode == Mode::Join {
+            if turn.was_kicked_since_request(&self.room) {
+                return self.execute_retry(turn);
+            }
+            check_entry(turn, &self.room, key)?;
+        }
+        turn.open_room(self.clone())
+    }
+}
+
 impl FeatureHandler for Open {
     fn cost(&self) -> u64 {
         match self.mode {
@@ -59,10 +77,7 @@ impl FeatureHandler for Open {
     }
 
     fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if self.mode == Mode::Join && turn.was_kicked_since_request(&self.room) {
-            return self.execute_retry(turn);
-        }
-        turn.open_room(self.clone())
+        self.execute_with_key(turn, "")
     }
 
     /// Opens the room in watch mode. A user who was removed in the meantime is told so.
@@ -102,7 +117,7 @@ pub(crate) fn left(after: &mut CommitContext<'_, Leave>) {
     let (room, account) = (after.event.room, after.event.actor);
     after.close_older(&ClosedWhy::Left);
     // In a public room, the user may have reopened it just to watch.
-    if RoomRules::of(after.rooms(), room).door == Door::Invited {
+    if is_restricted(after.rooms(), room) {
         after.evict(account, &ClosedWhy::Left);
     }
     after.changed_for(account);

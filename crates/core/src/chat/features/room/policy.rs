@@ -111,7 +111,7 @@ impl FeatureHandler for SetRoom {
 }
 
 /// Writes one setting, unless it already has that value.
-fn set<T: Serialize + DeserializeOwned + PartialEq>(
+pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
     turn: &mut RequestContext<'_>,
     room: RoomId,
     about: u128,

@@ -12,7 +12,7 @@ use crate::chat::accounts::NAME;
 use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use crate::chat::features::members::lookup::{Privileges, User};
 use crate::chat::register_kinds::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
-use crate::chat::rooms::modes::{privileges, topic_details};
+use crate::chat::rooms::modes::privileges;
 use crate::chat::rooms::rules::{FOUNDER, Listing, RoomRules};
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::store::Entry;
@@ -262,7 +262,7 @@ impl GatewayContext<'_> {
         let member = |account| (user(chat, account), privileges(rooms, room, account));
         let members = Vec::from_iter(rooms.members(room).map(member));
         let hidden = RoomRules::of(rooms, room).listing == Listing::Hidden;
-        let topic = topic_details(rooms, room);
+        let topic = chat.topic_details(room);
         for (members, more) in split_into_chunks(members) {
             let (name, topic) = (name.clone(), topic.clone());
             let entered = RoomEntered { room, name, hidden, topic, members, more };

@@ -9,8 +9,7 @@ use serde::de::DeserializeOwned;
 use super::refuse::{SESSION, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::Permission;
-use crate::chat::features::{self, Refusal, Tell};
+use crate::chat::features::{self, Refusal};
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
 use crate::store::Entry;
@@ -65,11 +64,6 @@ impl<What> CommitContext<'_, What> {
         self.node.clock.client_time_ms(self.now)
     }
 
-    /// Whether a user has a permission in the event's room.
-    pub(crate) fn is_allowed(&self, account: AccountId, deed: Permission) -> bool {
-        self.chat.check_access(self.clock_ms(), (account, self.event.room), deed).is_ok()
-    }
-
     /// Marks the room as changed for all its members.
     pub(crate) fn changed_for_all(&mut self) {
         self.chat.changed(self.now, self.event.room);
@@ -117,14 +111,6 @@ impl<What> CommitContext<'_, What> {
         }
     }
 
-    /// Sends an update to a user immediately, if they are attached here.
-    pub(crate) fn notify(&mut self, account: AccountId, fact: &impl Tell) {
-        let sessions = self.chat.sessions.followers_of(account);
-        if !sessions.is_empty() {
-            self.chat.send_update(self.node, sessions, fact);
-        }
-    }
-
     /// Shows the event to everyone who shares a room with its author.
     pub(crate) fn show_to_neighbours(&mut self) {
         let line = Line { origin: self.log.origin, event: self.event.clone() };
@@ -168,7 +154,7 @@ impl<What> CommitContext<'_, What> {
 
     /// The rooms that are open on this server.
     pub(crate) fn open_rooms(&self) -> Vec<RoomId> {
-        self.chat.sessions.index.rooms.keys().copied().collect()
+        self.chat.open_rooms()
     }
 
     /// Ends the sessions of an account.
@@ -211,6 +197,13 @@ impl CommitContext<'_> {
     /// The account that the change is about, if its subkey is one.
     pub(crate) const fn subject(&self) -> AccountId {
         AccountId::new(self.change.about)
+    }
+
+    /// Announces that the author has invited the subject to the room.
+    pub(crate) fn announce_invitation(&mut self) {
+        let (now_ms, invited) = (self.clock_ms(), self.subject());
+        let by = (self.event.actor, self.change.nick.clone());
+        features::room::entry::announce(self.chat, self.node, now_ms, self.event.room, by, invited);
     }
 
     /// Considers the author for pushes from now on.

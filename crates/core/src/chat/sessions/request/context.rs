@@ -174,10 +174,11 @@ impl RequestContext<'_> {
         self.chat.check_access(self.clock_ms(), (self.account(), room), deed)
     }
 
-    /// Whether a user is currently banned from a room.
+    /// Whether a user is currently banned from a room, by account or by a mask.
     pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
         let out = access::removal_of(self.rooms(), self.clock_ms(), (account, room));
         out.is_some_and(|out| out.ban.is_some())
+            || access::is_kept_out_by_mask(self.rooms(), room, account)
     }
 
     /// The address part of a new ban: see [`crate::chat::addresses`].

@@ -3,5 +3,6 @@
 pub(crate) mod authorize;
 pub(crate) mod create;
 pub(crate) mod legacy_ids;
+pub(crate) mod modes;
 pub(crate) mod open_close;
 pub(crate) mod resolve;

@@ -7,3 +7,5 @@ pub(crate) mod invitations;
 pub(crate) mod leaks;
 pub(crate) mod naming;
 pub(crate) mod webhooks;
+mod modes;
+mod mode_updates;

@@ -1,0 +1,110 @@
+//! Tells gateway sessions which modes an event has changed.
+//!
+//! The modes are compared before and after the event is applied. So it does not matter which
+//! request wrote it, and one that loses to a newer write or repeats a value announces nothing.
+
+use std::collections::BTreeSet;
+
+use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, settings};
+use crate::chat::Chat;
+use crate::chat::features::kept::{
+    BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
+};
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::masks::{self, StoredMask};
+use crate::chat::rooms::modes::{self, Posting};
+use crate::chat::rooms::rules::read;
+use crate::node::Node;
+use crate::types::event::{Change, Event, Kick, Leave, Role, RoomCreate};
+use crate::types::id::{AccountId, RoomId};
+
+/// The modes that an event may change, as they were before it was applied.
+pub(crate) struct ModesBefore<'a> {
+    event: &'a Event,
+    change: Option<Change>,
+    now_ms: u64,
+    rooms: Vec<(RoomId, Snapshot)>,
+}
+
+/// A room's modes. Of its lists, only the entry that the event is about is included.
+struct Snapshot {
+    modes: Vec<RoomMode>,
+    welcomes_outsiders: bool,
+    moderators: BTreeSet<AccountId>,
+}
+
+impl<'a> ModesBefore<'a> {
+    /// Returns `None` for an event that changes no modes, such as a message.
+    pub(crate) fn of(chat: &Chat, now_ms: u64, event: &'a Event) -> Option<Self> {
+        let rooms = match event.kind {
+            // A room has a new founder after a race to create it, or when its heir is removed.
+            Role::KIND | RoomCreate::KIND | Leave::KIND | Kick::KIND => vec![event.room],
+            Change::KIND => match Change::feature_of(&event.body) {
+                ROOM | ROOM_MODES | ROOM_MASKS | VOICED | BANS | QUIET => vec![event.room],
+                DELETED_ACCOUNT | ERASED_ACCOUNT => chat.open_rooms(),
+                _ => return None,
+            },
+            _ => return None,
+        };
+        let change = event.change();
+        let snapshot = |room| (room, Snapshot::of(&chat.rooms, now_ms, room, change.as_ref()));
+        let rooms = rooms.into_iter().filter(|room| chat.is_open(*room)).map(snapshot).collect();
+        Some(Self { event, change, now_ms, rooms })
+    }
+
+    /// Sends the differences, once the event has been applied.
+    pub(crate) fn announce(self, chat: &mut Chat, node: &mut Node) {
+        let nick = self.change.as_ref().map(|change| change.nick.clone());
+        let by = (self.event.actor, nick.unwrap_or_else(|| chat.nick_of(self.event.actor)));
+        for (room, before) in self.rooms {
+            let after = Snapshot::of(&chat.rooms, self.now_ms, room, self.change.as_ref());
+            for mode in after.changes_since(&before, &chat.rooms, room) {
+                let sessions = chat.gateways_of_members(room, |_| true);
+                chat.send_update(node, sessions, &ModeChanged { room, by: by.clone(), mode });
+            }
+        }
+    }
+}
+
+impl Snapshot {
+    fn of(rooms: &Rooms, now_ms: u64, room: RoomId, change: Option<&Change>) -> Self {
+        let entry = change.and_then(|change| entry(rooms, now_ms, room, change));
+        Self {
+            modes: settings(rooms, room).into_iter().chain(entry).collect(),
+            welcomes_outsiders: Posting::of(rooms, room).members_only == Some(false),
+            moderators: modes::moderators(rooms, room),
+        }
+    }
+
+    fn changes_since(self, before: &Self, rooms: &Rooms, room: RoomId) -> Vec<RoomMode> {
+        let opened = self.welcomes_outsiders && !before.welcomes_outsiders;
+        let mut changes = self.modes;
+        changes.retain(|mode| {
+            !before.modes.contains(mode) || (opened && *mode == RoomMode::MembersOnly(false))
+        });
+        for account in self.moderators.symmetric_difference(&before.moderators) {
+            if rooms.is_member(room, *account) {
+                let is_moderator = self.moderators.contains(account);
+                changes.push(RoomMode::Moderator(rooms.display_name(*account), is_moderator));
+            }
+        }
+        changes
+    }
+}
+
+/// The current state of the list entry that a change is about.
+fn entry(rooms: &Rooms, now_ms: u64, room: RoomId, change: &Change) -> Option<RoomMode> {
+    let account = AccountId::new(change.about);
+    let (list, mask) = match change.feature {
+        VOICED if rooms.is_member(room, account) => {
+            let is_voiced = modes::is_voiced(rooms, room, account);
+            return Some(RoomMode::Voice(rooms.display_name(account), is_voiced));
+        }
+        BANS => (MaskList::Bans, account_mask(rooms, account)?),
+        ROOM_MASKS => read(&change.value).map(|stored: StoredMask| (stored.list, stored.mask))?,
+        _ => return None,
+    };
+    let is_listed = masks::contains(rooms, room, list, &mask)
+        || banned_account(rooms, now_ms, room, (list, &mask)).is_some();
+    Some(RoomMode::Mask(list, mask, is_listed))
+}

@@ -1,0 +1,296 @@
+//! Changing one of a room's modes.
+
+use serde::Serialize;
+
+use super::{
+    HIDDEN_KEY, KEY_BYTES_MAX, MASK_BYTES_MAX, MASKS_MAX, MaskList, RoomMode, SetRoomMode,
+    banned_account, settings,
+};
+use crate::chat::access::Permission;
+use crate::chat::features::kept::{ROOM, ROOM_MASKS, ROOM_MODES, VOICED};
+use crate::chat::features::moderation::ban::lift_ban;
+use crate::chat::features::moderation::roles::set_rank;
+use crate::chat::features::room::entry::find_as_member;
+use crate::chat::features::room::policy;
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::rooms::masks::{self, StoredMask};
+use crate::chat::rooms::modes::{self, ModeRegister, Posting};
+use crate::chat::rooms::rules::{Door, JOIN_POLICY, LISTING, Listing, RoomRules, WRITERS};
+use crate::store::register::RegisterKey;
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Why;
+
+/// The maximum number of masks ever listed in a room, and of users ever voiced in it. Removed ones
+/// stay stored.
+const STORED_MAX: usize = 10_000;
+
+impl FeatureHandler for SetRoomMode {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let value = match &self.mode {
+            RoomMode::Key(Some(text)) => Some(TextField { what: "key", text, max: KEY_BYTES_MAX }),
+            RoomMode::Mask(_, text, _) => {
+                Some(TextField { what: "mask", text, max: MASK_BYTES_MAX })
+            }
+            RoomMode::Moderator(nick, _) | RoomMode::Voice(nick, _) => Some(TextField::name(nick)),
+            _ => None,
+        };
+        [TextField::name(&self.room)].into_iter().chain(value).collect()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = find_as_member(context, &self.room)?;
+        let permission = match self.mode {
+            RoomMode::Moderator(..) => Permission::Appoint,
+            RoomMode::Mask(MaskList::Bans, ..) => Permission::Ban,
+            _ => Permission::SetRoom,
+        };
+        context.authorize_named(&self.room, permission)?;
+        // Letting outsiders post is recorded even though it is the default.
+        let is_set = settings(context.rooms(), room).contains(&self.mode)
+            && self.mode != RoomMode::MembersOnly(false);
+        if !is_set || !context.is_caught_up() {
+            self.write(context, room)?;
+        }
+        context.done();
+        Ok(())
+    }
+
+    /// Completes the two writes of a server that crashed between them.
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let last_write = |room| match &self.mode {
+            RoomMode::Private(_) => Some(RegisterKey::Feature(ROOM, room, JOIN_POLICY)),
+            RoomMode::Mask(list, mask, false) => {
+                Some(RegisterKey::Feature(ROOM_MASKS, room, masks::subkey(*list, &complete(mask))))
+            }
+            _ => None,
+        };
+        match context.room(&self.room).ok().and_then(last_write) {
+            Some(register) if !context.has_written(&register) => self.execute(context),
+            _ => {
+                context.done();
+                Ok(())
+            }
+        }
+    }
+}
+
+impl SetRoomMode {
+    fn write(&self, context: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
+        let posting = Posting::of(context.rooms(), room);
+        match &self.mode {
+            RoomMode::Private(on) => {
+                context.require_writable(RegisterKey::Feature(ROOM, room, JOIN_POLICY))?;
+                // The default listing follows the join policy, so the current one is stored first.
+                let listing = RoomRules::of(context.rooms(), room).listing;
+                if context.rooms().feature(ROOM, room, LISTING).is_none() {
+                    policy::set(context, room, LISTING, Some(listing))?;
+                }
+                let door = if *on { Door::Invited } else { Door::Open };
+                policy::set(context, room, JOIN_POLICY, Some(door))
+            }
+            RoomMode::Hidden(on) => {
+                let listing = if *on { Listing::Hidden } else { Listing::Listed };
+                policy::set(context, room, LISTING, Some(listing))
+            }
+            RoomMode::Moderated(on) => {
+                set_posting(context, room, Posting { moderated: *on, ..posting })
+            }
+            RoomMode::MembersOnly(on) => {
+                set_posting(context, room, Posting { members_only: Some(*on), ..posting })
+            }
+            RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
+            RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
+                let why =
+                    "a key must be one word without commas, and can't be * or start with a colon";
+                Err((Why::Invalid, why.into()))
+            }
+            RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
+            RoomMode::Limit(Some(0)) => {
+                Err((Why::Invalid, "the member limit must be at least 1".into()))
+            }
+            RoomMode::Limit(limit) => store(context, room, ModeRegister::Limit, limit),
+            RoomMode::Moderator(nick, on) => {
+                let account = member_named(context, room, nick)?;
+                set_moderator(context, room, account, *on)
+            }
+            RoomMode::Voice(nick, on) => {
+                let account = member_named(context, room, nick)?;
+                set_voice(context, room, account, *on)
+            }
+            RoomMode::Mask(list, mask, true) => add_mask(context, room, *list, mask),
+            RoomMode::Mask(list, mask, false) => remove_mask(context, room, *list, mask),
+        }
+    }
+}
+
+/// Whether a text can be one parameter of a command, or an item of a comma-separated list.
+fn is_word(text: &str) -> bool {
+    let is_separator = |c: char| c.is_whitespace() || c.is_control() || c == ',';
+    !text.is_empty() && !text.starts_with(':') && !text.contains(is_separator)
+}
+
+/// A mask with all three parts.
+fn complete(mask: &str) -> String {
+    let [nick, user, host] = masks::split(mask);
+    format!("{nick}!{user}@{host}")
+}
+
+fn store(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    register: ModeRegister,
+    value: &impl Serialize,
+) -> Result<(), Refusal> {
+    context.change(ROOM_MODES, room, register as u128, Merge::Last, value)
+}
+
+fn set_posting(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    posting: Posting,
+) -> Result<(), Refusal> {
+    if posting == Posting::of(context.rooms(), room) && context.is_caught_up() {
+        return Ok(());
+    }
+    // Older servers know this register, but would enforce only the strictest restriction.
+    context.node.check_feature(ROOM_MODES).map_err(|why| (Why::Forbidden, why))?;
+    context.change(ROOM, room, WRITERS, Merge::Last, &(posting.writers(), posting))
+}
+
+fn member_named(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    nick: &str,
+) -> Result<AccountId, Refusal> {
+    let account = context.account_named(nick)?;
+    if !context.rooms().is_member(room, account) {
+        let (nick, name) = (context.nick_of(account), context.name_of(room)?);
+        return Err((Why::PersonNotIn, format!("{nick} is not in {name}")));
+    }
+    Ok(account)
+}
+
+fn set_moderator(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+    on: bool,
+) -> Result<(), Refusal> {
+    let is_set = modes::privileges(context.rooms(), room, account).moderator == on;
+    if context.rooms().founder(room) != Some(account) {
+        if is_set && context.is_caught_up() {
+            return Ok(());
+        }
+        return set_rank(context, room, account, if on { Rank::Op } else { Rank::Member });
+    }
+    if is_set {
+        return Ok(());
+    }
+    if !on && account != context.account() {
+        return Err((Why::OpsOnly, "only the founder can give up their own role".into()));
+    }
+    store(context, room, ModeRegister::SteppedDown, &(!on).then_some(account))
+}
+
+/// Makes a founder who has stepped down a moderator again.
+pub(crate) fn resume_moderating(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    store(context, room, ModeRegister::SteppedDown, &None::<AccountId>)
+}
+
+fn set_voice(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+    on: bool,
+) -> Result<(), Refusal> {
+    if modes::is_voiced(context.rooms(), room, account) == on && context.is_caught_up() {
+        return Ok(());
+    }
+    let full = format!("this room has reached the limit of {STORED_MAX} users ever voiced");
+    context.require_capacity(VOICED, room, account.bits(), STORED_MAX, full)?;
+    context.change(VOICED, room, account.bits(), Merge::Last, &on)
+}
+
+fn add_mask(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    list: MaskList,
+    mask: &str,
+) -> Result<(), Refusal> {
+    let (is_valid, mask) = (is_word(mask), complete(mask));
+    if !is_valid || mask.len() > MASK_BYTES_MAX {
+        let why = format!(
+            "a mask must be one word of at most {MASK_BYTES_MAX} bytes without commas, such as spam*!*@*"
+        );
+        return Err((Why::Invalid, why));
+    }
+    let rooms = context.rooms();
+    if masks::contains(rooms, room, list, &mask) {
+        if context.is_caught_up() {
+            return Ok(());
+        }
+    } else if masks::listed(rooms, room).filter(|(_, it)| it.list == list).count() >= MASKS_MAX {
+        let why = format!("this list has reached the limit of {MASKS_MAX} masks; remove one first");
+        return Err((Why::Full, why));
+    }
+    store_mask(context, room, list, mask, true)
+}
+
+/// Removes a mask, and lifts the account's ban that it stands for.
+fn remove_mask(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    list: MaskList,
+    mask: &str,
+) -> Result<(), Refusal> {
+    let mask = complete(mask);
+    let banned = banned_account(context.rooms(), context.clock_ms(), room, (list, &mask));
+    if let Some(account) = banned {
+        lift_ban(context, room, account)?;
+    }
+    // The requester may have seen the mask on another server.
+    let may_be_listed = banned.is_none() && !context.is_caught_up();
+    if may_be_listed || masks::contains(context.rooms(), room, list, &mask) {
+        store_mask(context, room, list, mask, false)?;
+    }
+    Ok(())
+}
+
+fn store_mask(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    list: MaskList,
+    mask: String,
+    is_listed: bool,
+) -> Result<(), Refusal> {
+    let subkey = masks::subkey(list, &mask);
+    let full = format!("this room has reached the limit of {STORED_MAX} different masks");
+    context.require_capacity(ROOM_MASKS, room, subkey, STORED_MAX, full)?;
+    let stored = StoredMask { list, mask, is_listed, by: context.nick() };
+    context.change(ROOM_MASKS, room, subkey, Merge::Last, &stored)
+}
+
+/// Tells members whether they can post, and closes the room for outsiders who have lost access.
+pub(crate) fn changed(after: &mut CommitContext<'_>) {
+    let reason = match after.change.feature {
+        ROOM_MASKS => "you are no longer allowed to read the room",
+        _ => "the room now needs a key",
+    };
+    after.changed_for_all();
+    after.evict_unauthorized(after.event.room, after.change.nick.clone(), reason);
+}
+
+/// Tells the user whether they can post.
+pub(crate) fn voice_changed(after: &mut CommitContext<'_>) {
+    after.changed_for(after.subject());
+}

@@ -1,0 +1,327 @@
+//! What a room's key, limit, masks, voice and topic lock allow and prevent.
+
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::entry::{InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms};
+use crate::chat::features::room::modes::{
+    GetRoomModes, MASKS_MAX, MaskList, RoomMode, RoomModes, SetRoomMode,
+};
+use crate::chat::features::room::policy::{Listing, SetRoom, Writers};
+use crate::chat::features::timeline::files::GetFileTickets;
+use crate::chat::features::timeline::pins::ListPins;
+use crate::chat::features::timeline::search::Search;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    Close, Feature, History, ListRooms, Open, Role, Tell, Topic, Who, refusal_detail::RefusalDetail,
+};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::types::event::Rank;
+use crate::types::id::{RequestId, RoomId, SessionId};
+use crate::wire::session::{Attach, CLIENT_MINOR, CloseMode, Item, Mode, Request, Target, Why};
+
+pub(super) fn tea() -> RoomId {
+    RoomId::public("tea")
+}
+
+pub(super) fn key() -> RoomMode {
+    RoomMode::Key(Some("hardtack".into()))
+}
+
+pub(super) fn mask(list: MaskList, mask: &str, on: bool) -> RoomMode {
+    RoomMode::Mask(list, mask.into(), on)
+}
+
+pub(super) fn ban(nick: &str) -> Ban {
+    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+    Ban { room: tea(), whom: UserRef::Nick(nick.into()), sentence }
+}
+
+pub(super) fn invite(nick: &str) -> InviteUser {
+    InviteUser { room: "tea".into(), nick: nick.into() }
+}
+
+/// The updates of one kind that a session has received since the last call.
+pub(super) fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
+    let read = |item: &Item| if let Item::Fact(fact) = item { T::read(fact) } else { None };
+    world.take(id).iter().filter_map(|item| read(item)).collect()
+}
+
+/// Why the session's last request was refused, if it was.
+fn outcome(world: &mut World, id: SessionId) -> Result<(), Why> {
+    let items = world.take(id);
+    let detail = items.iter().find_map(|item| match &**item {
+        Item::Fact(fact) => RefusalDetail::read(fact),
+        _ => None,
+    });
+    match refused(&items).pop() {
+        Some((_, code)) => Err(detail.map_or(code.into(), |detail| detail.why)),
+        None => Ok(()),
+    }
+}
+
+fn tries(
+    world: &mut World,
+    id: SessionId,
+    ask: impl FnOnce(RequestId) -> Request,
+) -> Result<(), Why> {
+    let request = ask(world.request());
+    world.ask(id, request);
+    outcome(world, id)
+}
+
+pub(super) fn does(world: &mut World, id: SessionId, feature: &impl Feature) -> Result<(), Why> {
+    tries(world, id, |request| asked(request.0, feature))
+}
+
+pub(super) fn sets(world: &mut World, id: SessionId, mode: RoomMode) -> Result<(), Why> {
+    does(world, id, &SetRoomMode { room: "tea".into(), mode })
+}
+
+pub(super) fn joins(world: &mut World, id: SessionId, key: &str) -> Result<(), Why> {
+    does(world, id, &JoinRoom { room: "tea".into(), key: key.into(), last: 0 })
+}
+
+fn opens(world: &mut World, id: SessionId, mode: Mode) -> Result<(), Why> {
+    tries(world, id, |request| Open { request, room: "tea".into(), last: 5, mode }.into())
+}
+
+fn leaves(world: &mut World, id: SessionId) -> Result<(), Why> {
+    tries(world, id, |request| Close { request, room: "tea".into(), mode: CloseMode::Leave }.into())
+}
+
+fn posts(world: &mut World, id: SessionId) -> Result<(), Why> {
+    let mid = world.request().0.into();
+    world.say(id, room("tea"), mid, "hello");
+    outcome(world, id)
+}
+
+fn sets_topic(world: &mut World, id: SessionId) -> Result<(), Why> {
+    let text = Some("milk".into());
+    tries(world, id, |request| Topic { request, room: "tea".into(), text }.into())
+}
+
+fn modes(world: &mut World, id: SessionId) -> RoomModes {
+    let request = asked(world.request().0, &GetRoomModes("tea".into()));
+    world.ask(id, request);
+    updates(world, id).pop().expect("the room's modes")
+}
+
+fn user(world: &mut World, nick: &str) -> SessionId {
+    let id = world.attach(Attach { minor: CLIENT_MINOR, ..guest(nick) });
+    world.welcome(id);
+    id
+}
+
+/// Ann founded the room, bob joined it, and eve watches it.
+fn people() -> (World, [SessionId; 3]) {
+    let mut world = with_disk(Limits { session_rate: 100_000, ..Limits::default() }, 1);
+    let people = ["ann", "bob", "eve"].map(|nick| user(&mut world, nick));
+    for (id, mode) in people.into_iter().zip([Mode::Join, Mode::Join, Mode::Watch]) {
+        world.open(id, "tea", mode);
+    }
+    people.into_iter().for_each(|id| drop(world.take(id)));
+    (world, people)
+}
+
+#[test]
+fn outsider_can_neither_read_nor_post_past_key_or_mask() {
+    let banned = mask(MaskList::Bans, "E?e", true);
+    for (mode, why) in [(key(), Why::WrongKey), (banned, Why::Banned)] {
+        let (mut world, [ann, bob, eve]) = people();
+        let world = &mut world;
+        assert_eq!(sets(world, bob, mode.clone()), Err(Why::OpsOnly));
+        assert_eq!(sets(world, ann, mode), Ok(()));
+        assert!(world.heard(eve).iter().any(|line| line.starts_with("out of tea: ann")));
+        let name = || "tea".to_owned();
+        let search = Search { within: Some(room("tea")), ..Search::new("hello".into()) };
+        let of = Target::Room(name());
+        let attempts = [
+            opens(world, eve, Mode::Watch),
+            opens(world, eve, Mode::Join),
+            joins(world, eve, "wrong"),
+            sets_topic(world, eve),
+            tries(world, eve, |request| History { request, of, before: None, limit: 5 }.into()),
+            tries(world, eve, |request| Who { request, room: name() }.into()),
+            does(world, eve, &search),
+            does(world, eve, &ListPins { room: tea() }),
+            does(world, eve, &GetFileTickets::new(tea(), Vec::new())),
+        ];
+        assert_eq!(attempts, [Err(why); 9]);
+        assert_eq!([eve, bob].map(|id| posts(world, id)), [Err(Why::CannotWrite), Ok(())]);
+    }
+}
+
+#[test]
+fn key_admits_and_is_shown_only_to_members() {
+    let (mut world, [ann, bob, eve]) = people();
+    sets_topic(&mut world, ann).unwrap();
+    sets(&mut world, ann, key()).unwrap();
+    assert_eq!(modes(&mut world, bob).modes, [key()]);
+    let outside = modes(&mut world, eve);
+    assert_eq!((outside.modes, outside.topic), (vec![RoomMode::Key(Some("*".into()))], None));
+    let listed = world.asks(eve, |n| ListRooms { request: RequestId(n) }.into());
+    assert!(listed[0].ends_with("rooms tea () 0 people 0 messages"), "{listed:?}");
+    assert_eq!(joins(&mut world, eve, "hardtack"), Ok(()));
+    assert_eq!(opens(&mut world, eve, Mode::Join), Ok(()), "a member needs no key");
+    let topic = modes(&mut world, eve).topic.unwrap();
+    assert_eq!((topic.text.as_str(), topic.by.as_deref()), ("milk", Some("ann")));
+    leaves(&mut world, eve).unwrap();
+    assert_eq!(joins(&mut world, eve, ""), Err(Why::WrongKey));
+}
+
+#[test]
+fn invalid_values_are_refused() {
+    let (mut world, [ann, ..]) = people();
+    let keys = ["", " ", "a b", "a,b", ":a", "*", "a\r\n", &"long".repeat(17)];
+    let keys = keys.map(|key| RoomMode::Key(Some(key.into())));
+    let masks = ["", "a b", &"a".repeat(199)].map(|text| mask(MaskList::Bans, text, true));
+    for mode in keys.into_iter().chain(masks).chain([RoomMode::Limit(Some(0))]) {
+        assert_eq!(sets(&mut world, ann, mode.clone()), Err(Why::Invalid), "{mode:?}");
+    }
+    let voice = |nick: &str| RoomMode::Voice(nick.into(), true);
+    assert_eq!(sets(&mut world, ann, voice("eve")), Err(Why::PersonNotIn));
+    assert_eq!(sets(&mut world, ann, voice("nobody")), Err(Why::NoSuchPerson));
+}
+
+#[test]
+fn only_moderators_invitation_gets_past_key_and_limit_and_only_once() {
+    let (mut world, [ann, bob, eve]) = people();
+    let world = &mut world;
+    sets(world, ann, RoomMode::Limit(Some(2))).unwrap();
+    assert_eq!(joins(world, eve, ""), Err(Why::RoomFull));
+    sets(world, ann, key()).unwrap();
+    assert_eq!(does(world, eve, &invite("eve")), Err(Why::NotIn));
+    assert_eq!(does(world, bob, &invite("ann")), Err(Why::PersonIn));
+    assert_eq!(does(world, bob, &invite("eve")), Ok(()));
+    assert_eq!(joins(world, eve, "hardtack"), Err(Why::RoomFull));
+    assert_eq!(does(world, ann, &invite("eve")), Ok(()));
+    let request = asked(world.request().0, &ListInvitedRooms);
+    world.ask(eve, request);
+    assert_eq!(updates::<InvitedRooms>(world, eve), [InvitedRooms(vec!["tea".into()])]);
+    assert_eq!(opens(world, eve, Mode::Join), Ok(()));
+    leaves(world, eve).unwrap();
+    assert_eq!(joins(world, eve, ""), Err(Why::WrongKey));
+    sets(world, ann, RoomMode::Private(true)).unwrap();
+    assert_eq!(does(world, bob, &invite("eve")), Err(Why::OpsOnly));
+    assert_eq!(does(world, eve, &invite("eve")), Err(Why::NotIn));
+}
+
+#[test]
+fn ban_mask_silences_members_without_privileges_and_never_locks_out_moderators() {
+    let (mut world, [ann, bob, eve]) = people();
+    let world = &mut world;
+    for mode in [mask(MaskList::Bans, "*", true), key(), RoomMode::Limit(Some(1))] {
+        sets(world, ann, mode).unwrap();
+    }
+    assert_eq!([ann, bob].map(|id| posts(world, id)), [Ok(()), Err(Why::CannotWrite)]);
+    sets(world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
+    assert_eq!(posts(world, bob), Ok(()));
+    leaves(world, ann).unwrap();
+    assert_eq!(joins(world, ann, ""), Ok(()));
+    let admit = AdmitUser { room: tea(), whom: UserRef::Nick("eve".into()) };
+    assert_eq!(does(world, ann, &admit), Err(Why::Conflict));
+    sets(world, ann, mask(MaskList::BanExceptions, "eve", true)).unwrap();
+    does(world, ann, &admit).unwrap();
+    assert_eq!((joins(world, eve, ""), posts(world, eve)), (Ok(()), Ok(())));
+}
+
+#[test]
+fn invitation_mask_opens_private_room_only_to_matching_names() {
+    let (mut world, [ann, _, eve]) = people();
+    let world = &mut world;
+    sets(world, ann, RoomMode::Private(true)).unwrap();
+    sets(world, ann, mask(MaskList::Invited, "eve!*@*", true)).unwrap();
+    let impostor = user(world, "eve!x");
+    assert_eq!([impostor, eve].map(|id| joins(world, id, "")), [Err(Why::ByInvitation), Ok(())]);
+    leaves(world, eve).unwrap();
+    sets(world, ann, mask(MaskList::Invited, "EVE", false)).unwrap();
+    assert_eq!(joins(world, eve, ""), Err(Why::ByInvitation));
+}
+
+#[test]
+fn account_ban_is_listed_as_mask_and_lifted_with_it() {
+    let (mut world, [ann, bob, _]) = people();
+    let world = &mut world;
+    does(world, ann, &ban("bob")).unwrap();
+    let listed = |world: &mut World| -> Vec<_> {
+        modes(world, ann).masks.into_iter().map(|entry| entry.by + " " + &entry.mask).collect()
+    };
+    assert_eq!(listed(world), ["ann bob!*@*"]);
+    sets(world, ann, mask(MaskList::Bans, "bob", true)).unwrap();
+    assert_eq!(listed(world), ["ann bob!*@*"]);
+    sets(world, ann, mask(MaskList::Bans, "Bob!*@*", false)).unwrap();
+    assert_eq!((listed(world).len(), joins(world, bob, "")), (0, Ok(())));
+}
+
+#[test]
+fn full_list_accepts_mask_after_one_is_removed() {
+    let (mut world, [ann, ..]) = people();
+    let nth = |n: usize, on| mask(MaskList::Bans, &format!("spam{n}"), on);
+    (0..MASKS_MAX).for_each(|n| sets(&mut world, ann, nth(n, true)).unwrap());
+    assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Err(Why::Full));
+    sets(&mut world, ann, nth(0, false)).unwrap();
+    assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Ok(()));
+}
+
+#[test]
+fn posting_restrictions_are_independent_and_agree_with_writers() {
+    let (mut world, [ann, bob, eve]) = people();
+    let world = &mut world;
+    let writers = |writers| SetRoom { room: tea(), door: None, listing: None, writers };
+    does(world, ann, &writers(Some(Writers::Members))).unwrap();
+    sets(world, ann, RoomMode::Moderated(true)).unwrap();
+    let both = modes(world, ann);
+    assert_eq!(both.modes, [RoomMode::Moderated(true), RoomMode::MembersOnly(true)]);
+    assert_eq!((both.rules.writers, posts(world, bob)), (Writers::Ops, Err(Why::CannotWrite)));
+    sets(world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
+    assert_eq!((modes(world, eve).voiced, posts(world, bob)), (vec!["bob".into()], Ok(())));
+    sets(world, ann, RoomMode::Moderated(false)).unwrap();
+    assert_eq!(modes(world, ann).rules.writers, Writers::Members);
+    assert_eq!(posts(world, eve), Err(Why::CannotWrite));
+    sets(world, ann, RoomMode::MembersOnly(false)).unwrap();
+    assert_eq!((modes(world, eve).welcomes_outsiders, posts(world, eve)), (true, Ok(())));
+    does(world, ann, &writers(Some(Writers::Registered))).unwrap();
+    for on in [true, false] {
+        sets(world, ann, RoomMode::Moderated(on)).unwrap();
+    }
+    assert_eq!(modes(world, ann).rules.writers, Writers::Registered);
+}
+
+#[test]
+fn privacy_and_listing_are_independent() {
+    let (mut world, [ann, ..]) = people();
+    sets(&mut world, ann, RoomMode::Private(true)).unwrap();
+    let private = modes(&mut world, ann);
+    assert_eq!(
+        (private.modes, private.rules.listing),
+        (vec![RoomMode::Private(true)], Listing::Listed)
+    );
+    sets(&mut world, ann, RoomMode::Hidden(true)).unwrap();
+    sets(&mut world, ann, RoomMode::Private(false)).unwrap();
+    assert_eq!(modes(&mut world, ann).modes, [RoomMode::Hidden(true)]);
+}
+
+#[test]
+fn locked_topic_is_for_moderators_only() {
+    let (mut world, [ann, bob, _]) = people();
+    sets(&mut world, ann, RoomMode::TopicLocked(true)).unwrap();
+    sets(&mut world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
+    assert_eq!([bob, ann].map(|id| sets_topic(&mut world, id)), [Err(Why::OpsOnly), Ok(())]);
+}
+
+#[test]
+fn founder_can_step_down_and_resume() {
+    let (mut world, [ann, bob, _]) = people();
+    let world = &mut world;
+    let moderator = |nick: &str, on| RoomMode::Moderator(nick.into(), on);
+    sets(world, ann, moderator("bob", true)).unwrap();
+    sets(world, ann, RoomMode::TopicLocked(true)).unwrap();
+    assert_eq!(sets(world, bob, moderator("ann", false)), Err(Why::OpsOnly));
+    sets(world, ann, moderator("ann", false)).unwrap();
+    assert_eq!([sets(world, ann, key()), sets_topic(world, ann)], [Err(Why::OpsOnly); 2]);
+    assert_eq!(does(world, bob, &ban("ann")), Err(Why::Forbidden), "ann is still the founder");
+    let (room, nick) = ("tea".into(), "ann".into());
+    tries(world, ann, |request| Role { request, room, nick, rank: Rank::Op }.into()).unwrap();
+    assert_eq!(sets(world, ann, key()), Ok(()));
+}
