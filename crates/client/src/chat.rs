@@ -14,6 +14,7 @@ mod pins;
 mod push;
 mod api_tokens;
 mod removals;
+mod restrictions;
 mod messages;
 mod annotations;
 mod export;

@@ -77,6 +77,7 @@ pub use chatty_core::types::file::{Attachment, Dimensions};
 pub use chatty_core::types::message::{
     Annotations, Edit, MessageAction, MessageRef, MessageUpdate, Reaction, Reply, UpdateCause,
 };
+pub use chatty_view::model::RoomRestrictions;
 pub use cluster::{Cluster, ClusterError};
 pub use events::{Event, Happening, Message, What};
 pub use identity::IdentityAt;

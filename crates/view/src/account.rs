@@ -23,11 +23,13 @@ use chatty_core::chat::features::admin::identities::{AssignIdentity, IdentityLis
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
+use chatty_core::chat::features::room::modes::RoomModes;
 use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Fact;
 
+use crate::commands::restrictions;
 use crate::model::{
     AccountAction, AccountState, ConversationId, ReadOnlyStatus, RequestStatus, RoomSummary,
     UserSummary,
@@ -46,10 +48,13 @@ pub(crate) enum Refresh {
     Invitations,
     Credentials(Option<RoomId>),
     Identities,
+    Restrictions(RoomId),
 }
 
 /// The conversation ID for requests that belong to no conversation.
 pub(crate) const NO_CONVERSATION: ConversationId = ConversationId::Room(RoomId::cluster());
+
+const INVALID_RESTRICTION: &str = "That value is not valid for this restriction.";
 
 impl View {
     /// The results of the user's [`AccountAction`]s.
@@ -157,6 +162,17 @@ impl View {
             }
             AccountAction::CreateCredential(room, name) => credentials::create(self, room, name),
             AccountAction::RevokeCredential(room, id) => credentials::revoke(self, room, id),
+            AccountAction::LoadRestrictions(room) => {
+                self.account_state.restrictions = None;
+                restrictions::load(self, room, RequestPurpose::AccountRequest(Refresh::Nothing));
+            }
+            AccountAction::Restrict(room, setting) => match restrictions::parse(&setting) {
+                Ok(Some(mode)) => {
+                    let change = restrictions::change(self, room, mode);
+                    self.send_account_request(&change, Refresh::Restrictions(room));
+                }
+                _ => self.account_state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
+            },
             AccountAction::LoadIdentities => self.refresh(Refresh::Identities),
             AccountAction::AssignIdentity(identity, account) => {
                 self.send_account_request(
@@ -176,6 +192,9 @@ impl View {
         match what {
             Refresh::Nothing => {}
             Refresh::Credentials(room) => credentials::load(self, room, RequestPurpose::Background),
+            Refresh::Restrictions(room) => {
+                restrictions::load(self, room, RequestPurpose::Background)
+            }
             Refresh::Identities => identities::load(self, AccountId::new(0)),
             Refresh::Invitations => {
                 self.request_feature(
@@ -221,6 +240,8 @@ impl View {
             affairs.devices = devices.into_iter().map(Into::into).collect();
         } else if let Some(chunk) = IdentityList::read(fact) {
             identities::store(self, chunk);
+        } else if let Some(modes) = RoomModes::read(fact) {
+            affairs.restrictions = Some(modes.into());
         } else if let Some(report) = HealthReport::read(fact) {
             affairs.problems = report.problems.into_iter().map(Into::into).collect();
         } else if let Some(status) = quiet::ReadOnlyStatus::read(fact) {

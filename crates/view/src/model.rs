@@ -19,6 +19,7 @@ mod identity;
 mod invitation;
 mod message;
 mod push;
+mod restrictions;
 mod search;
 mod snapshot;
 
@@ -42,5 +43,6 @@ pub use identity::IdentitySummary;
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
 pub use push::PushState;
+pub use restrictions::RoomRestrictions;
 pub use search::{SearchMatch, SearchState};
 pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};

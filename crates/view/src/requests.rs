@@ -9,8 +9,8 @@ use crate::account::Refresh;
 use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::account::user_commands::AccountCommand;
 use crate::commands::execute::settings::IgnoreListLookup;
-use crate::commands::format;
 use crate::commands::rooms::UNLISTED;
+use crate::commands::{format, restrictions};
 use crate::conversations::state::{ConversationStatus, join_drafts};
 use crate::directory::NewRoom;
 use crate::messages::MessageRequest;
@@ -54,6 +54,12 @@ pub(crate) enum RequestPurpose {
     RoomExists,
     /// To create a room with this name and open it.
     Created(String),
+    /// To learn whether the room with this name exists, and then join it with this key.
+    JoinWithKey(String, String),
+    /// To change a restriction, and then show them all.
+    Restricted,
+    /// To show the room's restrictions.
+    Restrictions,
     /// To create a room from a form.
     CreateRoom(NewRoom),
     /// To load the room directory.
@@ -130,6 +136,18 @@ impl View {
                     format!("Room created. Use /join {name} to open it."),
                 ),
             },
+            (RequestPurpose::JoinWithKey(name, key), _) => {
+                if let Some(ahead) = ahead {
+                    self.join_with(&name, Some(key));
+                    self.complete_lookup(self.room_named(&name), ahead);
+                }
+            }
+            (RequestPurpose::Restricted, _) => {
+                if let ConversationId::Room(room) = conv {
+                    restrictions::load(self, room, RequestPurpose::Restrictions);
+                }
+            }
+            (RequestPurpose::Restrictions, _) => restrictions::show(self, conv),
             (RequestPurpose::CreateRoom(room), answer) => self.on_room_created(room, answer),
             (RequestPurpose::Directory, Answer::Rooms(list)) => {
                 let rooms = list.rooms.into_iter().map(Into::into).collect();
@@ -293,6 +311,15 @@ impl View {
                 self.account_state.directory.status = RequestStatus::Failed(failure.to_string());
                 return;
             }
+            RequestPurpose::JoinWithKey(name, key)
+                if is_too_old || why == Some(Why::NoSuchRoom) =>
+            {
+                let text = format!(
+                    "There is no room {name}. Names can't contain spaces: to create one, try /join {name}-{key}"
+                );
+                return self.show_note(conv, EntryKind::Error, text);
+            }
+            RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
             RequestPurpose::Push => return self.on_push_response(ticket, Some(failure)),
             RequestPurpose::Messages(purpose) => {

@@ -14,7 +14,7 @@ use chatty_core::types::message_style::Manner;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{self, ParsedInput};
-use crate::commands::help;
+use crate::commands::{help, restrictions};
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::PINNED;
@@ -192,6 +192,9 @@ impl View {
                 }
             }
             ParsedInput::Room(name) | ParsedInput::Hashtag(name) => self.go_to_room(&name),
+            ParsedInput::RoomWithKey(name, key) => {
+                restrictions::join_with_key(self, front, name, key)
+            }
             ParsedInput::Leave(None) => self.leave(front),
             ParsedInput::Leave(Some(name)) => self.leave(self.conversation_named(&name)),
             ParsedInput::Close => self.close(front),

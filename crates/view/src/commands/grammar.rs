@@ -29,6 +29,8 @@ pub enum ParsedInput {
     Marked(Manner, String),
     /// Open a room, joining it if necessary: `/join tea`.
     Room(String),
+    /// Join an existing room with its key: `/join tea hunter2`.
+    RoomWithKey(String, String),
     /// `#tea` alone: opens that room if it is in the list, and is a message otherwise.
     Hashtag(String),
     /// Leave the active or named conversation.
@@ -298,7 +300,9 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         "join" if first.starts_with('@') => {
             ParsedInput::Person(required_nick(command, first)?, None)
         }
-        // On IRC a channel key can follow `#room`. Rooms have none here.
+        "join" if !more.is_empty() && split(more).1.is_empty() => {
+            ParsedInput::RoomWithKey(room(command, first)?, more.to_owned())
+        }
         "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
             let name = rest.split_whitespace().collect::<Vec<&str>>().join("-");
             return Err(format!("Names can't contain spaces. Try /{command} {}", truncated(&name)));
@@ -340,7 +344,7 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         "unignore" => ParsedInput::Ignore(Some(required_nick(command, first)?), Switch::Off),
         "highlight" => ParsedInput::Highlight(some(rest), Switch::On),
         "unhighlight" => ParsedInput::Highlight(some(rest), Switch::Off),
-        "room" if first.starts_with(['+', '-']) && !more.is_empty() => mode(first, more)?,
+        "room" if first.starts_with(['+', '-']) && !more.is_empty() => mode(rest)?,
         "invite" if !more.is_empty() => {
             ParsedInput::Admit(required_nick(command, first)?, room(command, split(more).0)?)
         }
@@ -373,14 +377,16 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
 }
 
 /// Translates IRC's `/mode +o bob` and similar. All other modes are room settings.
-fn mode(mode: &str, whom: &str) -> Result<ParsedInput, String> {
+fn mode(arguments: &str) -> Result<ParsedInput, String> {
+    let (mode, whom) = split(arguments);
     let (nick, _) = split(whom);
+    let is_mask = nick.contains(['!', '*']);
     Ok(match mode {
         "+o" => ParsedInput::Role(required_nick("op", nick)?, Rank::Op),
         "-o" => ParsedInput::Role(required_nick("deop", nick)?, Rank::Member),
-        "+b" => ParsedInput::Moderation(moderation::parse_command("ban", whom)?),
-        "-b" => ParsedInput::Moderation(moderation::parse_command("unban", whom)?),
-        _ => ParsedInput::Moderation(moderation::parse_command("room", mode)?),
+        "+b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("ban", whom)?),
+        "-b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("unban", whom)?),
+        _ => ParsedInput::Moderation(moderation::parse_command("room", arguments)?),
     })
 }
 

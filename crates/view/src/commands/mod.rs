@@ -11,4 +11,5 @@ pub(crate) mod invitations;
 pub mod messages;
 pub mod moderation;
 pub mod nearest;
+pub(crate) mod restrictions;
 pub(crate) mod rooms;

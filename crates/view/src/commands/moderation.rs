@@ -6,6 +6,7 @@ use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::moderation::quiet::SetReadOnly;
 use chatty_core::chat::features::moderation::transfer::TransferRoom;
 use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::modes::RoomMode;
 use chatty_core::chat::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
 };
@@ -13,6 +14,7 @@ use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::id::RoomId;
 
 use crate::commands::grammar::{required_nick, split};
+use crate::commands::restrictions;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::view::View;
@@ -36,6 +38,8 @@ pub enum ModerationCommand {
     Transfer(String),
     /// Change a room setting, or show the settings if `None`.
     Room(Option<RoomSetting>),
+    /// Change one of the room's restrictions.
+    Restrict(RoomMode),
     /// Create a private room with these users.
     Group(Vec<String>),
 }
@@ -74,7 +78,10 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
             ModerationCommand::Group(people.collect::<Result<_, _>>()?)
         }
         "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
-        _ => ModerationCommand::Room(parse_setting(rest)),
+        _ => match restrictions::parse(rest)? {
+            Some(mode) => ModerationCommand::Restrict(mode),
+            None => ModerationCommand::Room(parse_setting(rest)),
+        },
     })
 }
 
@@ -82,7 +89,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
 pub(crate) fn parse_setting(said: &str) -> Option<RoomSetting> {
     let said = said.to_lowercase();
     let said = said.strip_prefix("writers ").unwrap_or(&said);
-    Some(match said.trim() {
+    Some(match if said.starts_with(['+', '-']) { split(said).0 } else { said.trim() } {
         "public" | "open" | "-i" => RoomSetting::Join(Door::Open),
         "invited" | "closed" | "private" | "+i" => RoomSetting::Join(Door::Invited),
         "listed" | "-s" | "-p" => RoomSetting::Listing(Listing::Listed),
@@ -180,7 +187,14 @@ impl View {
                 }
                 self.request_feature(front, asked, &set);
             }
-            ModerationCommand::Room(None) => self.show_rules(front),
+            ModerationCommand::Room(None) => {
+                self.show_rules(front);
+                restrictions::load(self, room, RequestPurpose::Restrictions);
+            }
+            ModerationCommand::Restrict(mode) => {
+                let change = restrictions::change(self, room, mode);
+                self.request_feature(front, RequestPurpose::Restricted, &change);
+            }
             ModerationCommand::Group(people) => {
                 let people = people.into_iter().map(UserRef::Nick).collect();
                 self.request_feature(

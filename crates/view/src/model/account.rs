@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     ChatSummary, CredentialList, Directory, IdentitySummary, InvitationSummary, NewCredential,
-    Presence, Role,
+    Presence, Role, RoomRestrictions,
 };
 use crate::account::user_commands::PasswordChange;
 
@@ -93,6 +93,10 @@ pub enum AccountAction {
     LoadUsers,
     /// Loads [`AccountState::rooms`].
     LoadRooms,
+    /// Loads [`AccountState::restrictions`] for a listed room.
+    LoadRestrictions(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId),
+    /// Changes a restriction of a listed room, given as the arguments of `/room`, such as `no key`.
+    Restrict(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, String),
     /// Loads [`AccountState::credentials`]: this room's webhooks, or without a room the user's API tokens. It also
     /// forgets [`AccountState::new_credential`].
     LoadCredentials(#[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>),
@@ -160,6 +164,8 @@ pub struct AccountState {
     pub directory: Directory,
     /// The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived.
     pub read_only: Option<ReadOnlyStatus>,
+    /// The answer to the latest [`AccountAction::LoadRestrictions`], once it has arrived.
+    pub restrictions: Option<RoomRestrictions>,
     /// The answer to the latest [`AccountAction::LoadCredentials`], once it has arrived.
     pub credentials: Option<CredentialList>,
     /// The answer to the latest [`AccountAction::CreateCredential`].

@@ -1,5 +1,6 @@
 //! Navigation: the initial conversation, switching to another, and what follows leaving one.
 
+use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
 use chatty_core::session::{CloseMode, Mode, check_room};
@@ -163,6 +164,11 @@ impl View {
 
     /// Joins a room by name and switches to it.
     pub(crate) fn join(&mut self, name: &str) {
+        self.join_with(name, None);
+    }
+
+    /// Like [`Self::join`], presenting a key if there is one.
+    pub(crate) fn join_with(&mut self, name: &str, key: Option<String>) {
         let conv = self.room_named(name);
         let conversation = self.conversation(conv, name);
         (conversation.status, conversation.mode) = (ConversationStatus::Opening, Mode::Join);
@@ -170,8 +176,11 @@ impl View {
         conversation.has_its_id = false;
         self.activate(conv);
         self.close_idle();
-        let ask = Ask::Open { room: name.to_owned(), last: PAGE, mode: Mode::Join };
-        self.request(conv, RequestPurpose::Open, ask);
+        let (room, purpose) = (name.to_owned(), RequestPurpose::Open);
+        match key {
+            Some(key) => self.request_feature(conv, purpose, &JoinRoom { room, key, last: PAGE }),
+            None => self.request(conv, purpose, Ask::Open { room, last: PAGE, mode: Mode::Join }),
+        }
     }
 
     pub(crate) fn go_to_room(&mut self, name: &str) {

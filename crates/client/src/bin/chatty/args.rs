@@ -69,6 +69,9 @@ pub enum Command {
         /// How many recent messages to show.
         #[arg(long, value_name = "X", default_value_t = 0)]
         last: u64,
+        /// The room's key, if it has one.
+        #[arg(long)]
+        key: Option<String>,
     },
     /// Leave a room on all your devices.
     Leave {

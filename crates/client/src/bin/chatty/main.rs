@@ -101,7 +101,9 @@ async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> 
         None if !has_person() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,
         None => terminal::run(args, cluster).await,
-        Some(Command::Join { room, last }) => commands::run::join(run, room, *last).await,
+        Some(Command::Join { room, last, key }) => {
+            commands::run::join(run, room, key.as_deref(), *last).await
+        }
         Some(Command::Leave { room }) => commands::run::leave(run, room).await,
         Some(Command::New { room }) => commands::rooms::create(run, room).await,
         Some(Command::Rename { room, new }) => commands::rooms::rename(run, room, new).await,

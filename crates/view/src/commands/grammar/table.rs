@@ -54,7 +54,7 @@ pub const COMMANDS: &[Command] = &[
     row("Talk", "//text", "send text starting with a slash", "//join is a command", &[]),
     row(
         "Rooms",
-        "/join ROOM",
+        "/join ROOM [KEY]",
         "join or create a room",
         "/join tea",
         &[("j", "join"), ("open", "join")],
@@ -154,7 +154,7 @@ pub const COMMANDS: &[Command] = &[
     row(
         OPS,
         "/room [SETTING], /close-room",
-        "public, private, listed, hidden…",
+        "public, private, key KEY, limit N…",
         "/room private",
         &[("mode", "room")],
     ),
@@ -280,7 +280,10 @@ const UNSUPPORTED_HINTS: &[(&[&str], &str)] = &[
         "chatty connects to an available server automatically. /status lists the servers",
     ),
     (super::IRC_LOGINS, "Use /login NAME PASS to log in"),
-    (&["voice", "devoice"], "/quiet NICK makes a user read-only, and /unquiet NICK undoes that"),
+    (
+        &["voice", "devoice"],
+        "/room voice NICK lets a member post in a moderated room, and /room no voice NICK undoes that",
+    ),
     (&["dnd"], "/mute turns off a room's notifications, and /away marks you as away"),
     (
         &["archive"],

@@ -30,7 +30,7 @@ fn plain_text_is_sent_unchanged() {
 #[test]
 fn navigation_commands_parse() {
     for (line, said) in [
-        ("/join  #tea key", ParsedInput::Room("tea".into())),
+        ("/join  #tea key", ParsedInput::RoomWithKey("tea".into(), "key".into())),
         ("/join @bob", ParsedInput::Person("bob".into(), None)),
         ("/query #tea", ParsedInput::Room("tea".into())),
         ("/msg @bob: hi  you", ParsedInput::Person("bob".into(), some("hi  you"))),
@@ -287,7 +287,7 @@ fn unknown_command_error_says_what_to_do() {
         ("/deop @", "Usage: /deop NICK"),
         ("/leave #", "Usage: /leave [ROOM]"),
         ("/whois #tea", "#tea is a room, not a user. Usage: /whois NICK"),
-        ("/join tea time", "Names can't contain spaces. Try /join tea-time"),
+        ("/join tea at five", "Names can't contain spaces. Try /join tea-at-five"),
         (
             "/appoint bob as king",
             "The role must be inviter, owner or member: /appoint NICK as inviter",

@@ -16,6 +16,7 @@ pub(crate) mod moderation;
 pub(crate) mod password_input;
 pub(crate) mod password_reset;
 pub(crate) mod pins;
+pub(crate) mod room_settings;
 pub(crate) mod rooms;
 pub(crate) mod run;
 pub(crate) mod search;

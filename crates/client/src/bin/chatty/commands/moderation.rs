@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use chatty_client::sanitize;
 use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::room::policy::{Door, Listing, Writers};
-use clap::{Subcommand, ValueEnum};
+use clap::Subcommand;
 
 use crate::Trouble;
 use crate::args::{Answers, InRoom, room_name};
+use crate::commands::room_settings::{self, RoomArgs};
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 
@@ -34,27 +34,8 @@ pub enum ModerationCommand {
     Quiet(InRoom),
     /// Let a user post in a room again.
     Unquiet(InRoom),
-    /// Set who can join a room, see it listed, and post in it.
-    Room {
-        /// The room's name.
-        #[arg(value_parser = room_name)]
-        room: String,
-        /// Let anyone join the room and read all its earlier messages.
-        #[arg(long = "public", alias = "open", conflicts_with = "invited")]
-        open: bool,
-        /// Let only invited users join. Current members stay; nobody else can see what happens in the room.
-        #[arg(long = "private", alias = "invited")]
-        invited: bool,
-        /// Show the room in the room list. For a private room, only the name is shown.
-        #[arg(long, conflicts_with = "hidden")]
-        listed: bool,
-        /// List the room only for its members and invited users.
-        #[arg(long)]
-        hidden: bool,
-        /// Who can post.
-        #[arg(long, value_enum, value_name = "WHO", required_unless_present_any = ["open", "invited", "listed", "hidden"])]
-        writers: Option<WritersArg>,
-    },
+    /// Show a room's settings, or set who can join it, see it listed, and post in it.
+    Room(Box<RoomArgs>),
     /// Let a user join a private room.
     #[command(name = "add", alias = "let-in")]
     LetIn(InRoom),
@@ -70,31 +51,6 @@ pub enum ModerationCommand {
         #[arg(long, value_name = "ROOM", value_parser = room_name)]
         name: Option<String>,
     },
-}
-
-/// See [`Writers`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum WritersArg {
-    /// Everyone who can access the room.
-    All,
-    /// Members.
-    Members,
-    /// Registered users and moderators.
-    Registered,
-    /// The founder and moderators.
-    #[value(name = "moderators", alias = "ops")]
-    Ops,
-}
-
-impl WritersArg {
-    const fn writers(self) -> (Writers, &'static str) {
-        match self {
-            Self::All => (Writers::All, "all"),
-            Self::Members => (Writers::Members, "members"),
-            Self::Registered => (Writers::Registered, "registered"),
-            Self::Ops => (Writers::Ops, "ops"),
-        }
-    }
 }
 
 fn parse_duration(text: &str) -> Result<Duration, &'static str> {
@@ -147,34 +103,7 @@ pub async fn run(run: &CommandContext, order: &ModerationCommand) -> Result<(), 
                 describe_action("", whom, "is the founder of", room)
             })?;
         }
-        ModerationCommand::Room { room, open, invited, listed, hidden, writers } => {
-            let room = &require_room(chat, room).await?;
-            let door = either((*open, Door::Open, "open"), (*invited, Door::Invited, "invited"));
-            let shown = (*listed, Listing::Listed, "listed");
-            let listing = either(shown, (*hidden, Listing::Hidden, "hidden"));
-            let writers = writers.map(WritersArg::writers);
-            let (first, second) = (door.map(|door| door.0), listing.map(|listing| listing.0));
-            chat.set_room(room, first, second, writers.map(|writers| writers.0)).await?;
-            let words = (door.map(|door| door.1), listing.map(|listing| listing.1));
-            let object = DoneObject {
-                kind: "room",
-                room: Some(room),
-                door: words.0,
-                listing: words.1,
-                writers: writers.map(|writers| writers.1),
-                ..DoneObject::default()
-            };
-            out.print(&object, |_| {
-                let writers = object.writers.map(|who| format!("writable by {who}"));
-                let how = [words.0, words.1, writers.as_deref()];
-                let how: Vec<&str> = how.into_iter().flatten().collect();
-                let opened = match first {
-                    Some(Door::Open) => "; everyone can also read its earlier messages",
-                    _ => "",
-                };
-                format!("{} is now {}{opened}", sanitize::one_line(room), how.join(", "))
-            })?;
-        }
+        ModerationCommand::Room(args) => room_settings::run(chat, out, args).await?,
         ModerationCommand::Group { people, name } => {
             let room = &chat.group(name.as_deref(), people).await?;
             let object = DoneObject { kind: "group", room: Some(room), ..DoneObject::default() };
@@ -192,12 +121,4 @@ fn done<'a>(kind: &'static str, room: &'a str, nick: &'a str) -> DoneObject<'a> 
 fn describe_action(before: &str, nick: &str, what: &str, room: &str) -> String {
     let text = format!("{before} {} {what} {}", sanitize::one_line(nick), sanitize::one_line(room));
     text.trim_start().to_owned()
-}
-
-/// Returns whichever of two flags is set, with its name.
-fn either<T>(
-    one: (bool, T, &'static str),
-    other: (bool, T, &'static str),
-) -> Option<(T, &'static str)> {
-    [one, other].into_iter().find_map(|(is_set, what, word)| is_set.then_some((what, word)))
 }

@@ -126,9 +126,18 @@ pub async fn last_messages(
     Ok(history.messages.into_iter().filter(old).collect())
 }
 
-pub async fn join(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
+pub async fn join(
+    run: &CommandContext,
+    room: &str,
+    key: Option<&str>,
+    last: u64,
+) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
-    let opened = chat.join(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
+    let count = u32::try_from(last).unwrap_or(u32::MAX);
+    let opened = match key {
+        Some(key) => chat.join_with_key(room, key, count).await?,
+        None => chat.join(room, count).await?,
+    };
     run.out.messages(&last_messages(chat, &opened, last).await?)?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, run.out, room).await?;

@@ -1,0 +1,233 @@
+//! `room`: showing and changing a room's settings.
+
+use chatty_client::{Chat, Failure, sanitize};
+use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::room_name;
+use crate::commands::run::require_room;
+use crate::output::json::DoneObject;
+use crate::output::printer::Printer;
+
+#[derive(Debug, Args)]
+pub struct RoomArgs {
+    /// The room's name.
+    #[arg(value_parser = room_name)]
+    room: String,
+    /// Let anyone join the room and read all its earlier messages.
+    #[arg(long = "public", alias = "open", conflicts_with = "invited")]
+    open: bool,
+    /// Let only invited users join. Current members stay; nobody else can see what happens in the room.
+    #[arg(long = "private", alias = "invited")]
+    invited: bool,
+    /// Show the room in the room list. For a private room, only the name is shown.
+    #[arg(long, conflicts_with = "hidden")]
+    listed: bool,
+    /// List the room only for its members and invited users.
+    #[arg(long)]
+    hidden: bool,
+    /// Who can post.
+    #[arg(long, value_enum, value_name = "WHO")]
+    writers: Option<WritersArg>,
+    #[command(flatten)]
+    restrictions: RestrictionArgs,
+}
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+struct RestrictionArgs {
+    /// Require this key to join. Only members can read a room that has a key.
+    #[arg(long, conflicts_with = "no_key")]
+    key: Option<String>,
+    /// Remove the key.
+    #[arg(long)]
+    no_key: bool,
+    /// Refuse joins while the room has this many members.
+    #[arg(long, value_name = "N", conflicts_with = "no_limit")]
+    limit: Option<u32>,
+    /// Remove the member limit.
+    #[arg(long)]
+    no_limit: bool,
+    /// Let only moderators set the topic.
+    #[arg(long, conflicts_with = "no_topic_lock")]
+    topic_lock: bool,
+    /// Let everyone who can post set the topic.
+    #[arg(long)]
+    no_topic_lock: bool,
+    /// Let this member post while only moderators can.
+    #[arg(long, value_name = "NICK")]
+    voice: Vec<String>,
+    /// Undo --voice.
+    #[arg(long, value_name = "NICK")]
+    no_voice: Vec<String>,
+    /// Keep out or silence the users who match a pattern, such as 'spam*!*@*'.
+    #[arg(long, value_name = "MASK")]
+    ban_mask: Vec<String>,
+    /// Remove a ban mask.
+    #[arg(long, value_name = "MASK")]
+    no_ban_mask: Vec<String>,
+    /// Exempt the users who match a pattern from the ban masks.
+    #[arg(long, value_name = "MASK")]
+    except_mask: Vec<String>,
+    /// Remove an exception.
+    #[arg(long, value_name = "MASK")]
+    no_except_mask: Vec<String>,
+    /// Let the users who match a pattern join although the room is private.
+    #[arg(long, value_name = "MASK")]
+    invite_mask: Vec<String>,
+    /// Remove an invitation mask.
+    #[arg(long, value_name = "MASK")]
+    no_invite_mask: Vec<String>,
+}
+
+/// See [`Writers`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum WritersArg {
+    /// Everyone who can access the room.
+    All,
+    /// Members.
+    Members,
+    /// Registered users and moderators.
+    Registered,
+    /// The founder, moderators and voiced members.
+    #[value(name = "moderators", alias = "ops")]
+    Ops,
+}
+
+impl From<WritersArg> for Writers {
+    fn from(writers: WritersArg) -> Self {
+        match writers {
+            WritersArg::All => Self::All,
+            WritersArg::Members => Self::Members,
+            WritersArg::Registered => Self::Registered,
+            WritersArg::Ops => Self::Ops,
+        }
+    }
+}
+
+/// All of a room's settings.
+#[derive(Serialize)]
+struct SettingsObject<'a> {
+    #[serde(flatten)]
+    rules: DoneObject<'a>,
+    key: Option<&'a str>,
+    limit: Option<u32>,
+    topic_lock: bool,
+    voiced: &'a [String],
+    ban_masks: &'a [String],
+    except_masks: &'a [String],
+    invite_masks: &'a [String],
+}
+
+pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Trouble> {
+    let room = &require_room(chat, &args.room).await?;
+    let door = either((args.open, Door::Open), (args.invited, Door::Invited));
+    let listing = either((args.listed, Listing::Listed), (args.hidden, Listing::Hidden));
+    let writers = args.writers.map(Writers::from);
+    // First, so that a room that is made public and given a key is never open to everyone.
+    args.restrictions.apply(chat, room).await?;
+    if (door, listing, writers) == (None, None, None) {
+        return show(chat, out, room).await;
+    }
+    chat.set_room(room, door, listing, writers).await?;
+    if args.restrictions != RestrictionArgs::default() {
+        return show(chat, out, room).await;
+    }
+    let object = rules_object(room, door, listing, writers);
+    out.print(&object, |_| {
+        let opened = match door {
+            Some(Door::Open) => "; everyone can also read its earlier messages",
+            _ => "",
+        };
+        format!("{} is now {}{opened}", sanitize::one_line(room), describe(&object))
+    })
+}
+
+impl RestrictionArgs {
+    async fn apply(&self, chat: &Chat, room: &str) -> Result<(), Failure> {
+        if self.key.is_some() || self.no_key {
+            chat.set_key(room, self.key.as_deref()).await?;
+        }
+        if self.limit.is_some() || self.no_limit {
+            chat.set_limit(room, self.limit).await?;
+        }
+        if let Some(to) = either((self.topic_lock, Switch::On), (self.no_topic_lock, Switch::Off)) {
+            chat.lock_topic(room, to).await?;
+        }
+        for (nick, to) in switched(&self.no_voice, &self.voice) {
+            chat.voice(room, nick, to).await?;
+        }
+        for (mask, to) in switched(&self.no_except_mask, &self.except_mask) {
+            chat.except_mask(room, mask, to).await?;
+        }
+        for (mask, to) in switched(&self.no_ban_mask, &self.ban_mask) {
+            chat.ban_mask(room, mask, to).await?;
+        }
+        for (mask, to) in switched(&self.no_invite_mask, &self.invite_mask) {
+            chat.invite_mask(room, mask, to).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
+    let all = chat.restrictions(room).await?;
+    let RoomRules { door, listing, writers } = all.rules;
+    let object = SettingsObject {
+        rules: rules_object(room, Some(door), Some(listing), Some(writers)),
+        key: all.key.as_deref(),
+        limit: all.limit,
+        topic_lock: all.is_topic_locked,
+        voiced: &all.voiced,
+        ban_masks: &all.ban_masks,
+        except_masks: &all.except_masks,
+        invite_masks: &all.invite_masks,
+    };
+    out.print(&object, |_| {
+        let mut text = format!("{} is {}", sanitize::one_line(room), describe(&object.rules));
+        for line in all.lines() {
+            text += &format!("\n  {}", sanitize::one_line(&line));
+        }
+        text
+    })
+}
+
+fn rules_object(
+    room: &str,
+    door: Option<Door>,
+    listing: Option<Listing>,
+    writers: Option<Writers>,
+) -> DoneObject<'_> {
+    DoneObject {
+        kind: "room",
+        room: Some(room),
+        door: door.map(|door| if door == Door::Open { "open" } else { "invited" }),
+        listing: listing.map(|it| if it == Listing::Listed { "listed" } else { "hidden" }),
+        writers: writers.map(|writers| match writers {
+            Writers::All => "all",
+            Writers::Members => "members",
+            Writers::Registered => "registered",
+            Writers::Ops => "ops",
+        }),
+        ..DoneObject::default()
+    }
+}
+
+fn describe(rules: &DoneObject<'_>) -> String {
+    let writers = rules.writers.map(|who| format!("writable by {who}"));
+    let parts = [rules.door, rules.listing, writers.as_deref()];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+}
+
+/// The value of whichever of two flags is set.
+fn either<T>(one: (bool, T), other: (bool, T)) -> Option<T> {
+    [one, other].into_iter().find_map(|(is_set, value)| is_set.then_some(value))
+}
+
+/// The values to remove from a list, and then those to add.
+fn switched<'a>(off: &'a [String], on: &'a [String]) -> Vec<(&'a str, Switch)> {
+    let off = off.iter().map(|value| (value.as_str(), Switch::Off));
+    off.chain(on.iter().map(|value| (value.as_str(), Switch::On))).collect()
+}
