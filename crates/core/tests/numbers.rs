@@ -109,6 +109,11 @@ const REQUESTS: Numbers = &[
     ("members::profile::SetProfile", 79),
     ("members::activity::WatchNicks", 80),
     ("room::leave::LeaveRoom", 81),
+    ("room::modes::SetRoomMode", 82),
+    ("room::modes::GetRoomModes", 83),
+    ("room::entry::JoinRoom", 84),
+    ("room::entry::InviteUser", 85),
+    ("room::entry::ListInvitedRooms", 86),
     ("account::certificate::AddCertificate", 99),
 ];
 
@@ -152,6 +157,10 @@ const UPDATES: Numbers = &[
     ("members::lookup::UserCounts", 47),
     ("members::activity::UserChanged", 48),
     ("members::activity::RoomEntered", 49),
+    ("room::modes::ModeChanged", 50),
+    ("room::modes::RoomModes", 51),
+    ("room::entry::UserInvited", 52),
+    ("room::entry::InvitedRooms", 53),
 ];
 
 /// The values stored on disk.
@@ -221,6 +230,7 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("push/notices.rs PUSH_EVENT", 8),
     ("sessions/gateway/notices.rs NOTICE_EVENT", 20),
     ("sessions/gateway/users.rs PROFILE_EVENT", 21),
+    ("features/room/entry.rs INVITATION_EVENT", 25),
 ];
 
 /// The advice for a new entry in a list.

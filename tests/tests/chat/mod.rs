@@ -16,5 +16,6 @@ mod removals;
 mod retention;
 mod room_access;
 mod room_names;
+mod room_restrictions;
 mod search;
 mod webhooks;

@@ -13,6 +13,7 @@ use serde_json::Value;
 
 mod attachments;
 mod invitations;
+mod restrictions;
 mod rooms;
 mod composer;
 mod credentials;

@@ -34,9 +34,11 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::entry::{InviteUser, JoinRoom, ListInvitedRooms};
 use crate::chat::features::room::export::NextExportStep;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::leave::LeaveRoom;
+use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::webhooks::{
@@ -203,6 +205,11 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &SetProfile(Profile::default())),
         asked(n, &WatchNicks(vec![ann()])),
         asked(n, &LeaveRoom { room: name(), reason: String::new() }),
+        asked(n, &SetRoomMode { room: name(), mode: RoomMode::Key(Some("key".into())) }),
+        asked(n, &GetRoomModes(name())),
+        asked(n, &JoinRoom { room: name(), key: "key".into(), last: 50 }),
+        asked(n, &InviteUser { room: name(), nick: ann() }),
+        asked(n, &ListInvitedRooms),
         reply(&name()),
         reply("lobby"),
     ];
@@ -298,6 +305,7 @@ fn makes_room(ask: &Request) -> bool {
         Request::Open(_) | Request::Send(_) => true,
         Request::Feature(asked) => [
             CreateGroup::NUMBER,
+            JoinRoom::NUMBER,
             MakeRoom::NUMBER,
             Open::NUMBER,
             SendReply::NUMBER,
