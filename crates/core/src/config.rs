@@ -311,6 +311,8 @@ pub struct Limits {
     pub account_file_bytes: u64,
     /// The maximum total size of all files. Every server stores all of them.
     pub cluster_file_bytes: u64,
+    /// The minimum number of characters in a new password.
+    pub password_chars: usize,
 }
 
 impl Default for Limits {
@@ -351,6 +353,7 @@ impl Default for Limits {
             file_bytes: 100_000_000,
             account_file_bytes: 5_000_000_000,
             cluster_file_bytes: 50_000_000_000,
+            password_chars: crate::types::secret::PASSWORD_CHARS_MIN,
         }
     }
 }

@@ -67,8 +67,13 @@ impl Secret {
     /// # Errors
     /// What is wrong with it and how to fix it.
     pub fn check_new(&self) -> Result<(), String> {
-        if super::password::normalize(self).0.chars().count() < PASSWORD_CHARS_MIN {
-            return Err(format!("a password must have at least {PASSWORD_CHARS_MIN} characters"));
+        self.check_new_with(PASSWORD_CHARS_MIN)
+    }
+
+    /// Like [`Self::check_new`], with a server's own minimum length.
+    pub(crate) fn check_new_with(&self, chars_min: usize) -> Result<(), String> {
+        if super::password::normalize(self).0.chars().count() < chars_min {
+            return Err(format!("a password must have at least {chars_min} characters"));
         }
         if self.0.len() > PASSWORD_BYTES_MAX {
             return Err(format!("a password can have at most {PASSWORD_BYTES_MAX} bytes"));

@@ -35,7 +35,9 @@ impl FeatureHandler for ChangePassword {
     }
 
     fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.new.check_new().map_err(|why| (Why::Invalid, why))?;
+        self.new
+            .check_new_with(turn.node.config.limits.password_chars)
+            .map_err(|why| (Why::Invalid, why))?;
         let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
             let why = "you are a guest and have no password; register to set one";

@@ -49,7 +49,9 @@ impl FeatureHandler for RegisterAccount {
         let work = match hash {
             Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
             None => {
-                self.password.check_new().map_err(|why| (Why::Invalid, why))?;
+                self.password
+                    .check_new_with(turn.node.config.limits.password_chars)
+                    .map_err(|why| (Why::Invalid, why))?;
                 PasswordWork::Hash(self.password.clone())
             }
         };

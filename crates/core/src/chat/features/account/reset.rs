@@ -381,7 +381,9 @@ impl FeatureHandler for ResetPassword {
             let why = "This password reset link is incomplete. Copy all of it.";
             return Err((Why::BadLink, why.into()));
         };
-        self.password.check_new().map_err(|why| (Why::Invalid, why))?;
+        self.password
+            .check_new_with(turn.node.config.limits.password_chars)
+            .map_err(|why| (Why::Invalid, why))?;
         check_device(&self.device)?;
         if let Some(given) = self.credentials(turn, account) {
             let token = turn.token_for(account, given);
