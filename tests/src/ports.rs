@@ -5,13 +5,13 @@ use std::fs::{File, OpenOptions};
 use std::net::{TcpListener, UdpSocket};
 use std::path::PathBuf;
 
-/// The number of consecutive ports for one cluster.
-const BLOCK_SIZE: u16 = 10;
+/// The number of consecutive ports for one cluster. The second half is for IRC.
+const BLOCK_SIZE: u16 = 20;
 /// The first port. All are below the kernel's ephemeral range, which starts at 32768.
 const FIRST: u16 = 20_000;
-const BLOCKS: u16 = 1_200;
+const BLOCKS: u16 = 600;
 
-/// Ten free ports on 127.0.0.1 for servers and their web apps, reserved by a file lock. The lock is
+/// Free ports on 127.0.0.1 for ten servers and their gateways, reserved by a file lock. The lock is
 /// released when the process exits, however it ends.
 #[derive(Debug)]
 pub struct Ports {

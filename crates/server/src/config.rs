@@ -4,6 +4,7 @@
 //! file, the line, the key and how to fix it (`reader`).
 
 mod duplicate;
+mod irc;
 mod reader;
 mod log_level;
 mod lookalikes;
@@ -33,6 +34,7 @@ use toml::de::DeValue;
 use crate::store::roster_file;
 use crate::system::files::{self, FileError};
 
+pub use irc::Irc;
 pub use monitoring::Monitoring;
 pub use proxies::Proxies;
 pub use push::Push;
@@ -66,7 +68,7 @@ const WATCHDOG: Duration = Duration::from_secs(30);
 const QUEUE_KIB_MIN: u64 = 64;
 
 /// The top-level keys and sections.
-const KEYS: [&str; 17] = [
+const KEYS: [&str; 18] = [
     "name",
     "listen",
     "data",
@@ -77,6 +79,7 @@ const KEYS: [&str; 17] = [
     "feeds",
     "guests",
     "web",
+    "irc",
     "limits",
     "retention",
     "search",
@@ -85,7 +88,7 @@ const KEYS: [&str; 17] = [
     "monitoring",
     "servers",
 ];
-const LIMITS: [&str; 22] = [
+const LIMITS: [&str; 23] = [
     "sessions",
     "address_sessions",
     "attach_lag",
@@ -94,6 +97,7 @@ const LIMITS: [&str; 22] = [
     "guest_rate",
     "guest_burst",
     "accounts",
+    "password_length",
     "rooms",
     "rooms_founded",
     "conversations",
@@ -138,6 +142,8 @@ pub struct Config {
     pub guests: GuestPolicy,
     /// The web app and its listeners.
     pub web: Web,
+    /// The IRC gateway, if it is on.
+    pub irc: Option<Irc>,
     /// Resource limits.
     pub limits: Limits,
     /// The maximum number of concurrent clients from one address (for IPv6, one /64 network).
@@ -331,6 +337,7 @@ fn parse_with(
         Ok(None) | Err(_) => servers_of(&mut top, &name)?,
     };
     let web = web::web(&mut top, listen, &listed)?;
+    let irc = irc::irc(&mut top, &name, &web)?;
 
     let mut given = top.section("limits", &LIMITS)?;
     let usual = Limits::default();
@@ -342,6 +349,7 @@ fn parse_with(
         guest_rate: given.number("guest_rate", 1, usual.guest_rate)?,
         guest_burst: given.number("guest_burst", 1, usual.guest_burst)?,
         accounts: given.number("accounts", 1, usual.accounts)?,
+        password_chars: given.number("password_length", 1, usual.password_chars)?,
         rooms: given.number("rooms", 1, usual.rooms)?,
         rooms_founded: given.number("rooms_founded", 1, usual.rooms_founded)?,
         conversations: given.number("conversations", 1, usual.conversations)?,
@@ -393,6 +401,7 @@ fn parse_with(
         feeds,
         guests,
         web,
+        irc,
         limits,
         address_sessions,
         retention,

@@ -25,7 +25,7 @@ use crate::driver::{Clock, Disk, Driver, DriverError};
 use crate::enrolment::Enrolments;
 use crate::files::folder::FileFolder;
 use crate::files::{FileServices, FileThreads, Files};
-use crate::gateway::{Sessions, Transfers, quic, web};
+use crate::gateway::{IrcGateway, Sessions, Transfers, quic, web};
 use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
@@ -281,10 +281,12 @@ impl RunningServer {
         let ownership = OwnerLinks::of(&config, &proof);
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
         let monitor = Monitor::new(&config, doors.clone(), search.clone());
+        let irc = config.irc.as_ref();
+        let irc = irc.map(|irc| IrcGateway::new(irc, sessions.clone(), monitor.irc_connections()));
         let page = web::WebGateway::new(
             &config,
             &proof,
-            (sessions.clone(), transfers.clone()),
+            (sessions.clone(), transfers.clone(), irc),
             doors.clone(),
             monitor.clone(),
             (cluster.clone(), links.announcements()),

@@ -85,15 +85,32 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
 /// Describes what would keep people from using the web app. These problems do not prevent a start.
 #[must_use]
 pub fn web_problems(config: &Config) -> Vec<String> {
-    // A running server occupies its own ports.
-    let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
-    let taken = |address: &SocketAddr| {
-        let error = web::bind(*address, &config.web.listen).err().filter(|_| !is_running)?;
-        Some(format!("cannot listen on {address} (TCP): {error}"))
-    };
-    let lost = config.web.listen.iter().filter_map(taken);
+    let lost = listen_problems(config, &config.web.listen).into_iter();
     let notices = root_notice(config).into_iter().chain(guest_notice(config));
     lost.chain(web::trust_problem(&config.web)).chain(notices).collect()
+}
+
+/// Like [`web_problems`], for the IRC gateway.
+#[must_use]
+pub fn irc_problems(config: &Config) -> Vec<String> {
+    let Some(irc) = &config.irc else { return Vec::new() };
+    let mut problems = listen_problems(config, &irc.listen);
+    if irc.guests == GuestPolicy::Refused {
+        let why = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
+        problems.push(why.to_owned());
+    }
+    problems
+}
+
+/// Describes each of these TCP addresses that cannot be bound.
+fn listen_problems(config: &Config, addresses: &[SocketAddr]) -> Vec<String> {
+    // A running server occupies its own ports.
+    let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
+    let problem = |address: &SocketAddr| {
+        let error = web::bind(*address, addresses).err().filter(|_| !is_running)?;
+        Some(format!("cannot listen on {address} (TCP): {error}"))
+    };
+    addresses.iter().filter_map(problem).collect()
 }
 
 /// Returns the fingerprint that users compare when they install the private root.

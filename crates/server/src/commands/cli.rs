@@ -120,6 +120,9 @@ enum Command {
         /// [default: yes].
         #[arg(long, value_name = "yes|no", value_parser = guests)]
         guests: Option<GuestPolicy>,
+        /// Serve IRC on the TCP ports from BASE+10 on; applies on first use.
+        #[arg(long, conflicts_with_all = ["add", "remove", "names"])]
+        irc: bool,
         /// Add a server to the running cluster instead. The first change adopts the cluster.
         #[arg(long, conflicts_with_all = ["servers", "port", "guests", "names", "remove"])]
         add: bool,
@@ -403,8 +406,8 @@ fn execute(command: Command) -> CommandResult {
         Command::ConfirmDate { server } => confirm_date(&server),
         Command::Up { dir, add: true, .. } => up::members::add(dir.as_deref()),
         Command::Up { dir, remove: Some(name), .. } => up::members::remove(dir.as_deref(), &name),
-        Command::Up { dir, servers, port, guests, names, .. } if names.is_empty() => {
-            up::up(dir.as_deref(), servers, port, guests).map_err(Into::into)
+        Command::Up { dir, servers, port, guests, irc, names, .. } if names.is_empty() => {
+            up::up(dir.as_deref(), servers, port, guests, irc).map_err(Into::into)
         }
         Command::Up { dir, names, .. } => up::up_only(&names, dir.as_deref()).map_err(Into::into),
         Command::Down { dir } => up::down(dir.as_deref()).map_err(Into::into),
@@ -459,6 +462,9 @@ fn check(config: &Path) -> CommandResult {
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
     for trouble in check::web_problems(&config) {
         print_out(format!("{}: web app: {trouble}", config.name))?;
+    }
+    for problem in check::irc_problems(&config) {
+        print_out(format!("{}: IRC: {problem}", config.name))?;
     }
     Ok(())
 }

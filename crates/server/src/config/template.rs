@@ -53,6 +53,7 @@ fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> S
         guest_rate,
         guest_burst,
         accounts,
+        password_chars,
         rooms,
         rooms_founded,
         conversations,
@@ -130,6 +131,15 @@ token_key = "{keys}token.key"
 # The default is "yes" on loopback and "no" anywhere else.
 # guests = "{page_guests}"
 
+# To serve IRC clients (docs/irc.md), add a section like this one. Anywhere but on loopback it needs
+# TLS, and uses the web app's certificate. Only listen is required. guests has the same default as in
+# [web], and the two names are what IRC clients show.
+#   [irc]
+#   listen = ["[::]:6697"]
+#   guests = "no"
+#   server_name = "{name}.chatty"
+#   network = "chatty"
+
 [limits]
 {limits}# Maximum number of connected clients.
 # sessions = {sessions}
@@ -149,6 +159,8 @@ token_key = "{keys}token.key"
 # Maximum number of accounts. Each permanently uses about 300 bytes of memory on every server. At the
 # limit, only existing accounts can sign in.
 # accounts = {accounts}
+# Minimum number of characters in a new password. chatty's own clients may ask for {password_chars} anyway.
+# password_length = {password_chars}
 # Maximum number of rooms in total (up to 2 KiB of memory each on every server), and per creator.
 # rooms = {rooms}
 # rooms_founded = {rooms_founded}

@@ -39,6 +39,7 @@ fn every_commented_key_of_the_template_is_its_default() {
         "guest_rate = ",
         "guest_burst = ",
         "accounts = ",
+        "password_length = ",
         "rooms = ",
         "rooms_founded = ",
         "conversations = ",

@@ -46,6 +46,13 @@ pub struct Web {
 }
 
 impl Web {
+    /// Whether other machines can reach the web app, directly or through a proxy.
+    pub(super) fn is_public(&self) -> bool {
+        !self.trusted_proxies.is_empty()
+            || self.listen.iter().any(|address| !address.ip().is_loopback())
+            || self.address.as_ref().is_some_and(|page| page.starts_with("https://"))
+    }
+
     /// Returns the TCP addresses at which native clients reach a server that listens on `udp` and
     /// is listed as `known`. Omits those that clients try anyway: the port of `known`, and 443 on
     /// the same host.
@@ -141,20 +148,16 @@ pub(super) fn web(
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.error(what))?;
     }
-    // Without TLS, only this machine can use the listener, unless there is a proxy.
-    let is_out = !trusted_proxies.is_empty()
-        || listen.iter().any(|address| !address.ip().is_loopback())
-        || address.as_ref().is_some_and(|page| page.starts_with("https://"));
-    // A publicly reachable web app refuses guests by default.
-    let guests =
-        guests(&mut given, if is_out { GuestPolicy::Refused } else { GuestPolicy::Allowed })?;
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
     let served = own_page.filter(|_| !listen.is_empty());
     let address_of =
         |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
     let addresses = listed.iter().map(address_of).collect();
-    Ok(Web { listen, address, https, certificate, trusted_proxies, guests, addresses })
+    let web =
+        Web { listen, address, https, certificate, trusted_proxies, addresses, ..Web::default() };
+    let default = if web.is_public() { GuestPolicy::Refused } else { GuestPolicy::Allowed };
+    Ok(Web { guests: guests(&mut given, default)?, ..web })
 }
 
 /// Reads `https` and the keys that belong to it.

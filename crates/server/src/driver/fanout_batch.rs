@@ -3,25 +3,28 @@
 //! Messages sent to a room within a tick have the same recipients, so they are encoded together and
 //! each client's queue takes many at once.
 
+use std::sync::Arc;
+
 use chatty_core::id::SessionId;
+use chatty_core::replica::Replica;
 use chatty_core::session::Item;
+use chatty_irc::Delivery;
 
 use crate::transport::encode::{TooLong, append};
+use crate::transport::send_queue::EncodedFrame;
+use crate::transport::session_queue::Deliveries;
 
 /// A bundle is full at this size, at which the hand-over cost per item is small.
 const FULL_BYTES: usize = 4 * 1024;
 
-/// Encoded items for one set of sessions.
+/// Items for one set of sessions.
 #[derive(Debug, Default)]
 pub(super) struct Bundle {
     /// The recipients.
     pub(super) sessions: Vec<SessionId>,
-    /// The number of items.
-    pub(super) items: u32,
-    /// The encoded items.
-    pub(super) bytes: Vec<u8>,
-    /// Their total cost for backpressure.
-    pub(super) cost: usize,
+    pub(super) items: Vec<Arc<Item>>,
+    /// Their total cost for backpressure, which is about their encoded size.
+    cost: usize,
 }
 
 impl Bundle {
@@ -32,18 +35,33 @@ impl Bundle {
 
     /// Whether the next item for these clients can be added.
     pub(super) fn accepts(&self, sessions: &[SessionId]) -> bool {
-        self.sessions == sessions && self.bytes.len() < FULL_BYTES
+        self.sessions == sessions && self.cost < FULL_BYTES
     }
 
     /// Appends an item.
-    pub(super) fn add(&mut self, item: &Item, cost: usize) {
-        if let Err(TooLong(bytes)) = append(item, &mut self.bytes) {
-            tracing::error!(bytes, "a response to a client is too large to send");
-            // The replacement is short, so this cannot fail.
-            let _ = append(&item.too_long(), &mut self.bytes);
-        }
-        self.items += 1;
+    pub(super) fn add(&mut self, item: Arc<Item>, cost: usize) {
+        self.items.push(item);
         self.cost += cost;
+    }
+
+    /// The items for clients that speak the client protocol.
+    pub(super) fn encode(&self) -> EncodedFrame {
+        let mut encoded = Vec::new();
+        for item in &self.items {
+            if let Err(TooLong(bytes)) = append(&**item, &mut encoded) {
+                tracing::error!(bytes, "a response to a client is too large to send");
+                // The replacement is short, so this cannot fail.
+                let _ = append(&item.too_long(), &mut encoded);
+            }
+        }
+        EncodedFrame { bytes: encoded.into(), cost: self.cost }
+    }
+
+    /// The items for IRC connections.
+    pub(super) fn deliveries(&self, replica: &Replica) -> Deliveries {
+        let wrap =
+            |item: &Arc<Item>| Delivery::new(Item::clone(item), |account| replica.user(account));
+        Deliveries { items: self.items.iter().map(wrap).collect(), cost: self.cost }
     }
 }
 
@@ -64,8 +82,9 @@ mod tests {
     /// Returns the items as a client decodes them.
     async fn read(items: &[Item]) -> Vec<Item> {
         let mut bundle = Bundle::default();
-        items.iter().for_each(|item| bundle.add(item, 0));
-        let (mut reader, mut read) = (FrameReader::new(&bundle.bytes[..]), Vec::new());
+        items.iter().for_each(|item| bundle.add(item.clone().into(), 0));
+        let bytes = bundle.encode().bytes;
+        let (mut reader, mut read) = (FrameReader::new(&bytes[..]), Vec::new());
         while let Some(raw) = reader.next().await.unwrap() {
             read.push(Item::decode(raw.kind, &raw.body).unwrap());
         }
@@ -83,11 +102,11 @@ mod tests {
     fn bundle_accepts_the_same_recipients_until_full() {
         let all = [SessionId(1), SessionId(2)];
         let mut bundle = Bundle::to(all.to_vec());
-        bundle.add(&done(1), 10);
-        bundle.add(&done(2), 5);
-        assert_eq!((bundle.items, bundle.cost), (2, 15));
+        bundle.add(done(1).into(), 10);
+        bundle.add(done(2).into(), 5);
+        assert_eq!((bundle.items.len(), bundle.cost), (2, 15));
         assert_eq!([bundle.accepts(&all), bundle.accepts(&all[..1])], [true, false]);
-        bundle.add(&Item::Fact(Fact { number: 1, what: vec![0; FULL_BYTES] }), 0);
+        bundle.add(done(3).into(), FULL_BYTES);
         assert!(!bundle.accepts(&all));
     }
 }

@@ -12,7 +12,6 @@ mod links;
 mod pacing;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::id::{Origin, SessionId, Slot};
@@ -37,7 +36,8 @@ use crate::runtime::watchdog::{Activity, BEAT_INTERVAL, Heartbeat};
 use crate::system::wall_clock::unix_ms;
 use crate::transport::close::{DONE, REFUSED};
 use crate::transport::encode::{TooLong, encode};
-use crate::transport::send_queue::{EncodedFrame, Hold, SendQueue};
+use crate::transport::send_queue::{EncodedFrame, Hold};
+use crate::transport::session_queue::SessionQueue;
 use activity::{input_activity, output_activity};
 pub(crate) use disk::Disk;
 use fanout_batch::Bundle;
@@ -95,7 +95,7 @@ pub(crate) struct Driver {
     /// The version of the file ledger.
     files: watch::Sender<u64>,
     contests: DuplicateChecks,
-    sessions: BTreeMap<SessionId, Arc<SendQueue>>,
+    sessions: BTreeMap<SessionId, SessionQueue>,
     pace: Pacer,
     /// Items being batched, until the next item has other recipients.
     bundle: Bundle,
@@ -289,7 +289,7 @@ impl Driver {
         self.probe.tick_ended(&self.replica, now);
         self.release_held(now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
-            self.sessions.values().for_each(|queue| queue.finish());
+            self.sessions.values().for_each(SessionQueue::finish);
         }
         self.publish_state();
         let files = self.replica.files().version();
@@ -298,7 +298,7 @@ impl Driver {
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {
             // The remaining sessions have been redirected and know the outcome of their sends.
-            self.sessions.values().for_each(|queue| queue.finish());
+            self.sessions.values().for_each(SessionQueue::finish);
         }
         taken
     }
@@ -315,15 +315,24 @@ impl Driver {
     /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
     /// with what follows.
     fn deliver(&mut self) {
-        let Bundle { sessions, items, bytes, cost } = std::mem::take(&mut self.bundle);
-        let frames = EncodedFrame { bytes: bytes.into(), cost };
+        let bundle = std::mem::take(&mut self.bundle);
+        let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
+        let (mut encoded, mut deliveries) = (None, None);
         let hold = self.pace.hold();
-        for id in sessions {
+        for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
             self.pace.add(items);
-            if hold.is_zero() {
-                queue.push(frames.clone());
-            } else if queue.hold(frames.clone()) == Hold::First {
+            let added = match queue {
+                SessionQueue::Encoded(queue) => {
+                    let encoded = encoded.get_or_insert_with(|| bundle.encode());
+                    queue.add(encoded.clone(), !hold.is_zero())
+                }
+                SessionQueue::Irc(queue) => {
+                    let shared = deliveries.get_or_insert_with(|| bundle.deliveries(&self.replica));
+                    queue.add(shared.clone(), !hold.is_zero())
+                }
+            };
+            if added == Hold::First {
                 self.held.push_back((Instant::now() + hold, id));
             }
         }
@@ -489,7 +498,7 @@ impl Driver {
                     self.deliver();
                     self.bundle = Bundle::to(sessions);
                 }
-                self.bundle.add(&item, cost);
+                self.bundle.add(item, cost);
             }
             Output::CloseSession(id) => {
                 self.deliver();

@@ -14,7 +14,6 @@ use chatty_core::wire::framing::{self, LENGTH_BYTES};
 use tokio::runtime::Handle;
 
 use super::sessions::{Session, SessionOptions, SessionPermit, Sessions};
-use crate::transport::encode::encode;
 
 /// When to retry after this server was unavailable.
 const RETRY_MS: u32 = 1000;
@@ -35,7 +34,7 @@ impl Rejection {
         Self { why: Code::NotReady.into(), reason: reason.into(), retry_ms: RETRY_MS }
     }
 
-    fn stopping() -> Self {
+    pub(super) fn stopping() -> Self {
         Self::unavailable("the server is stopping; try another one")
     }
 }
@@ -84,8 +83,15 @@ impl LocalSession {
 
     /// Sends a request without waiting for its response.
     pub(super) async fn send(&self, request: Request) -> Result<(), Rejection> {
-        let bytes = encode(&request).map_or(usize::MAX, |frame| frame.len());
-        self.session.submit(request, bytes).await.map_err(|_| Rejection::stopping())
+        self.session.submit_unencoded(request).await.map_err(|_| Rejection::stopping())
+    }
+
+    /// Like [`Self::send`], for a feature's request that writes nothing under its own ID.
+    pub(super) async fn send_feature<F: Feature>(&mut self, feature: &F) -> Result<(), Rejection> {
+        self.last_request += 1;
+        let (request, what) = (RequestId(self.last_request), chatty_core::types::to_bytes(feature));
+        let asked = Asked { request, mid: Mid::default(), number: F::NUMBER, what };
+        self.send(Request::Feature(asked)).await
     }
 
     /// Sends a request and returns all items up to its response, which is the last.

@@ -32,7 +32,7 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
     };
     let terms =
         SessionOptions { source: sessions.native_source(Some(from)), ..SessionOptions::default() };
-    let Some(session) = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(terms).await else { return };
     tokio::spawn(write(session.clone(), FrameWriter::new(to), connection.clone()));
     let ended = session.read(stream, terms).await;
     close::close(&connection, ended.code, &ended.why);

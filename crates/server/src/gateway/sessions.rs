@@ -20,7 +20,8 @@ use super::address_limit::{AddressLimiter, AddressPermit};
 use crate::runtime::inbox::{InboxClosed, InboxEvent, InboxSender};
 use crate::transport::close::{DONE, FULL, PROTOCOL};
 use crate::transport::encode::encode;
-use crate::transport::send_queue::{EncodedFrame, SendQueue};
+use crate::transport::send_queue::{EncodedFrame, Queued, SendQueue};
+use crate::transport::session_queue::SessionQueue;
 
 /// The largest request, in bytes. Leaves room for the longest message.
 const REQUEST_BYTES_MAX: usize = 64 << 10;
@@ -138,11 +139,14 @@ impl Sessions {
     }
 
     /// Registers a new client with the replica. Returns `None` if the server is stopping.
-    pub(super) async fn open(&self, terms: SessionOptions) -> Option<Session> {
+    pub(super) async fn open<F>(&self, terms: SessionOptions) -> Option<Session<F>>
+    where
+        Arc<SendQueue<F>>: Into<SessionQueue>,
+    {
         let id = SessionId(self.next.fetch_add(1, Ordering::Relaxed));
-        let queue = Arc::new(SendQueue::default());
+        let queue = Arc::new(SendQueue::<F>::default());
         self.inbox
-            .send_bounded(InboxEvent::SessionUp(id, queue.clone(), terms.source), 0)
+            .send_bounded(InboxEvent::SessionUp(id, queue.clone().into(), terms.source), 0)
             .await
             .ok()?;
         Some(Session { id, queue, inbox: self.inbox.clone(), long: self.long.clone() })
@@ -151,10 +155,10 @@ impl Sessions {
 
 /// A client session that the replica knows of. Clones refer to the same session.
 #[derive(Clone)]
-pub(super) struct Session {
+pub(super) struct Session<F = EncodedFrame> {
     id: SessionId,
     /// Its output queue.
-    pub(super) queue: Arc<SendQueue>,
+    pub(super) queue: Arc<SendQueue<F>>,
     inbox: InboxSender,
     long: Arc<Semaphore>,
 }
@@ -222,17 +226,25 @@ impl Session {
         }
     }
 
-    /// Passes a request of this size to the replica, waiting while its inbox is full.
-    pub(super) async fn submit(&self, request: Request, bytes: usize) -> Result<(), InboxClosed> {
-        self.inbox.send_bounded(InboxEvent::Input(Input::Request(self.id, request)), bytes).await
-    }
-
     /// Ends the output after the queued items and this last one.
     pub(super) fn finish(&self, last: Option<EncodedFrame>) {
         if let Some(last) = last {
             self.queue.push(last);
         }
         self.queue.finish();
+    }
+}
+
+impl<F: Queued> Session<F> {
+    /// Like [`Self::submit`], for a request that was made in this process.
+    pub(super) async fn submit_unencoded(&self, request: Request) -> Result<(), InboxClosed> {
+        let bytes = encode(&request).map_or(usize::MAX, |frame| frame.len());
+        self.submit(request, bytes).await
+    }
+
+    /// Passes a request of this size to the replica, waiting while its inbox is full.
+    pub(super) async fn submit(&self, request: Request, bytes: usize) -> Result<(), InboxClosed> {
+        self.inbox.send_bounded(InboxEvent::Input(Input::Request(self.id, request)), bytes).await
     }
 
     /// Tells the replica that this much of its queued output was sent.

@@ -439,8 +439,9 @@ fn make_server(
     files::create_folder(&server.dir, Readable::ByOwner)?;
     files::create_folder(&server.data(), Readable::ByOwner)?;
     if !server.config().exists() {
-        let text = config::template(&slot.name, plan::listen(&slot.addr), &record.servers());
-        files::write(&server.config(), &setup.configure(text), Readable::ByAll)?;
+        let listen = plan::listen(&slot.addr);
+        let text = config::template(&slot.name, listen, &record.servers());
+        files::write(&server.config(), &setup.configure(text, listen), Readable::ByAll)?;
     }
     if !server.authority().exists() {
         files::write(&server.authority(), authority.cert_pem(), Readable::ByAll)?;

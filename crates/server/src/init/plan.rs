@@ -88,11 +88,17 @@ pub(crate) struct Setup {
     pub(crate) guests: Option<GuestPolicy>,
     /// Whether the servers are about to be started from this folder, so that each needs its private key here.
     pub(crate) starts_here: bool,
+    /// If the servers serve IRC, how far each one's IRC port is above its UDP port.
+    pub(crate) irc_offset: Option<u16>,
 }
 
 impl Setup {
-    /// The text of a new configuration, with the guest setting that was asked for.
-    pub(super) fn configure(self, template: String) -> String {
+    /// The text of a new configuration, with the settings that were asked for.
+    pub(super) fn configure(self, mut template: String, listen: SocketAddr) -> String {
+        if let Some(port) = self.irc_offset.and_then(|offset| listen.port().checked_add(offset)) {
+            template +=
+                &format!("\n[irc]\nlisten = [\"{}\"]\n", SocketAddr::new(listen.ip(), port));
+        }
         let Some(guests) = self.guests else { return template };
         let line = guests_line(guests);
         [GuestPolicy::Allowed, GuestPolicy::Refused].into_iter().fold(template, |text, default| {

@@ -232,7 +232,9 @@ fn the_guest_setting_of_a_new_cluster_covers_programs_and_the_web_app() {
     use chatty_core::io::GuestPolicy;
 
     let dir = TempDir::new().unwrap();
-    let set_up = |guests| init_with(dir.path(), &three(), Setup { guests, starts_here: true });
+    let set_up = |guests| {
+        init_with(dir.path(), &three(), Setup { guests, starts_here: true, irc_offset: None })
+    };
     let cluster = set_up(Some(GuestPolicy::Refused)).unwrap();
     for server in &cluster.servers {
         let config = config::load(&cluster.layout.server(&server.name).config()).unwrap();

@@ -7,6 +7,7 @@ use chatty_core::id::Log;
 use chatty_core::replica::Replica;
 use chatty_core::store::Batch;
 use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
 use crate::push::PushCounts;
@@ -24,6 +25,7 @@ pub(super) struct Measurements {
     pub(super) disk_write: Histogram,
     pub(super) replication: Histogram,
     pub(super) pushes: PushCounts,
+    pub(super) irc_connections: Gauge,
 }
 
 impl Default for Measurements {
@@ -36,6 +38,7 @@ impl Default for Measurements {
             disk_write: latencies(),
             replication: latencies(),
             pushes: PushCounts::default(),
+            irc_connections: Gauge::default(),
         }
     }
 }

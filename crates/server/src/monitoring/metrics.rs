@@ -121,8 +121,10 @@ impl Metrics {
     }
 
     fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
-        let Measurements { accepted, written, disk_write, replication, pushes } = measured.clone();
+        let Measurements { accepted, written, disk_write, replication, pushes, irc_connections } =
+            measured.clone();
         self.gauge("sessions", "Connected clients", scrape.sessions as u64);
+        self.0.register("irc_connections", "Open IRC connections", irc_connections);
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
         self.0.register("messages_written", "Messages from any server written here", written);

@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use chatty_core::types::problem::Problem;
+use prometheus_client::metrics::gauge::Gauge;
 
 use crate::config::Config;
 use crate::push::PushCounts;
@@ -71,6 +72,11 @@ impl Monitor {
     /// Returns the counters for push notifications.
     pub(crate) fn push_counts(&self) -> PushCounts {
         self.measurements.pushes.clone()
+    }
+
+    /// Returns the gauge for open IRC connections.
+    pub(crate) fn irc_connections(&self) -> Gauge {
+        self.measurements.irc_connections.clone()
     }
 
     fn last_check(&self) -> MutexGuard<'_, Check> {

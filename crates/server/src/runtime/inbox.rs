@@ -22,7 +22,7 @@ use chatty_net::{Connection, FrameReader, RecvStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use crate::transport::close::CloseReason;
-use crate::transport::send_queue::SendQueue;
+use crate::transport::session_queue::SessionQueue;
 
 /// The most frames and requests that wait here.
 const WAITING: usize = 1024;
@@ -38,7 +38,7 @@ pub(crate) enum InboxEvent {
     /// A link's connection ended, and everything that came on it is in the inbox.
     LinkLost(LinkId, CloseReason),
     /// A client opened a session. Its output goes into this queue.
-    SessionUp(SessionId, Arc<SendQueue>, ClientSource),
+    SessionUp(SessionId, SessionQueue, ClientSource),
     /// The kernel reported this address as unreachable.
     Hint(SocketAddr),
     /// A query or an operator's command.

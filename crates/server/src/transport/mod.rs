@@ -4,3 +4,4 @@
 pub(crate) mod close;
 pub(crate) mod encode;
 pub(crate) mod send_queue;
+pub(crate) mod session_queue;

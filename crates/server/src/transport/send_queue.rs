@@ -25,18 +25,42 @@ pub(crate) struct EncodedFrame {
     pub(crate) cost: usize,
 }
 
+/// What a queue can hold.
+pub(crate) trait Queued {
+    /// About how many bytes are written for it.
+    fn size(&self) -> usize;
+}
+
+impl Queued for EncodedFrame {
+    fn size(&self) -> usize {
+        self.bytes.len()
+    }
+}
+
 /// The frames waiting to be written to one stream.
-#[derive(Debug, Default)]
-pub(crate) struct SendQueue {
-    state: Mutex<State>,
+#[derive(Debug)]
+pub(crate) struct SendQueue<F = EncodedFrame> {
+    state: Mutex<State<F>>,
     wake: Notify,
     ended: Notify,
     abort: Notify,
 }
 
-#[derive(Debug, Default)]
-struct State {
-    frames: VecDeque<EncodedFrame>,
+impl<F> Default for SendQueue<F> {
+    fn default() -> Self {
+        let state = State { frames: VecDeque::new(), bytes: 0, is_ready: false, end: End::Open };
+        Self {
+            state: state.into(),
+            wake: Notify::new(),
+            ended: Notify::new(),
+            abort: Notify::new(),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct State<F> {
+    frames: VecDeque<F>,
     /// The bytes of all these frames.
     bytes: usize,
     /// Whether the frames should be written now rather than held for batching.
@@ -53,38 +77,41 @@ pub(crate) enum Hold {
     Another,
 }
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 enum End {
-    #[default]
     Open,
     /// After what is queued, the stream ends.
     Finish,
 }
 
-impl State {
+impl<F: Queued> State<F> {
     /// Takes the frames that fit into one write, and at least one.
-    fn take(&mut self) -> Vec<EncodedFrame> {
+    fn take(&mut self) -> Vec<F> {
         let mut bytes = 0;
         let count = self.frames.iter().take_while(|frame| {
-            let fits = bytes == 0 || bytes + frame.bytes.len() <= WRITE_BYTES;
+            let fits = bytes == 0 || bytes + frame.size() <= WRITE_BYTES;
             if fits {
-                bytes += frame.bytes.len();
+                bytes += frame.size();
             }
             fits
         });
         let count = count.count();
         self.bytes -= bytes;
         self.is_ready = count < self.frames.len();
-        self.frames.drain(..count).collect()
+        if self.is_ready {
+            return self.frames.drain(..count).collect();
+        }
+        // An idle stream keeps no memory from its last burst.
+        std::mem::take(&mut self.frames).into()
     }
 }
 
-impl SendQueue {
+impl<F: Queued> SendQueue<F> {
     /// Adds a frame. After [`Self::finish`] it is dropped.
-    pub(crate) fn push(&self, frame: EncodedFrame) {
+    pub(crate) fn push(&self, frame: F) {
         let mut state = self.lock();
         if state.end == End::Open {
-            state.bytes += frame.bytes.len();
+            state.bytes += frame.size();
             state.frames.push_back(frame);
             state.is_ready = true;
             drop(state);
@@ -93,13 +120,13 @@ impl SendQueue {
     }
 
     /// Adds a frame and holds it for batching, unless enough bytes are queued.
-    pub(crate) fn hold(&self, frame: EncodedFrame) -> Hold {
+    pub(crate) fn hold(&self, frame: F) -> Hold {
         let mut state = self.lock();
         if state.end == End::Finish {
             return Hold::Another;
         }
         let first = state.frames.is_empty();
-        state.bytes += frame.bytes.len();
+        state.bytes += frame.size();
         state.frames.push_back(frame);
         if state.bytes < HOLD_BYTES {
             return if first { Hold::First } else { Hold::Another };
@@ -107,6 +134,15 @@ impl SendQueue {
         state.is_ready = true;
         drop(state);
         self.wake.notify_one();
+        Hold::Another
+    }
+
+    /// Like [`Self::hold`] if `is_held`, and otherwise like [`Self::push`].
+    pub(crate) fn add(&self, frame: F, is_held: bool) -> Hold {
+        if is_held {
+            return self.hold(frame);
+        }
+        self.push(frame);
         Hold::Another
     }
 
@@ -123,11 +159,16 @@ impl SendQueue {
 
     /// Drops what was not taken yet.
     pub(crate) fn clear(&self) {
+        self.take_all();
+    }
+
+    /// Takes all frames without waiting, including held ones.
+    pub(crate) fn take_all(&self) -> VecDeque<F> {
         let mut state = self.lock();
-        state.frames.clear();
         state.bytes = 0;
         // Otherwise the writer would take an empty batch, which means the end.
         state.is_ready = false;
+        std::mem::take(&mut state.frames)
     }
 
     /// Ends the stream after what is queued.
@@ -154,12 +195,12 @@ impl SendQueue {
         self.abort.notified().await;
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, State<F>> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The next frames, at least one; none at the end. Cancelling loses nothing.
-    pub(crate) async fn next(&self) -> Vec<EncodedFrame> {
+    pub(crate) async fn next(&self) -> Vec<F> {
         loop {
             {
                 let mut state = self.lock();
@@ -170,7 +211,9 @@ impl SendQueue {
             self.wake.notified().await;
         }
     }
+}
 
+impl SendQueue {
     /// Writes frames until the queue is finished or the stream fails, reporting the cost of each
     /// write to `left`.
     pub(crate) async fn write(&self, to: &mut FrameWriter, left: impl Fn(usize)) {
@@ -219,7 +262,7 @@ mod tests {
 
     #[tokio::test]
     async fn write_takes_what_fits_and_at_least_one_frame() {
-        let queue = SendQueue::default();
+        let queue = <SendQueue>::default();
         for length in [WRITE_BYTES + 1, WRITE_BYTES - 10, 10, 1] {
             queue.push(frame(length));
         }
@@ -238,7 +281,7 @@ mod tests {
 
     #[tokio::test]
     async fn cleared_frames_are_dropped_and_the_writer_keeps_waiting() {
-        let queue = SendQueue::default();
+        let queue = <SendQueue>::default();
         queue.push(frame(5));
         queue.clear();
         let taking =
@@ -251,7 +294,7 @@ mod tests {
 
     #[tokio::test]
     async fn abort_drops_queued_and_later_frames() {
-        let queue = SendQueue::default();
+        let queue = <SendQueue>::default();
         queue.push(frame(5));
         queue.abort();
         queue.push(frame(6));
@@ -280,7 +323,7 @@ mod tests {
 
     #[test]
     fn held_frames_are_written_in_order_on_release_size_or_push() {
-        let queue = SendQueue::default();
+        let queue = <SendQueue>::default();
         assert_eq!(queue.hold(frame(1)), Hold::First);
         assert_eq!(queue.hold(frame(2)), Hold::Another);
         assert_eq!(ready(&queue), NOTHING);
@@ -307,7 +350,7 @@ mod tests {
 
     #[test]
     fn late_release_does_not_affect_later_frames() {
-        let queue = SendQueue::default();
+        let queue = <SendQueue>::default();
         queue.hold(frame(1));
         queue.push(frame(2));
         assert_eq!(ready(&queue), [1, 2]);

@@ -44,12 +44,14 @@ const LINK_LIMIT: Duration = Duration::from_secs(60);
 const PROGRESS_AFTER: Duration = Duration::from_secs(1);
 /// Time for a server to stop. After that it is killed.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
+/// The IRC ports follow the servers' ports at the next multiple of this distance.
+const IRC_PORT_STEP: u16 = 10;
 /// The polling interval while waiting.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Creates the cluster on first use, starts any stopped servers, waits until all are linked, and
 /// prints the next steps. `dir` is the path as the user gave it. `count`, `port` and `guests`
-/// configure a new cluster, and must match an existing one.
+/// configure a new cluster, and must match an existing one. `serves_irc` only affects a new one.
 ///
 /// # Errors
 /// See [`UpError`]. Servers that started keep running, since two of three are enough to chat.
@@ -58,9 +60,10 @@ pub fn up(
     count: Option<u16>,
     port: Option<u16>,
     guests: Option<GuestPolicy>,
+    serves_irc: bool,
 ) -> Result<(), UpError> {
     let folder = location::folder(dir)?;
-    let mut cluster = create_or_open(&folder, count, port, guests)?;
+    let mut cluster = create_or_open(&folder, count, port, guests, serves_irc)?;
     if cluster.layout.is_adopted() {
         cluster = members::open(Some(&folder))?;
         // Servers that joined from other folders are started there.
@@ -142,12 +145,16 @@ fn create_or_open(
     count: Option<u16>,
     port: Option<u16>,
     guests: Option<GuestPolicy>,
+    serves_irc: bool,
 ) -> Result<Cluster, UpError> {
     let is_new = is_new(dir)?;
     let (mut count, mut base_port) = (count, port);
+    let mut irc_offset = None;
     if is_new {
         let (servers, first) = (count.unwrap_or(SERVERS), port.unwrap_or(PORT));
-        location::check_ports(first, servers)?;
+        irc_offset =
+            serves_irc.then(|| servers.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
+        location::check_ports(first, servers.saturating_add(irc_offset.unwrap_or(0)))?;
         (count, base_port) = (Some(servers), Some(first));
     }
     let wanted = ClusterSpec { count, base_port, named: Vec::new() };
@@ -157,7 +164,7 @@ fn create_or_open(
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _turn = server::lock_file(&dir, File::open(&dir))?;
-        Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true })?)
+        Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true, irc_offset })?)
     })?;
     if is_new {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));

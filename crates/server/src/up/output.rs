@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::process::Process;
 use super::status::ServerStatus;
+use crate::config;
 use crate::init::{Cluster, quoted};
 
 /// The timeout for connecting to a local web app.
@@ -39,6 +40,10 @@ pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     if let Some(page) = web_address(cluster) {
         text += &format!("Open: {page}\n");
     }
+    let irc = irc_addresses(cluster);
+    if !irc.is_empty() {
+        text += &format!("IRC:  {}\n", irc.join(" "));
+    }
     let program = std::env::args_os().next().map_or("chatty-server".into(), PathBuf::from);
     let folder = quoted(cluster.layout.dir());
     // Without a folder, both programs use the same defaults, but `chatty` checks its environment
@@ -49,6 +54,13 @@ pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     text += &format!("Talk: {}{talk}\n", quoted(&program.with_file_name("chatty")));
     text += &format!("Stop: {} down{stop}\n", quoted(&program));
     text + &format!("Data: {folder}\n")
+}
+
+/// The addresses at which the servers are configured to serve IRC.
+fn irc_addresses(cluster: &Cluster) -> Vec<String> {
+    let files = cluster.servers.iter().map(|server| cluster.layout.server(&server.name).config());
+    let gateways = files.filter_map(|file| config::load(&file).ok()?.irc);
+    gateways.flat_map(|irc| irc.listen).map(|address| address.to_string()).collect()
 }
 
 /// Returns the web address of the first server that serves the web app on the same port as its UDP

@@ -117,7 +117,8 @@ async fn listen(
     }
 }
 
-fn tune(stream: &TcpStream) -> io::Result<()> {
+/// Sets the options that every accepted connection has.
+pub(in crate::gateway) fn tune(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
     socket.set_tcp_keepalive(
@@ -133,7 +134,7 @@ fn tune(stream: &TcpStream) -> io::Result<()> {
 
 /// Limits the send buffer of a connection that has become a session. This can't be undone, and file
 /// transfers need the buffer to grow with their link's speed.
-pub(super) fn limit_send_buffer(socket: &Socket) {
+pub(in crate::gateway) fn limit_send_buffer(socket: &Socket) {
     // The connection may be closed.
     let _ = socket.set_send_buffer_size(SEND_BYTES);
 }

@@ -4,6 +4,7 @@
 
 mod routes;
 mod api;
+mod client_certificate;
 mod deadline;
 mod files;
 mod file_limit;
@@ -54,7 +55,7 @@ use tokio::time::{Instant, timeout_at};
 use super::address_limit::AddressLimiter;
 use super::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
 use crate::config::{Config, Web};
-use crate::gateway::Transfers;
+use crate::gateway::{IrcGateway, Transfers};
 use crate::identity::credentials::ServerCredentials;
 use crate::links::Announcements;
 use crate::monitoring::Monitor;
@@ -70,6 +71,7 @@ use tls::TlsClient;
 
 pub(crate) use automatic_https::root_fingerprint;
 pub(crate) use listen::bind;
+pub(super) use listen::{limit_send_buffer, tune};
 pub(crate) use monitoring::serve_monitoring;
 pub(crate) use tls::Certificates;
 pub(crate) use trust::trust_problem;
@@ -83,7 +85,7 @@ const HTTP_CONNECTIONS_MAX: usize = 4096;
 /// The maximum number of those from one address. A browser opens up to six.
 const ADDRESS_CONNECTIONS_MAX: usize = 512;
 /// The first byte of a TLS connection.
-const TLS_HANDSHAKE: u8 = 22;
+pub(super) const TLS_HANDSHAKE: u8 = 22;
 
 /// The TCP gateway. Clones share its state.
 #[derive(Clone)]
@@ -94,6 +96,7 @@ struct Inner {
     web: Web,
     sessions: Sessions,
     transfers: Transfers,
+    irc: Option<IrcGateway>,
     inbox: InboxSender,
     site: SiteWatch,
     assets: Assets,
@@ -136,7 +139,7 @@ impl WebGateway {
     pub(crate) fn new(
         config: &Config,
         proof: &ServerCredentials,
-        (sessions, transfers): (Sessions, Transfers),
+        (sessions, transfers, irc): (Sessions, Transfers, Option<IrcGateway>),
         doors: InboxSender,
         monitor: Monitor,
         (cluster, announcements): (ClusterWatch, Announcements),
@@ -163,6 +166,7 @@ impl WebGateway {
             web: config.web.clone(),
             sessions,
             transfers,
+            irc,
             inbox: doors,
             site,
             assets: Assets::new(),
@@ -192,11 +196,14 @@ impl WebGateway {
         self.0.certificates.clone()
     }
 
-    /// Starts listening, for up to this many sessions.
+    /// Starts the TCP listeners, including those for IRC, for up to this many sessions.
     pub(crate) fn start_listening(&self, sessions: usize, tasks: &mut JoinSet<()>) {
-        if !self.0.web.listen.is_empty() {
+        if !self.0.web.listen.is_empty() || self.0.irc.is_some() {
             // An HTTP connection has two descriptors.
             file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
+        }
+        if let Some(irc) = &self.0.irc {
+            irc.start_listening(&self.0.certificates, tasks);
         }
         let all = &self.0.web.listen;
         for address in all {
@@ -291,7 +298,7 @@ impl WebGateway {
 /// Shuts down a connection after its last write, and waits briefly for the remote side to close.
 /// Incoming data is discarded, because unread data would cause a reset that could destroy the last
 /// write.
-async fn hang_up<S>(stream: &mut S)
+pub(super) async fn hang_up<S>(stream: &mut S)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {

@@ -164,6 +164,12 @@ impl WebGateway {
             "/metrics" => return Ok(monitoring::metrics(&self.0.monitor, audience).await),
             _ => {}
         }
+        if let Some(irc) = &self.0.irc
+            && (path == "/irc" || upgrade::irc_subprotocol(headers).is_some())
+        {
+            origins.origin(headers, host).map_err(forbidden)?;
+            return upgrade::upgrade_to_irc(self, irc.clone(), request, caller);
+        }
         if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
             let found = self.0.assets.file(path, headers);
             return found.ok_or_else(|| plain_text(StatusCode::NOT_FOUND, "not found"));

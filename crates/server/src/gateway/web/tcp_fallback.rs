@@ -18,7 +18,7 @@ pub(super) async fn serve<S>(stream: S, sessions: &Sessions, terms: SessionOptio
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let Some(session) = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(terms).await else { return };
     let (mut from, mut to) = tokio::io::split(stream);
     let silence = IdleTimer::new();
     {

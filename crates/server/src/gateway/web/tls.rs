@@ -1,7 +1,8 @@
-//! TLS for the TCP gateway. Browsers get the web app's certificate, if there is one. Native clients
-//! get the cluster's certificate, the only one they accept. An ACME authority gets the answer to its
-//! challenge.
+//! TLS for the TCP gateway. Browsers and IRC clients get the web app's certificate, if there is one.
+//! Native clients get the cluster's certificate, the only one they accept. An ACME authority gets the
+//! answer to its challenge.
 
+use std::io;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -9,14 +10,16 @@ use chatty_net::pki::Validity;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::Acceptor;
+use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{Acceptor, NoClientAuth};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::version::TLS13;
 use rustls::{Error, InconsistentKeys, ServerConfig};
 use tokio::net::TcpStream;
-use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
+use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor};
 
+use super::client_certificate::AnyCertificate;
 use crate::config::Certificate;
 use crate::identity::credentials::ServerCredentials;
 use crate::system::files;
@@ -42,9 +45,7 @@ struct Inner {
 #[derive(Clone, Default)]
 struct TlsConfigs {
     native: Option<Arc<ServerConfig>>,
-    browser: Option<Arc<ServerConfig>>,
-    /// The validity of the certificate for browsers.
-    validity: Option<Validity>,
+    web: Option<WebConfigs>,
     /// The last loaded contents of its files.
     read: Option<(String, String)>,
     /// The answer to the current ACME challenge.
@@ -52,6 +53,14 @@ struct TlsConfigs {
     /// The private root that signed the certificate for browsers.
     root: Option<Arc<CertificateDer<'static>>>,
     https_error: Option<String>,
+}
+
+/// The uses of the web app's certificate.
+#[derive(Clone)]
+struct WebConfigs {
+    browser: Arc<ServerConfig>,
+    irc: Arc<ServerConfig>,
+    validity: Option<Validity>,
 }
 
 /// An accepted connection, by kind of client.
@@ -101,7 +110,7 @@ impl Certificates {
     pub(crate) fn reload(&self) -> Result<Option<String>, String> {
         let Some(paths) = &self.0.files else { return Ok(None) };
         let goes_on = || {
-            let is_shown = self.configs().browser.is_some();
+            let is_shown = self.configs().web.is_some();
             if is_shown {
                 "the web app keeps its current certificate"
             } else {
@@ -114,11 +123,10 @@ impl Certificates {
         if self.configs().read.as_ref() == Some(&read) {
             return Ok(None);
         }
-        let (config, validity) = for_browsers(&read.0, &read.1)
+        let web = for_browsers(&read.0, &read.1)
             .map_err(|why| wrong(format!("{}: {why}", paths.chain.display())))?;
         self.change(|shown| {
-            shown.browser = Some(config);
-            shown.validity = validity;
+            shown.web = Some(web);
             shown.read = Some(read);
         });
         Ok(Some("loaded a new certificate for the web app".to_owned()))
@@ -126,7 +134,7 @@ impl Certificates {
 
     /// Returns the validity of the certificate for browsers, if there is one.
     pub(crate) fn validity(&self) -> Option<Validity> {
-        self.configs().validity
+        self.configs().web?.validity
     }
 
     /// Returns why the last attempt to get or renew that certificate failed, here or on a linked
@@ -146,9 +154,9 @@ impl Certificates {
         key: &str,
         root: Option<CertificateDer<'static>>,
     ) -> Result<(), String> {
-        let (config, validity) = for_browsers(chain, key)?;
+        let web = for_browsers(chain, key)?;
         self.change(|shown| {
-            (shown.browser, shown.validity) = (Some(config), validity);
+            shown.web = Some(web);
             shown.root = root.map(Arc::new);
         });
         Ok(())
@@ -198,11 +206,21 @@ impl Certificates {
         } else if offers(ALPN_ACME) {
             (shown.challenge, TlsClient::Validator)
         } else {
-            (shown.browser, TlsClient::Browser)
+            (shown.web.map(|web| web.browser), TlsClient::Browser)
         };
         let config = config.ok_or("there is no certificate for this kind of client")?;
         let stream = hello.into_stream(config).await.map_err(|error| error.to_string())?;
         Ok(client(Box::new(stream)))
+    }
+
+    /// Performs the handshake of an IRC client, which may present a certificate of its own.
+    pub(in crate::gateway) async fn accept_irc(
+        &self,
+        stream: TcpStream,
+    ) -> io::Result<TlsStream<TcpStream>> {
+        let web =
+            self.configs().web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
+        TlsAcceptor::from(web.irc).accept(stream).await
     }
 }
 
@@ -240,19 +258,30 @@ fn private_key(pem: &str) -> Result<PrivateKeyDer<'static>, String> {
         .map_err(|_| "its key is not a PEM private key".to_owned())
 }
 
-/// Builds the TLS configuration for browsers, and returns it with the certificate's validity.
-fn for_browsers(pem: &str, key: &str) -> Result<(Arc<ServerConfig>, Option<Validity>), String> {
+/// Builds the TLS configurations that present the web app's certificate.
+fn for_browsers(pem: &str, key: &str) -> Result<WebConfigs, String> {
     let chain = chain(pem)?;
     let validity = chain.first().and_then(|leaf| Validity::of(leaf).ok());
-    Ok((config(certified(chain, key)?, &[ALPN_HTTP])?, validity))
+    let key = certified(chain, key)?;
+    let clients = Arc::new(AnyCertificate(provider().signature_verification_algorithms));
+    let irc = config_with(key.clone(), &[], clients)?;
+    Ok(WebConfigs { browser: config(key, &[ALPN_HTTP])?, irc, validity })
 }
 
 fn config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, String> {
+    config_with(key, protocols, Arc::new(NoClientAuth))
+}
+
+fn config_with(
+    key: CertifiedKey,
+    protocols: &[&[u8]],
+    clients: Arc<dyn ClientCertVerifier>,
+) -> Result<Arc<ServerConfig>, String> {
     let builder = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])
         .map_err(|error| format!("TLS: {error}"))?;
     let resolver = Arc::new(SingleCertAndKey::from(key));
-    let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
+    let mut config = builder.with_client_cert_verifier(clients).with_cert_resolver(resolver);
     config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
     Ok(Arc::new(config))
 }

@@ -12,7 +12,8 @@ use hyper_util::rt::TokioIo;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
 use super::assets::{HttpResponse, empty, plain_text, set_header};
-use super::{Caller, WebGateway, origin, websocket};
+use super::{Caller, Exposure, WebGateway, origin, websocket};
+use crate::gateway::irc::{IrcGateway, Peer, Subprotocol, Transport};
 
 /// The subprotocol: the client protocol, major version 1.
 const PROTOCOL: &str = "chatty-c.1";
@@ -28,8 +29,8 @@ pub(super) fn upgrade(
     request: &mut Request<Incoming>,
     caller: Caller,
 ) -> Result<HttpResponse, HttpResponse> {
-    let accepted =
-        accept(request.headers()).map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
+    let accepted = accept(request.headers(), Some(PROTOCOL))
+        .map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
     let from = origin::client_address(caller.from, request.headers(), &door.0.web.trusted_proxies);
     let runtime = &door.0.runtime;
     let (door, upgraded) = (door.clone(), hyper::upgrade::on(request));
@@ -42,29 +43,74 @@ pub(super) fn upgrade(
             Err(full) => websocket::refuse(stream, &full).await,
         }
     });
+    Ok(switch_protocols(accepted, Some(PROTOCOL)))
+}
+
+/// Accepts a WebSocket for IRC and starts serving it. A client that asks for no subprotocol gets text.
+///
+/// # Errors
+/// If the request is not a valid upgrade.
+pub(super) fn upgrade_to_irc(
+    gateway: &WebGateway,
+    irc: IrcGateway,
+    request: &mut Request<Incoming>,
+    caller: Caller,
+) -> Result<HttpResponse, HttpResponse> {
+    let headers = request.headers();
+    let accepted = accept(headers, None).map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
+    let subprotocol = irc_subprotocol(headers);
+    let address = origin::client_address(caller.from, headers, &gateway.0.web.trusted_proxies);
+    let peer = Peer {
+        address,
+        is_proxy: gateway.client_address(address).is_none(),
+        uses_tls: caller.exposure == Exposure::Encrypted,
+        certificate: None,
+    };
+    let upgraded = hyper::upgrade::on(request);
+    gateway.0.runtime.spawn(async move {
+        // The client may have disconnected meanwhile.
+        let Ok(upgraded) = upgraded.await else { return };
+        let subprotocol = subprotocol.unwrap_or(Subprotocol::Text);
+        let transport = Transport::websocket(TokioIo::new(upgraded), subprotocol).await;
+        irc.serve_websocket(transport, peer).await;
+    });
+    Ok(switch_protocols(accepted, subprotocol.map(Subprotocol::name)))
+}
+
+/// The first IRC subprotocol that the client offers.
+pub(super) fn irc_subprotocol(headers: &HeaderMap) -> Option<Subprotocol> {
+    list(headers, SEC_WEBSOCKET_PROTOCOL)
+        .find_map(|offered| Subprotocol::ALL.into_iter().find(|it| it.name() == offered))
+}
+
+fn switch_protocols(accepted: HeaderValue, subprotocol: Option<&'static str>) -> HttpResponse {
     let mut answer = empty(StatusCode::SWITCHING_PROTOCOLS);
     set_header(&mut answer, CONNECTION, "upgrade");
     set_header(&mut answer, UPGRADE, "websocket");
-    set_header(&mut answer, SEC_WEBSOCKET_PROTOCOL, PROTOCOL);
+    if let Some(subprotocol) = subprotocol {
+        set_header(&mut answer, SEC_WEBSOCKET_PROTOCOL, subprotocol);
+    }
     answer.headers_mut().insert(SEC_WEBSOCKET_ACCEPT, accepted);
-    Ok(answer)
+    answer
 }
 
-/// Validates the request and computes `Sec-WebSocket-Accept`.
-fn accept(headers: &HeaderMap) -> Result<HeaderValue, &'static str> {
-    let has = |name: HeaderName, wanted: &str| {
-        let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
-        values
-            .flat_map(|value| value.split(','))
-            .any(|value| value.trim().eq_ignore_ascii_case(wanted))
-    };
+/// The elements of a comma-separated header.
+fn list(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
+    let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).map(str::trim)
+}
+
+/// Validates the request, which must offer the `required` subprotocol, and computes
+/// `Sec-WebSocket-Accept`.
+fn accept(headers: &HeaderMap, required: Option<&str>) -> Result<HeaderValue, &'static str> {
+    let has = |name, wanted: &str| list(headers, name).any(|it| it.eq_ignore_ascii_case(wanted));
     if !(has(CONNECTION, "upgrade") && has(UPGRADE, "websocket")) {
         return Err("this endpoint requires a WebSocket upgrade");
     }
     if !has(SEC_WEBSOCKET_VERSION, "13") {
         return Err("this server requires WebSocket version 13");
     }
-    if !has(SEC_WEBSOCKET_PROTOCOL, PROTOCOL) {
+    if required.is_some_and(|required| !has(SEC_WEBSOCKET_PROTOCOL, required)) {
         return Err("this server requires the subprotocol chatty-c.1");
     }
     let key = headers.get(SEC_WEBSOCKET_KEY).ok_or("the header Sec-WebSocket-Key is missing")?;
@@ -86,9 +132,9 @@ mod tests {
             (SEC_WEBSOCKET_PROTOCOL, "other, chatty-c.1"),
             (SEC_WEBSOCKET_KEY, "dGhlIHNhbXBsZSBub25jZQ=="),
         ] {
-            assert!(accept(&headers).is_err());
+            assert!(accept(&headers, Some(PROTOCOL)).is_err());
             headers.insert(name, HeaderValue::from_static(value));
         }
-        assert_eq!(accept(&headers).unwrap(), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+        assert_eq!(accept(&headers, Some(PROTOCOL)).unwrap(), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 }

@@ -37,7 +37,7 @@ pub(super) async fn serve<S>(stream: S, sessions: &Sessions, terms: SessionOptio
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let Some(session) = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(terms).await else { return };
     let (mut to, from) = open(stream).await.split();
     let line = SocketState::new();
     let mut from = Incoming { from, state: &line, unread: Bytes::new() };
