@@ -394,6 +394,10 @@ mod chosen {
         ImportUnguarded = "import-unguarded",
         /// Imported events that only a damaged disk had are rewritten as new ones.
         ImportRecoveredAsNew = "import-recovered-as-new",
+        /// A returning device of a gateway is treated as a new one.
+        CursorIgnored = "cursor-ignored",
+        /// A device's cursor reaches the other servers only when it is written.
+        CursorNotShared = "cursor-not-shared",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

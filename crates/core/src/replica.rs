@@ -193,6 +193,7 @@ impl Replica {
             }
         }
         chat.write_marks(node, now);
+        crate::chat::positions::write_due(chat, node, now);
         chat.broadcast_ephemeral(node, &links);
         GatewayContext::new(chat, node, now).confirm_barriers();
         node.flush(now);

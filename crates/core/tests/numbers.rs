@@ -114,6 +114,12 @@ const REQUESTS: Numbers = &[
     ("room::entry::JoinRoom", 84),
     ("room::entry::InviteUser", 85),
     ("room::entry::ListInvitedRooms", 86),
+    ("timeline::tagged::SendTagged", 93),
+    ("timeline::signals::SendSignal", 94),
+    ("account::positions::GetCursor", 95),
+    ("account::positions::SaveCursor", 96),
+    ("account::positions::ReadTime", 97),
+    ("timeline::latest::ReadLatest", 98),
     ("account::certificate::AddCertificate", 99),
 ];
 
@@ -161,6 +167,10 @@ const UPDATES: Numbers = &[
     ("room::modes::RoomModes", 51),
     ("room::entry::UserInvited", 52),
     ("room::entry::InvitedRooms", 53),
+    ("timeline::signals::SignalReceived", 58),
+    ("account::positions::Cursor", 59),
+    ("account::positions::ReadTimes", 60),
+    ("account::positions::ReadTimeChanged", 61),
 ];
 
 /// The values stored on disk.
@@ -201,6 +211,8 @@ const STORED: Numbers = &[
     ("ROOM_MODES", 38),
     ("ROOM_MASKS", 39),
     ("VOICED", 40),
+    ("DEVICE_CURSOR", 43),
+    ("READ_TIME", 44),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

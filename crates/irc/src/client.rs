@@ -12,6 +12,7 @@ use crate::capabilities::{Cap, Caps};
 use crate::error::{Error, Outcome};
 use crate::host::Settings;
 use crate::line::Message;
+use crate::messages::ReadMarkers;
 use crate::names;
 use crate::numeric::ERR_UNKNOWNERROR;
 use crate::output::Output;
@@ -31,6 +32,7 @@ pub(crate) struct Client {
     pub(crate) profile: Profile,
     /// The rooms that the client was told it is in, with their channel names.
     pub(crate) rooms: BTreeMap<RoomId, String>,
+    pub(crate) read_markers: ReadMarkers,
     /// The nicks that it monitors.
     pub(crate) monitored: Vec<String>,
     /// While a `MODE` command runs, its changes, which are echoed in one line.
@@ -50,6 +52,7 @@ impl Client {
             login: None,
             profile: Profile::default(),
             rooms: BTreeMap::new(),
+            read_markers: ReadMarkers::default(),
             monitored: Vec::new(),
             own_modes: None,
             now_ms: 0,
@@ -58,6 +61,11 @@ impl Client {
 
     pub(crate) const fn has(&self, cap: Cap) -> bool {
         self.caps.has(cap)
+    }
+
+    /// Whether it asks for what it missed, so that nothing is replayed.
+    pub(crate) const fn fetches_history(&self) -> bool {
+        self.has(Cap::ChatHistory)
     }
 
     pub(crate) fn is_welcomed(&self) -> bool {

@@ -11,12 +11,12 @@ use std::time::Duration;
 use chatty_core::chat::features::account::gateway::Quit;
 use chatty_core::session::{Plain, Request};
 
-use crate::capabilities::Cap;
 use crate::client::Client;
 use crate::commands::{DeferredParts, Registration};
 use crate::error::{Error, Outcome};
 use crate::host::{Host, Input, Settings};
 use crate::line::{BadLine, Line, LineReader, Message};
+use crate::messages::Messages;
 use crate::numeric::ERR_INPUTTOOLONG;
 use crate::session::SessionState;
 
@@ -37,6 +37,7 @@ pub(crate) struct Connection<H> {
     /// What the client has said about itself, until it is welcomed.
     pub(crate) registration: Registration,
     pub(crate) parts: DeferredParts,
+    pub(crate) messages: Messages,
     reader: LineReader,
     /// When the client last sent anything.
     heard_at: Duration,
@@ -52,6 +53,7 @@ pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
         session: SessionState::default(),
         registration: Registration::default(),
         parts: DeferredParts::default(),
+        messages: Messages::default(),
         reader: LineReader::default(),
         heard_at: Duration::ZERO,
         is_pinged: false,
@@ -70,13 +72,18 @@ impl<H: Host> Connection<H> {
     /// Handles one line or one input. Rare paths are boxed, so that an idle connection's future is small.
     async fn step(&mut self) -> Outcome {
         self.handle_deliveries()?;
+        if self.must_recover_messages() {
+            Box::pin(self.recover_messages()).await?;
+            self.handle_deliveries()?;
+        }
         if let Some(line) = self.reader.next_line() {
             Box::pin(self.on_line(line)).await?;
             return self.flush_if_long().await;
         }
         self.flush().await?;
-        let deadline =
-            self.parts.deadline().unwrap_or(Duration::MAX).min(self.keep_alive_deadline());
+        let recovery = self.must_recover_messages().then_some(Duration::ZERO);
+        let deadlines = [recovery, self.parts.deadline(), self.messages.replay.deadline()];
+        let deadline = deadlines.into_iter().flatten().fold(self.keep_alive_deadline(), Ord::min);
         match self.wait(true, deadline).await? {
             Some(Input::Bytes(bytes)) => {
                 (self.heard_at, self.is_pinged) = (self.host.elapsed(), false);
@@ -102,11 +109,17 @@ impl<H: Host> Connection<H> {
             }
         };
         self.prepare_for(&line).await?;
-        if let Some(label) = line.tag("label").filter(|_| self.client.has(Cap::LabeledResponse)) {
+        // A labeled message is not pipelined, so that its response has all of its replies and no others.
+        let label = self.label_of(&line);
+        if let Some(label) = &label {
+            self.drain_outbox().await?;
             self.client.out.begin_label(label);
         }
         let outcome = self.execute(&line).await;
-        let outcome = self.client.report(&line.command, outcome);
+        let mut outcome = self.client.report(&line.command, outcome);
+        if label.is_some() && outcome.is_ok() {
+            outcome = self.drain_outbox().await;
+        }
         self.client.out.end_label(&self.client.settings.server_name);
         outcome
     }
@@ -124,6 +137,9 @@ impl<H: Host> Connection<H> {
         if self.parts.deadline().is_some_and(|deadline| deadline <= now) {
             self.apply_parts().await?;
         }
+        if self.messages.replay.deadline().is_some_and(|deadline| deadline <= now) {
+            return self.send_ping().await;
+        }
         if now < self.keep_alive_deadline() {
             return Ok(());
         }
@@ -134,7 +150,7 @@ impl<H: Host> Connection<H> {
             return self.close("Ping timeout").await;
         }
         self.is_pinged = true;
-        self.client.out.send(&Message::new("", "PING").text(&self.client.settings.server_name));
+        self.send_ping().await?;
         // The response corrects the connection's clock.
         self.call(|request| Request::Ping(Plain { request })).await.map(drop)
     }
@@ -156,7 +172,7 @@ impl<H: Host> Connection<H> {
         if self.client.out.len() < WRITE_BYTES { Ok(()) } else { self.flush().await }
     }
 
-    async fn flush(&mut self) -> Outcome {
+    pub(crate) async fn flush(&mut self) -> Outcome {
         let lines = self.client.out.take();
         if lines.is_empty() {
             return Ok(());

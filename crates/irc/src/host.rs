@@ -3,10 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::account::positions::ReadTimeChanged;
 use chatty_core::chat::features::members::lookup::User;
+use chatty_core::chat::features::room::entry::UserInvited;
+use chatty_core::chat::features::room::modes::ModeChanged;
 use chatty_core::id::AccountId;
 use chatty_core::session::{Item, Request, Why};
+
+use crate::messages::Post;
 
 /// What a listener's clients are told about the server.
 #[derive(Clone, Debug)]
@@ -21,29 +27,38 @@ pub struct Settings {
     pub allows_guests: bool,
     /// Whether the listener uses TLS.
     pub uses_tls: bool,
+    /// The address of the web app, which links to files start with, if there is one.
+    pub web_address: Option<String>,
 }
 
 /// An item of a session, prepared once for all connections that receive it.
 #[derive(Debug)]
 pub struct Delivery {
     pub(crate) item: Item,
-    /// The users who caused it.
-    users: Vec<User>,
+    /// What it shows in conversations.
+    pub(crate) posts: Vec<Post>,
+    /// Otherwise, the user whom it is from or about.
+    user: Option<User>,
 }
 
 impl Delivery {
     /// Wraps an item. `user` describes an account.
     pub fn new(item: Item, user: impl Fn(AccountId) -> User) -> Self {
-        let users = match &item {
-            Item::Event(shown) => vec![user(shown.line.event.actor)],
-            _ => Vec::new(),
+        let posts = Post::all_of(&item, &user);
+        let account = match &item {
+            Item::Event(shown) if posts.is_empty() => Some(shown.line.event.actor),
+            Item::Sent(sent) => sent.to,
+            Item::Fact(fact) => (ModeChanged::read(fact).map(|changed| changed.by.0))
+                .or_else(|| Some(UserInvited::read(fact)?.by.0))
+                .or_else(|| ReadTimeChanged::read(fact)?.peer),
+            _ => None,
         };
-        Self { item, users }
+        Self { item, posts, user: account.map(user) }
     }
 
-    /// One of the users who caused the item.
+    /// Describes a user, if the item is from or about them.
     pub(crate) fn user(&self, account: AccountId) -> Option<&User> {
-        self.users.iter().find(|user| user.account == account)
+        self.user.as_ref().filter(|user| user.account == account)
     }
 }
 

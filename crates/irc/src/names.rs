@@ -20,6 +20,12 @@ pub(crate) fn nick(name: &str) -> String {
     })
 }
 
+/// The service that a message's target names, as `NICK` or `NICK@SERVER`.
+pub(crate) fn service(target: &str) -> Option<&'static str> {
+    let nick = target.split('@').next()?;
+    [NICKSERV, CHANSERV].into_iter().find(|service| same(service, nick))
+}
+
 /// A room's name on IRC.
 pub(crate) fn channel(room: &str) -> String {
     format!("#{}", escape(room, |_, c| c == ','))

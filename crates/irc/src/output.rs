@@ -20,6 +20,11 @@ impl Output {
         message.render(&mut self.bytes);
     }
 
+    /// Adds rendered lines that are no reply to the current command.
+    pub(crate) fn send_rendered(&mut self, lines: &[u8]) {
+        self.bytes.extend_from_slice(lines);
+    }
+
     /// Adds a reply to the current command.
     pub(crate) fn reply(&mut self, message: &Message) {
         let start = self.len();

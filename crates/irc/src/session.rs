@@ -15,9 +15,13 @@ use chatty_core::types::to_bytes;
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
 use crate::host::{Delivery, Host, Input, Rejection};
+use crate::messages::Messages;
 
 /// How long a request can take, including its retries after rate limiting.
-const REQUEST_LIMIT: Duration = Duration::from_secs(60);
+pub(crate) const REQUEST_LIMIT: Duration = Duration::from_secs(60);
+
+/// The number of low bits that all IDs of a connection share.
+const MID_SUFFIX_BITS: u32 = 32;
 
 /// The requests and items of a session.
 #[derive(Debug, Default)]
@@ -80,6 +84,11 @@ impl SessionState {
         Some(Received(batch.clone(), *next - 1))
     }
 
+    /// Whether an ID of the client's user is from this connection, and not from another device.
+    pub(crate) const fn has_issued(&self, mid: Mid) -> bool {
+        (mid.bits() ^ self.last_mid.bits()).trailing_zeros() >= MID_SUFFIX_BITS
+    }
+
     /// Converts a refusal, using the more specific reason that preceded it.
     pub(crate) fn rejection(&mut self, refused: &Refused) -> Rejection {
         let detail = self.detail.take().filter(|detail| detail.request == refused.request);
@@ -102,6 +111,7 @@ impl<H: Host> Connection<H> {
 
     pub(crate) fn close_session(&mut self) {
         self.host.close_session();
+        self.messages = Messages::default();
         (self.session.batch, self.session.held, self.session.is_unsynchronized) =
             (None, None, false);
     }
@@ -113,8 +123,10 @@ impl<H: Host> Connection<H> {
 
     /// An ID for a message or a change. Each is greater than the one before.
     pub(crate) fn next_mid(&mut self) -> Mid {
-        let next = Mid::new(u128::from_be_bytes(self.session.last_mid.to_bytes()) + 1);
-        self.session.last_mid = Mid::at(self.client.now_ms, self.host.random()).max(next);
+        let (last, step) = (self.session.last_mid.bits(), 1 << MID_SUFFIX_BITS);
+        let fresh = Mid::at(self.client.now_ms, self.host.random()).bits();
+        let suffix = if last == 0 { fresh } else { last } % step;
+        self.session.last_mid = Mid::new((fresh - fresh % step + suffix).max(last + step));
         self.session.last_mid
     }
 
@@ -184,6 +196,12 @@ impl<H: Host> Connection<H> {
                 None => {}
             }
         }
+    }
+
+    /// Handles the next item, if one arrives before the deadline.
+    pub(crate) async fn handle_next_item(&mut self, deadline: Duration) -> Outcome {
+        let Some(received) = self.receive(deadline).await? else { return Ok(()) };
+        self.route(received).map(drop)
     }
 
     /// Handles or holds an item that arrived while a request was waiting. Returns it if it may be a
@@ -271,6 +289,7 @@ impl<H: Host> Connection<H> {
 
     /// Waits until the linked servers have delivered the effects of everything that the client sent.
     pub(crate) async fn synchronize(&mut self) -> Outcome {
+        self.drain_outbox().await?;
         if std::mem::take(&mut self.session.is_unsynchronized) {
             self.request(&Synchronize).await?;
         }

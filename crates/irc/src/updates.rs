@@ -19,7 +19,7 @@ impl Client {
     /// Handles an item if it is such an update, and returns whether it was.
     pub(crate) fn on_update(&mut self, delivery: &Delivery) -> bool {
         match &delivery.item {
-            Item::Fact(fact) => return self.on_fact(fact),
+            Item::Fact(fact) => return self.on_fact(fact, delivery),
             Item::Event(shown) => self.on_event(&shown.line.event, delivery),
             Item::RoomClosed(closed) => self.on_room_closed(closed),
             Item::Named(named) => self.rename(&named.nick),
@@ -29,7 +29,8 @@ impl Client {
         true
     }
 
-    fn on_fact(&mut self, fact: &Fact) -> bool {
+    fn on_fact(&mut self, fact: &Fact, delivery: &Delivery) -> bool {
+        let login = |account| delivery.user(account).and_then(|user| user.login.as_deref());
         if let Some(changed) = UserChanged::read(fact) {
             self.on_user_changed(&changed);
         } else if let Some(entered) = RoomEntered::read(fact) {
@@ -37,10 +38,10 @@ impl Client {
         } else if let Some(ModeChanged { room, by, mode }) = ModeChanged::read(fact) {
             match &mut self.own_modes {
                 Some(changes) if by.0 == self.account => changes.push((room, mode)),
-                _ => self.show_modes((by.0, &by.1), room, &[mode]),
+                _ => self.show_modes((by.0, &by.1), login(by.0), room, &[mode]),
             }
         } else if let Some(invited) = UserInvited::read(fact) {
-            self.on_invited(&invited);
+            self.on_invited(&invited, login(invited.by.0));
         } else {
             return false;
         }
@@ -83,6 +84,7 @@ impl Client {
             if let Some(topic) = &entered.topic {
                 self.show_topic(&channel, topic);
             }
+            self.show_read_marker(entered.room, &channel);
             self.rooms.insert(entered.room, channel);
         }
         let channel = self.rooms[&entered.room].clone();
@@ -129,9 +131,9 @@ impl Client {
         }
     }
 
-    fn on_invited(&mut self, UserInvited { room, by, invited }: &UserInvited) {
+    fn on_invited(&mut self, UserInvited { room, by, invited }: &UserInvited, login: Option<&str>) {
         if invited.0 == self.account || (self.has(Cap::InviteNotify) && by.0 != self.account) {
-            let line = self.line_from((by.0, &by.1), None, "INVITE");
+            let line = self.line_from((by.0, &by.1), login, "INVITE");
             self.out.send(&line.param(names::nick(&invited.1)).param(names::channel(room)));
         }
     }

@@ -282,7 +282,15 @@ impl RunningServer {
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
         let monitor = Monitor::new(&config, doors.clone(), search.clone());
         let irc = config.irc.as_ref();
-        let irc = irc.map(|irc| IrcGateway::new(irc, sessions.clone(), monitor.irc_connections()));
+        let web_address = web::own_origin(&config, &cluster.borrow());
+        let irc = irc.map(|irc| {
+            IrcGateway::new(
+                irc,
+                sessions.clone(),
+                monitor.irc_connections(),
+                web_address.as_deref(),
+            )
+        });
         let page = web::WebGateway::new(
             &config,
             &proof,

@@ -2,8 +2,10 @@
 //!
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
+use crate::chat::features::account::positions;
 use crate::chat::features::room::entry;
-use crate::chat::features::timeline::typing;
+use crate::chat::features::timeline::{signals, typing};
+use crate::chat::positions::POSITION_EVENT;
 use crate::chat::push::notices::PUSH_EVENT;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::gateway::notices::NOTICE_EVENT;
@@ -46,6 +48,8 @@ impl Chat {
                 }
             }
             listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
+            POSITION_EVENT => positions::on_remote(self, node, now, &word),
+            signals::SIGNAL_EVENT => signals::on_remote(self, node, &word),
             typing::TYPING_EVENT => typing::on_remote(self, node, &word),
             entry::INVITATION_EVENT => {
                 entry::on_remote(self, node, now, &word);
@@ -73,6 +77,7 @@ impl Chat {
         let people = self
             .marks
             .unwritten()
+            .chain(self.positions.events_for_new_link())
             .chain(self.away_statuses.events_for_new_link())
             .chain(self.pushes.notices.events_for_new_link())
             .chain(self.login_cache.events_for_new_link());

@@ -17,6 +17,7 @@ pub(crate) mod read_markers;
 mod nicknames;
 pub mod presence;
 mod problems;
+pub(crate) mod positions;
 pub mod push;
 pub(crate) mod register_kinds;
 pub(crate) mod retention;
@@ -48,6 +49,7 @@ use history_cache::HistoryCache;
 use invitation_uses::InvitationUses;
 use listeners::Listeners;
 use login_cache::LoginCache;
+use positions::Positions;
 use presence::Presence;
 use problems::Problems;
 use push::Pushes;
@@ -73,6 +75,7 @@ pub(crate) struct Chat {
     handover: Handover,
     pub(crate) tails: HistoryCache,
     pub(crate) marks: ReadMarkers,
+    pub(crate) positions: Positions,
     pub(crate) withheld: Withheld,
     pub(crate) addresses: Addresses,
     pub(crate) invitations: InvitationUses,
@@ -105,6 +108,7 @@ impl Chat {
             handover: Handover::new(node),
             tails: HistoryCache::load(loaded),
             marks: ReadMarkers::default(),
+            positions: Positions::default(),
             withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
             listeners: Listeners::default(),
@@ -134,6 +138,7 @@ impl Chat {
             self.gateways.next_deadline(),
             self.retention.next_deadline(),
             self.marks.next_deadline(),
+            self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
         ];
@@ -218,6 +223,7 @@ impl Chat {
     /// Sends the clients to other servers, flushing their read markers first.
     pub(crate) fn drain_clients(&mut self, node: &mut Node) {
         self.marks.write_soon();
+        self.positions.write_soon();
         let servers = node.other_servers();
         let sessions: Vec<SessionId> = self.sessions.ids().collect();
         self.deliver_answer(node, sessions, Item::Leaving(Moving { servers }));
@@ -233,6 +239,7 @@ impl Chat {
         self.balance.assert_invariants();
         self.tails.assert_invariants();
         self.marks.assert_invariants();
+        self.positions.assert_invariants();
         self.withheld.assert_invariants();
         self.presence.assert_invariants(self.sessions.presence_entries());
         self.away_statuses.assert_invariants();

@@ -208,7 +208,7 @@ impl ReadMarkers {
 
 /// This server's staggered deadline after `wait`, which is capped at
 /// [`Timing::marks_wait`](crate::config::Timing).
-fn staggered_deadline(node: &Node, now: Now, wait: Duration) -> Time {
+pub(super) fn staggered_deadline(node: &Node, now: Now, wait: Duration) -> Time {
     let wait = wait.min(node.config.timing.marks_wait);
     now.time + wait + WRITE_STAGGER * u32::try_from(node.members().index()).unwrap_or(0)
 }

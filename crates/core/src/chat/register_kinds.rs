@@ -56,6 +56,8 @@ kept! {
     ROOM_MODES = 38 since 4,
     ROOM_MASKS = 39 since 4,
     VOICED = 40 since 4,
+    DEVICE_CURSOR = 43 since 4,
+    READ_TIME = 44 since 4,
 }
 
 // The store interprets these.
@@ -73,7 +75,9 @@ const _: () = {
             PUSH_SUBSCRIPTION,
             NOTIFY_ALL,
             API_TOKEN,
-            IMPORTED_USER
+            IMPORTED_USER,
+            DEVICE_CURSOR,
+            READ_TIME
         ]
     ));
 };

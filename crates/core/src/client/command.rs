@@ -140,7 +140,7 @@ impl Client {
                 SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
-                    let Extras { reply, file } = self.outbox.extras_of(send.mid);
+                    let Extras { reply, file, .. } = self.outbox.extras_of(send.mid);
                     match (reply, file) {
                         (None, None) => self.send(conn, Request::Send(send)),
                         (Some(reply), None) if minor >= ANNOTATIONS_SINCE => {

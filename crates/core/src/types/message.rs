@@ -83,12 +83,18 @@ pub struct Extras {
     pub reply: Option<Reply>,
     /// Its file. The text must then be [`Attachment::text_with`] a caption.
     pub file: Option<Box<Attachment>>,
+    /// See [`MessageDetails::tags`]. Only gateways send this and the next, and they have no journal.
+    #[serde(skip)]
+    pub(crate) tags: String,
+    /// Whether a prefix such as `/me ` is ordinary text.
+    #[serde(skip)]
+    pub(crate) is_literal: bool,
 }
 
 impl Extras {
     /// Creates them.
     pub fn new(reply: Option<Reply>, file: Option<Attachment>) -> Self {
-        Self { reply, file: file.map(Box::new) }
+        Self { reply, file: file.map(Box::new), ..Self::default() }
     }
 
     /// Whether the message is plain text, which every server accepts.
@@ -184,17 +190,21 @@ pub struct MessageDetails {
     /// Its file. It is encoded after the other fields, and only if there is one.
     #[serde(skip)]
     pub file: Option<Box<Attachment>>,
+    /// What a gateway added for its own clients. If there is any, it takes the file's place, after a
+    /// zero byte. No file starts with that, because its name is never empty.
+    #[serde(skip)]
+    pub tags: String,
 }
 
 impl MessageDetails {
     /// The details of a new message.
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
-        Self { salt, reply, annotations: None, file: None }
+        Self { salt, reply, annotations: None, file: None, tags: String::new() }
     }
 
     /// The details of a new message that may have a file.
     pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
-        Self { file: extras.file, ..Self::new(salt, extras.reply) }
+        Self { file: extras.file, tags: extras.tags, ..Self::new(salt, extras.reply) }
     }
 
     /// The message's text without its file's label.
@@ -209,6 +219,10 @@ impl MessageDetails {
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
         bytes.extend(self.file.iter().flat_map(to_bytes));
+        if !self.tags.is_empty() {
+            bytes.push(0);
+            bytes.extend_from_slice(self.tags.as_bytes());
+        }
         bytes
     }
 }
@@ -315,7 +329,10 @@ impl Event {
         let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
         let ((.., mut details), rest) =
             postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
-        details.file = postcard::from_bytes(rest).ok();
+        match rest {
+            [0, tags @ ..] => details.tags.push_str(str::from_utf8(tags).unwrap_or_default()),
+            file => details.file = postcard::from_bytes(file).ok(),
+        }
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
             text.clone_into(&mut edit.text);

@@ -129,7 +129,7 @@ impl<H: Host> Connection<H> {
         }
         self.client.login = Some(name);
         self.confirm_login(self.client.account);
-        Ok(())
+        self.start_cursor(DEVICE).await
     }
 
     pub(super) async fn register(&mut self, line: &Line) -> Outcome {

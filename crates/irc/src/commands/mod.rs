@@ -63,8 +63,10 @@ macro_rules! commands {
 commands! {
     "AUTHENTICATE" 1 Anytime => authenticate, "<data>: logs in with SASL";
     "AWAY" 0 Ordered => away, "[reason]: marks you as away, or as back";
+    "BATCH" 1 Pipelined => batch, "+<name> draft/multiline <target>, or -<name>: groups lines into one message";
     "CAP" 1 Anytime => cap, "LS|LIST|REQ|END: negotiates capabilities";
     "CHANSERV" 0 Ordered => chanserv, "<command>: sends a command to ChanServ";
+    "CHATHISTORY" 1 Ordered => chathistory, "LATEST|BEFORE|AFTER|AROUND|BETWEEN <target> <positions> <limit>, or TARGETS <times> <limit>: shows history";
     "CS" 0 Ordered => chanserv, "<command>: sends a command to ChanServ";
     "HELP" 0 Ordered => help, "[command]: lists or describes commands";
     "INVITE" 0 Ordered => invite, "[<nick> <channel>]: invites a user, or lists your invitations";
@@ -73,21 +75,25 @@ commands! {
     "KICK" 2 Ordered => kick, "<channel> <nicks> [reason]: removes users from a channel";
     "LIST" 0 Ordered => list, "[channels, patterns, >n or <n]: lists channels";
     "LUSERS" 0 Ordered => lusers, ": counts users, channels and servers";
+    "MARKREAD" 0 Ordered => markread, "<target> [timestamp=<time>]: shows or sets how far you have read";
     "MODE" 1 Ordered => mode, "<channel or nick> [modes]: shows or changes modes";
     "MONITOR" 1 Ordered => monitor, "+|-|C|L|S [nicks]: reports when users come and go";
     "MOTD" 0 Ordered => motd, ": shows the greeting again";
     "NAMES" 0 Ordered => names, "<channels>: lists the members of channels";
     "NICK" 0 Anytime => nick, "<nick>: changes your name on all of your devices";
     "NICKSERV" 0 Ordered => nickserv, "<command>: sends a command to NickServ";
+    "NOTICE" 0 Pipelined => privmsg, "<targets> <text>: sends a message that bots don't answer";
     "NS" 0 Ordered => nickserv, "<command>: sends a command to NickServ";
     "PART" 1 Ordered => part, "<channels> [reason]: leaves channels on all of your devices";
     "PASS" 1 Registration => pass, "[account:]<password>: logs in while connecting";
     "PING" 0 Anytime => ping, "<token>: is answered once your earlier commands have taken effect";
     "PONG" 0 Anytime => pong, "<token>: answers the server's PING";
-    "PRIVMSG" 2 Pipelined => privmsg, "<targets> <text>: sends a message";
+    "PRIVMSG" 0 Pipelined => privmsg, "<targets> <text>: sends a message";
     "QUIT" 0 Anytime => quit, "[reason]: disconnects; with an account, you stay in your channels";
+    "REDACT" 2 Ordered => redact, "<target> <msgid> [reason]: deletes a message";
     "REGISTER" 3 Anytime => register, "<account or *> * <password>: creates an account";
     "SETNAME" 1 Ordered => setname, "<real name>: changes your real name";
+    "TAGMSG" 0 Pipelined => tagmsg, "<targets>: sends only tags, such as a reaction";
     "TIME" 0 Ordered => time, ": shows the server's time";
     "TOPIC" 1 Ordered => topic, "<channel> [topic]: shows or sets a topic";
     "USER" 4 Registration => user, "<user> 0 * <real name>: introduces you while connecting";

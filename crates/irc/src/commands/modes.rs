@@ -46,11 +46,12 @@ impl<H: Host> Connection<H> {
         }
         self.client.own_modes = Some(Vec::new());
         let outcome = self.change_modes(line).await;
-        let (name, client) = (self.client.name.clone(), &mut self.client);
+        let (name, login) = (self.client.name.clone(), self.client.login.clone());
+        let client = &mut self.client;
         let changes = client.own_modes.take().unwrap_or_default();
         for changes in changes.chunk_by(|one, other| one.0 == other.0) {
             let modes = Vec::from_iter(changes.iter().map(|(_, mode)| mode.clone()));
-            client.show_modes((client.account, &name), changes[0].0, &modes);
+            client.show_modes((client.account, &name), login.as_deref(), changes[0].0, &modes);
         }
         outcome
     }
@@ -155,8 +156,14 @@ impl<H: Host> Connection<H> {
 
 impl Client {
     /// Shows a user's changes to a room.
-    pub(crate) fn show_modes(&mut self, by: (AccountId, &str), room: RoomId, modes: &[RoomMode]) {
-        for line in self.mode_lines(&self.line_from(by, None, "MODE"), room, modes) {
+    pub(crate) fn show_modes(
+        &mut self,
+        by: (AccountId, &str),
+        login: Option<&str>,
+        room: RoomId,
+        modes: &[RoomMode],
+    ) {
+        for line in self.mode_lines(&self.line_from(by, login, "MODE"), room, modes) {
             self.announce(by.0, &line);
         }
     }

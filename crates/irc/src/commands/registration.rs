@@ -9,6 +9,7 @@ use chatty_core::vector::Vector;
 
 use super::accounts::Credentials;
 use super::need_more_params;
+use crate::capabilities::Cap;
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
 use crate::host::Host;
@@ -128,8 +129,11 @@ impl<H: Host> Connection<H> {
     pub(super) async fn attach(&mut self, credentials: Option<&Credentials>) -> Outcome<Welcome> {
         self.open_session().await?;
         let device = credentials.map(|it| it.device.clone()).unwrap_or_default();
-        let profile = self.client.profile.clone();
-        self.request(&StartGateway { profile, device, fetches_history: false }).await?;
+        let (profile, fetches_history) =
+            (self.client.profile.clone(), self.client.fetches_history());
+        self.messages.replay.device =
+            credentials.filter(|_| !fetches_history).map(|_| device.clone());
+        self.request(&StartGateway { profile, device, fetches_history }).await?;
         self.session.held = Some(std::collections::VecDeque::new());
         let attach = Attach {
             minor: CLIENT_MINOR,
@@ -144,6 +148,9 @@ impl<H: Host> Connection<H> {
             return Err(Error::Closing("The server sent no welcome".into()));
         };
         self.set_clock(welcome.clock_ms);
+        if self.client.has(Cap::ReadMarker) {
+            self.load_read_markers().await?;
+        }
         Ok(welcome.clone())
     }
 
@@ -153,6 +160,7 @@ impl<H: Host> Connection<H> {
             "" => "Quit".to_owned(),
             reason => format!("Quit: {}", reason.replace(char::is_control, "")),
         };
+        self.finish_cursor().await?;
         self.close(&reason).await
     }
 }

@@ -14,6 +14,7 @@ use crate::connection::Connection;
 use crate::error::{Error, Outcome};
 use crate::host::Host;
 use crate::line::Line;
+use crate::messages::{HISTORY_LIMIT, TARGETS_MAX};
 use crate::numeric::*;
 
 /// The maximum number of tokens in one `RPL_ISUPPORT`.
@@ -113,10 +114,6 @@ impl<H: Host> Connection<H> {
         self.client.out.reply(&pong.text(token));
         Ok(())
     }
-
-    pub(super) async fn pong(&mut self, _: &Line) -> Outcome {
-        Ok(())
-    }
 }
 
 impl Client {
@@ -127,10 +124,12 @@ impl Client {
         });
         let tokens = format!(
             "AWAYLEN={AWAY_BYTES_MAX} BOT=B CASEMAPPING=ascii CHANLIMIT=#:{ROOMS_OPEN_MAX} \
-             CHANMODES=Ibe,k,l,imnst CHANNELLEN={} CHANTYPES=# ELIST=MNU EXCEPTS=e INVEX=I \
+             CHANMODES=Ibe,k,l,imnst CHANNELLEN={} CHANTYPES=# CHATHISTORY={HISTORY_LIMIT} \
+             MSGREFTYPES=msgid,timestamp ELIST=MNU EXCEPTS=e INVEX=I \
              KEYLEN={KEY_BYTES_MAX} KICKLEN={TEXT_BYTES} MAXLIST=b:{MASKS_MAX},e:{MASKS_MAX},I:{MASKS_MAX} \
              MODES={MODES_PER_LINE_MAX} MONITOR={WATCHED_NICKS_MAX} NAMELEN={REAL_NAME_BYTES_MAX} NETWORK={} \
-             NICKLEN={NICK_CHARS_MAX} PREFIX=(ov)@+ SAFELIST TARGMAX=JOIN:,KICK:,NAMES:,PART:,WHOIS:1 \
+             NICKLEN={NICK_CHARS_MAX} PREFIX=(ov)@+ SAFELIST \
+             TARGMAX=JOIN:,KICK:,NAMES:,NOTICE:{TARGETS_MAX},PART:,PRIVMSG:{TARGETS_MAX},TAGMSG:{TARGETS_MAX},WHOIS:1 \
              TOPICLEN={TEXT_BYTES} UTF8ONLY WHOX",
             ROOM_CHARS_MAX + 1,
             String::from_iter(network),

@@ -36,11 +36,7 @@ impl<H: Host> Connection<H> {
 
     /// Answers a message if it is addressed to a service, and returns whether it was.
     pub(crate) async fn service_message(&mut self, target: &str, text: &str) -> Outcome<bool> {
-        let target = target.split('@').next().unwrap_or_default();
-        let Some(service) = [NICKSERV, CHANSERV].into_iter().find(|it| names::same(it, target))
-        else {
-            return Ok(false);
-        };
+        let Some(service) = names::service(target) else { return Ok(false) };
         self.synchronize().await?;
         let (command, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
         let (command, words) =

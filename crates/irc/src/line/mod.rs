@@ -6,6 +6,7 @@ mod reader;
 mod tests;
 
 pub use message::{Message, push_tag};
+pub(crate) use reader::parse_tags;
 pub use reader::{BadLine, Line, LineReader};
 
 /// The maximum length of a line, without its tags and its CRLF.

@@ -46,7 +46,7 @@ impl Line {
             (param, rest) = rest.strip_prefix(':').map_or_else(|| first_word(rest), |it| (it, ""));
             params.push(param.to_owned());
         }
-        let tags = tags.split(';').filter(|tag| !tag.is_empty()).map(parse_tag).collect();
+        let tags = parse_tags(tags).collect();
         let line = Self { tags, command: command.to_ascii_uppercase(), params };
         Ok(Some(line).filter(|line| !line.command.is_empty()))
     }
@@ -70,6 +70,11 @@ impl Line {
 fn first_word(text: &str) -> (&str, &str) {
     let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
     (word, rest.trim_start_matches(' '))
+}
+
+/// The keys and unescaped values in a list of tags.
+pub(crate) fn parse_tags(tags: &str) -> impl Iterator<Item = (String, String)> {
+    tags.split(';').filter(|tag| !tag.is_empty()).map(parse_tag)
 }
 
 fn parse_tag(tag: &str) -> (String, String) {

@@ -1,48 +1,79 @@
 //! Messages in both directions.
+//!
+//! - `send`, `multiline`, `annotate`: the commands that send messages, tags, reactions and deletions
+//! - `outbox`: the messages that the server has not acknowledged yet
+//! - `formatting`: IRC's formatting codes, and the characters that must not reach a client
+//! - `post`, `render`: what an item shows, and its lines for each set of capabilities
+//! - `receive`: which posts a client gets, and under which target
+//! - `history`, `read_marker`: `CHATHISTORY` and `MARKREAD`
+//! - `replay`: a device's cursor, and fetching what a client missed
 
-use chatty_core::event::Body;
-use chatty_core::session::{Item, Level, Request, Send, Target};
+mod annotate;
+mod formatting;
+mod history;
+mod msgid;
+mod multiline;
+mod outbox;
+mod post;
+mod read_marker;
+mod receive;
+mod render;
+mod replay;
+mod send;
+
+use chatty_core::id::RoomId;
+use chatty_core::session::Target;
+
+pub(crate) use history::HISTORY_LIMIT;
+pub(crate) use post::Post;
+pub(crate) use read_marker::ReadMarkers;
+pub(crate) use send::TARGETS_MAX;
 
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
-use crate::host::{Delivery, Host};
-use crate::line::Line;
-use crate::names;
+use crate::host::Host;
+
+/// A connection's state for messages.
+#[derive(Debug, Default)]
+pub(crate) struct Messages {
+    outbox: outbox::Outbox,
+    multiline: Option<Box<multiline::Multiline>>,
+    inbox: receive::Inbox,
+    pub(crate) replay: replay::Replay,
+}
+
+/// A channel that the client is in, or its direct conversation with a user.
+#[derive(Clone, Debug)]
+struct Conversation {
+    room: RoomId,
+    target: Target,
+}
 
 impl<H: Host> Connection<H> {
-    /// `PRIVMSG <target> <text>`
-    pub(crate) async fn privmsg(&mut self, line: &Line) -> Outcome {
-        let (target, text) = (line.param(0), line.param(1).to_owned());
-        if self.service_message(target, &text).await? {
-            return Ok(());
-        }
-        let to = match names::parse_nick(target) {
-            _ if target.starts_with('#') => {
-                self.client.joined(target).ok_or_else(|| Error::no_such_channel(target))?;
-                Target::Room(self.client.room_reference(target)?)
-            }
-            nick => Target::Nick(nick.ok_or_else(|| Error::no_such_nick(target))?),
-        };
-        let (mid, level) = (self.next_mid(), Level::Stored);
-        let sent =
-            self.call_change(|request| Request::Send(Send { request, to, mid, text, level }));
-        sent.await.map(drop).map_err(|error| error.about(target, target))
+    /// Whether [`Self::recover_messages`] has anything to do.
+    pub(crate) fn must_recover_messages(&self) -> bool {
+        self.messages.outbox.is_throttled() || self.messages.replay.has_gaps()
     }
 
-    /// Handles an item if it is about messages, and returns whether it was.
-    pub(crate) fn on_message_item(&mut self, delivery: &Delivery) -> bool {
-        let Item::Event(shown) = &delivery.item else { return false };
-        let (event, client) = (&shown.line.event, &mut self.client);
-        let (target, text) = match event.body() {
-            Some(Body::Msg(body)) => (client.rooms.get(&event.room).cloned(), body.text),
-            Some(Body::Direct(body)) => (Some(names::nick(&body.to_nick)), body.text),
-            _ => return false,
-        };
-        if let (Some(target), Some(by)) = (target, delivery.user(event.actor))
-            && by.account != client.account
-        {
-            client.out.send(&client.user_line(by, "PRIVMSG").param(target).text(text));
+    /// Resends what the server was too busy for, and fetches what it had to drop.
+    pub(crate) async fn recover_messages(&mut self) -> Outcome {
+        self.drain_outbox().await?;
+        self.fill_gaps().await
+    }
+
+    /// Resolves a channel or a nick.
+    async fn conversation(&mut self, name: &str) -> Outcome<Conversation> {
+        if name.starts_with('#') {
+            let room = self.client.joined(name).ok_or_else(|| Error::no_such_channel(name))?;
+            return Ok(Conversation {
+                room,
+                target: Target::Room(self.client.room_reference(name)?),
+            });
         }
-        true
+        let found = self.find_nicks(&[name]).await?.pop();
+        let user = found.ok_or_else(|| Error::no_such_nick(name))?.user;
+        let room = RoomId::direct(self.client.account, user.account);
+        self.messages.inbox.remember_peer(room, &crate::names::nick(&user.nick));
+        Ok(Conversation { room, target: Target::Account(user.account) })
     }
 }

@@ -225,6 +225,12 @@ features! {
     84 => room::entry::JoinRoom,
     85 => room::entry::InviteUser,
     86 => room::entry::ListInvitedRooms,
+    93 => timeline::tagged::SendTagged,
+    94 => timeline::signals::SendSignal,
+    95 => account::positions::GetCursor,
+    96 => account::positions::SaveCursor,
+    97 => account::positions::ReadTime,
+    98 => timeline::latest::ReadLatest,
     99 => account::certificate::AddCertificate,
 }
 
@@ -281,6 +287,10 @@ told! {
     51 => room::modes::RoomModes,
     52 => room::entry::UserInvited,
     53 => room::entry::InvitedRooms,
+    58 => timeline::signals::SignalReceived,
+    59 => account::positions::Cursor,
+    60 => account::positions::ReadTimes,
+    61 => account::positions::ReadTimeChanged,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

@@ -56,8 +56,13 @@ pub(super) struct Peer {
 }
 
 impl IrcGateway {
-    /// `connections` counts the open connections.
-    pub(crate) fn new(config: &Irc, sessions: Sessions, connections: Gauge) -> Self {
+    /// `connections` counts the open connections. Links to files start with `web_address`.
+    pub(crate) fn new(
+        config: &Irc,
+        sessions: Sessions,
+        connections: Gauge,
+        web_address: Option<&str>,
+    ) -> Self {
         let settings = |uses_tls| {
             Arc::new(Settings {
                 server_name: config.server_name.clone(),
@@ -65,6 +70,7 @@ impl IrcGateway {
                 version: env!("CARGO_PKG_VERSION"),
                 allows_guests: config.guests == GuestPolicy::Allowed,
                 uses_tls,
+                web_address: web_address.map(str::to_owned),
             })
         };
         Self(Arc::new(Inner {

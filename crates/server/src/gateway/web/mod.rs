@@ -66,6 +66,7 @@ use automatic_https::AutomaticHttps;
 use dashboard::Dashboard;
 use dashboard_token::DashboardTokens;
 use files::RequestLimiter;
+pub(crate) use site::own_origin;
 use site::{Site, SiteUpdater, SiteWatch};
 use tls::TlsClient;
 

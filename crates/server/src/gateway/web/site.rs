@@ -137,7 +137,7 @@ fn configured_origin(config: &Config, server: &Slot) -> Option<String> {
 
 /// The origin at which this server is opened. Where the operator provides the certificate or a
 /// proxy, a configured address always wins, because only they know which names it covers.
-fn own_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
+pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let (web, public) = (&config.web, public_name(cluster));
     if web.https.is_none() {
         let has_tls = web.certificate.is_some() && !web.listen.is_empty();

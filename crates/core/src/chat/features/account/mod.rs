@@ -9,6 +9,7 @@ pub mod gateway;
 pub mod login;
 pub(crate) mod nick;
 pub mod password;
+pub mod positions;
 pub mod push;
 pub mod register;
 pub mod reset;

@@ -136,4 +136,5 @@ pub(crate) fn changed(after: &mut CommitContext<'_>) {
     after.changed_unread_settings();
     after.changed_push_settings();
     after.changed_for_own_devices();
+    after.changed_blocked_users();
 }

@@ -4,6 +4,7 @@
 pub mod annotations;
 pub mod conversations;
 pub(crate) mod history;
+pub mod latest;
 pub(crate) mod mark_read;
 pub mod files;
 pub mod pins;
@@ -11,4 +12,6 @@ pub mod read_messages;
 pub(crate) mod read_state;
 pub mod replies;
 pub mod search;
+pub mod signals;
+pub mod tagged;
 pub mod typing;

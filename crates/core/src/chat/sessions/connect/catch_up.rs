@@ -7,6 +7,7 @@ use super::attach::Stage;
 use crate::chat::Chat;
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::delivery::fanout::AddressedEntry;
+use crate::chat::sessions::gateway::replay::{self, Replay};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::io::Severity;
 use crate::node::Node;
@@ -29,8 +30,11 @@ impl Chat {
     ) {
         // Withheld messages are read too. After a restart, this is how those behind a withheld one are found.
         let within = node.broadcast.durable().clone();
-        // Nothing records what a visitor has read, so all of their direct messages would repeat.
-        let takes_direct = attach.direct == Direct::Take && !self.rooms.is_visitor(account);
+        let takes_direct = match replay::begin(self, node, now, id) {
+            Some(Replay::Since(cursor)) => return self.read_since(node, id, cursor, within),
+            Some(Replay::Nothing) => false,
+            Some(Replay::Unread) | None => attach.direct == Direct::Take,
+        };
         if attach.cursor.is_empty() {
             let rooms: Vec<_> =
                 self.rooms.directs(account).map(|room| (room, self.seen_by(id, room))).collect();
@@ -66,7 +70,7 @@ impl Chat {
     }
 
     /// The rooms whose events a session receives, including direct conversations.
-    fn shown_rooms(&self, id: SessionId) -> BTreeSet<RoomId> {
+    pub(crate) fn shown_rooms(&self, id: SessionId) -> BTreeSet<RoomId> {
         let Some(session) = self.sessions.all.get(&id) else { return BTreeSet::new() };
         let mut rooms: BTreeSet<RoomId> = session.rooms.keys().copied().collect();
         if session.client.direct {
@@ -82,7 +86,13 @@ impl Chat {
         let Stage::Reading(place, _) = attaching.stage else { return };
         let cursor = attaching.attach.cursor.clone();
         match rows {
-            Rows::Since(lines) => self.show_all(node, now, id, lines),
+            Rows::Since(mut lines) => {
+                // A gateway session was just sent each room's state, which old events would undo.
+                if session.is_gateway() {
+                    lines.retain(|line| line.event.subject().is_some());
+                }
+                self.show_all(node, now, id, lines);
+            }
             Rows::Waiting(lines, cut) => {
                 self.show_all(node, now, id, lines);
                 for (room, since) in cut {

@@ -1,6 +1,7 @@
 //! Gateway sessions, which serve clients that keep no state, and the visitors who use them.
 //!
 //! - `session.rs`: a gateway session's attach, synchronization and end
+//! - `replay.rs`: what a returning device missed
 //! - `visitors.rs`: what local visitors do, and the records of all visitors
 //! - `succession.rs`: passing on the rooms of visitors who are gone
 //! - `notices.rs`: what servers tell each other about visitors, in order with their logs
@@ -11,6 +12,7 @@
 pub(crate) mod activity;
 mod barrier;
 pub(crate) mod notices;
+pub(crate) mod replay;
 mod session;
 mod succession;
 pub(crate) mod users;

@@ -42,6 +42,7 @@ impl RequestContext<'_> {
         }
         if !unattended {
             self.chat.mark_rooms(self.node, self.now, account, &shown);
+            self.advance_read_times(&shown);
         }
         Ok(())
     }

@@ -286,7 +286,8 @@ impl Chat {
         let mentions = self.mentioned(room, account, body, &details);
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.rooms, node, in_room);
-        let besides = Besides { mentions, access, manner: manner_of(body) };
+        let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
+        let besides = Besides { mentions, access, manner };
         let bytes = details.encode_after(body, &besides);
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))

@@ -11,6 +11,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::{self, Refusal};
 use crate::chat::rooms::Rooms;
+use crate::chat::sessions::gateway::replay;
 use crate::node::Node;
 use crate::store::Entry;
 use crate::types::event::{Change, Event};
@@ -214,6 +215,17 @@ impl CommitContext<'_> {
     /// Applies the author's changed settings to their pushes.
     pub(crate) fn changed_push_settings(&mut self) {
         self.chat.pushes.interests.update(&self.chat.rooms, self.event.actor);
+    }
+
+    /// Tells the author's gateway sessions whom they have blocked.
+    pub(crate) fn changed_blocked_users(&mut self) {
+        let sessions = &self.chat.sessions;
+        let gateways = sessions.index.of(self.event.actor).filter(|id| sessions.is_gateway(*id));
+        let gateways = Vec::from_iter(gateways);
+        if !gateways.is_empty() {
+            let blocked = replay::blocked_users(self.chat, self.event.actor);
+            self.chat.send_update(self.node, gateways, &blocked);
+        }
     }
 
     /// Applies a changed setting to the author's unread counts.

@@ -16,6 +16,7 @@ use crate::chat::register_kinds::INVITED;
 use crate::chat::retention::write_cutoff;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::AddressBan;
+use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::node::Node;
@@ -24,6 +25,7 @@ use crate::store::{Query, Selection};
 use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick, Merge};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
+use crate::types::vector::Vector;
 use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
 
 /// How many entries are sent when a feature request opens a room: one page.
@@ -360,6 +362,21 @@ impl RequestContext<'_> {
     pub(crate) fn read_selection(&mut self, room: RoomId, selection: Selection) {
         let within = self.node.broadcast.durable().clone();
         self.read(room, Query::Select { room, selection, within });
+    }
+
+    /// Responds with the latest message of each conversation that the session receives, read from disk.
+    pub(crate) fn read_latest(&mut self) {
+        let rooms = self.chat.shown_rooms(self.id).into_iter().map(|room| (room, Vector::new()));
+        let query = Query::Waiting {
+            // Nobody's messages are left out.
+            account: AccountId::new(0),
+            rooms: rooms.collect(),
+            within: self.chat.withheld.shown(self.node.broadcast.durable()),
+            limit: 1,
+            bytes_max: PAGE_BYTES_MAX,
+            scan_max: self.node.config.limits.waiting_scan,
+        };
+        self.chat.sessions.read(self.node, self.id, ReadPurpose::Latest(self.request), query);
     }
 
     /// Responds with a page holding the event with this key, read from disk.

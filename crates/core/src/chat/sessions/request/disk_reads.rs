@@ -36,6 +36,8 @@ pub(crate) enum ReadPurpose {
         /// Whether the history was complete at the time of the request.
         complete: bool,
     },
+    /// The latest message of each conversation.
+    Latest(RequestId),
     /// A search.
     Search(Box<PendingSearch>),
     /// To check whether a message is a duplicate.
@@ -163,7 +165,10 @@ impl Chat {
             (ReadPurpose::Open(open, room, place), Rows::Page(lines, more)) => {
                 self.finish_open(node, now, id, &open, (room, place), (lines, more));
             }
-            (ReadPurpose::Page { request, .. }, Rows::Page(..)) if !is_current => {
+            (ReadPurpose::Page { request, .. }, Rows::Page(..))
+            | (ReadPurpose::Latest(request), Rows::Waiting(..))
+                if !is_current =>
+            {
                 let why = "messages changed while they were read; try again";
                 self.refuse(node, id, busy(request, why, BUSY_MS));
             }
@@ -175,6 +180,12 @@ impl Chat {
                     Ok(()) => self.page(node, id, (request, complete), lines, more),
                     Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),
                 }
+            }
+            (ReadPurpose::Latest(request), Rows::Waiting(mut lines, cut)) => {
+                // The user may have been removed from a room during the read.
+                let rooms = self.shown_rooms(id);
+                lines.retain(|line| rooms.contains(&line.event.room));
+                self.page(node, id, (request, self.is_complete(node, now)), lines, !cut.is_empty());
             }
             (ReadPurpose::Search(search), Rows::Searched(found)) if is_current => {
                 search.finish(self, node, now, id, found);
@@ -212,7 +223,7 @@ impl Chat {
         let request = match reading {
             ReadPurpose::Missed => RequestId(0),
             ReadPurpose::Open(open, ..) => open.request,
-            ReadPurpose::Page { request, .. } => *request,
+            ReadPurpose::Page { request, .. } | ReadPurpose::Latest(request) => *request,
             ReadPurpose::Search(search) => search.request,
             ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)

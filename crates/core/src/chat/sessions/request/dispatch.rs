@@ -18,6 +18,7 @@ use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::room::webhooks::PostWebhook;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
+use crate::chat::features::timeline::tagged::SendTagged;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::gateway::needs_account;
@@ -312,7 +313,12 @@ const fn is_pipelined(request: &Request) -> bool {
 const fn message_id(request: &Request) -> Option<Mid> {
     match request {
         Request::Send(send) => Some(send.mid),
-        Request::Feature(asked) if matches!(asked.number, SendReply::NUMBER | SendFile::NUMBER) => {
+        Request::Feature(asked)
+            if matches!(
+                asked.number,
+                SendReply::NUMBER | SendFile::NUMBER | SendTagged::NUMBER
+            ) =>
+        {
             Some(asked.mid)
         }
         _ => None,

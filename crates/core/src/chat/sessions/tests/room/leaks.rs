@@ -10,6 +10,7 @@ use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::password::ChangePassword;
+use crate::chat::features::account::positions::{GetCursor, ReadTime, SaveCursor};
 use crate::chat::features::account::push::{
     GetPushKey, SetNotifyAll, SubscribePush, UnsubscribePush,
 };
@@ -47,10 +48,13 @@ use crate::chat::features::room::webhooks::{
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
+use crate::chat::features::timeline::latest::ReadLatest;
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::search::Search;
+use crate::chat::features::timeline::signals::{SendSignal, Signal};
+use crate::chat::features::timeline::tagged::SendTagged;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
@@ -67,6 +71,7 @@ use crate::types::message::{MessageRef, MessageUpdate, Reply};
 use crate::types::push::Subscription;
 use crate::types::secret::Secret;
 use crate::types::time::{Hlc, Key};
+use crate::types::vector::Vector;
 use crate::wire::Wire as _;
 use crate::wire::session::{
     Attach, CLIENT_MINOR, CloseMode, Item, Level, Mode, Opened, Plain, Request, Send, Target,
@@ -210,6 +215,22 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         asked(n, &JoinRoom { room: name(), key: "key".into(), last: 50 }),
         asked(n, &InviteUser { room: name(), nick: ann() }),
         asked(n, &ListInvitedRooms),
+        asked(
+            n,
+            &SendTagged {
+                to: Target::Room(name()),
+                text: "hi".into(),
+                is_literal: false,
+                reply: None,
+                tags: "+a".into(),
+            },
+        ),
+        asked(n, &SendSignal { to: Target::Room(name()), signal: Signal::Tags("+a".into()) }),
+        asked(n, &GetCursor),
+        asked(n, &SaveCursor { device: name(), cursor: Vector::new() }),
+        asked(n, &ReadTime::List),
+        asked(n, &ReadTime::Advance(room, WALL_MS)),
+        asked(n, &ReadLatest),
         reply(&name()),
         reply("lobby"),
     ];
@@ -310,6 +331,7 @@ fn makes_room(ask: &Request) -> bool {
             Open::NUMBER,
             SendReply::NUMBER,
             SendFile::NUMBER,
+            SendTagged::NUMBER,
         ]
         .contains(&asked.number),
         _ => false,

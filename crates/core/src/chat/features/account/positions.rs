@@ -1,0 +1,199 @@
+//! What a gateway's clients have received and read: a cursor for each device, and a read time for each
+//! conversation. `chat/positions.rs` stores both.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::Chat;
+use crate::chat::features::kept::READ_TIME;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::positions::{self, Position, PositionKey};
+use crate::chat::sessions::gateway::replay;
+use crate::node::Node;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::{Key, Now};
+use crate::types::vector::Vector;
+use crate::wire::frame::RawEphemeral;
+use crate::wire::session::{Item, Why};
+
+/// Asks what the session has been sent. Answered by [`Cursor`], then done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetCursor;
+
+/// Every message that this covers precedes it, was reported as a gap, or was received by an earlier
+/// session of the device. It is also sent before a replay.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cursor(pub Vector);
+
+impl Tell for Cursor {}
+
+/// Advances the cursor from which a device's next gateway session is replayed. Answered by done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SaveCursor {
+    /// The device's name.
+    pub device: String,
+    /// What its client has confirmed.
+    pub cursor: Vector,
+}
+
+/// A request about the times up to which the user has read their conversations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ReadTime {
+    /// Answered by [`ReadTimes`], then done.
+    List,
+    /// Advances one, in Unix milliseconds. Answered by done.
+    Advance(RoomId, u64),
+}
+
+/// All of a user's read times, in Unix milliseconds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadTimes(pub Vec<(RoomId, u64)>);
+
+impl Tell for ReadTimes {}
+
+/// Sent to a user's gateway sessions when a read time advances.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadTimeChanged {
+    /// The conversation.
+    pub room: RoomId,
+    /// The other user, if it is a direct conversation.
+    pub peer: Option<AccountId>,
+    /// The time, in Unix milliseconds.
+    pub time_ms: u64,
+}
+
+impl Tell for ReadTimeChanged {}
+
+impl Feature for GetCursor {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+// Repeating either changes nothing, so they need no deduplication.
+impl Feature for SaveCursor {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Feature for ReadTime {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for GetCursor {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_gateway()?;
+        let busy = || (Why::Busy, "read the pending messages first".into());
+        let cursor = replay::delivered(context.chat, context.node, context.id).ok_or_else(busy)?;
+        context.answer(Item::Fact(Cursor(cursor).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for SaveCursor {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.device)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_gateway()?;
+        let key = PositionKey::cursor(context.account(), &self.device);
+        if !replay::save_cursor(context.chat, context.node, context.now, key, &self.cursor) {
+            return Err((Why::Full, "you have too many device names; use an earlier one".into()));
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ReadTime {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        *self == Self::List
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_gateway()?;
+        let account = context.account();
+        if let Self::Advance(room, time_ms) = *self {
+            if !context.advance_read_time(room, time_ms) {
+                return Err((Why::Full, "you have read markers in too many conversations".into()));
+            }
+        } else {
+            let Chat { positions, rooms, .. } = &*context.chat;
+            let time = |room| {
+                Some((room, positions.get(rooms, PositionKey::read_time(account, room))?.time_ms))
+            };
+            let read = BTreeSet::from_iter(positions.rooms_read(rooms, account));
+            let times = ReadTimes(read.into_iter().filter_map(time).collect());
+            context.answer(Item::Fact(times.to_fact()));
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl RequestContext<'_> {
+    /// Advances the read times to entries that any client has displayed. Only users who have one
+    /// already pay for the writes.
+    pub(crate) fn advance_read_times(&mut self, shown: &[(RoomId, Key)]) {
+        let account = self.account();
+        if self.chat.positions.rooms_read(self.rooms(), account).next().is_none() {
+            return;
+        }
+        let newest = Vec::from_iter(BTreeSet::from_iter(shown.iter().copied()));
+        for entries in newest.chunk_by(|one, other| one.0 == other.0) {
+            if let Some((room, key)) = entries.last().copied()
+                && (self.rooms().is_member(room, account)
+                    || self.rooms().direct_with(room, account).is_some())
+            {
+                self.advance_read_time(room, key.hlc.ms());
+            }
+        }
+    }
+
+    /// Returns false if the user has too many read times.
+    fn advance_read_time(&mut self, room: RoomId, time_ms: u64) -> bool {
+        let key = PositionKey::read_time(self.account(), room);
+        let time_ms = time_ms.min(self.clock_ms().saturating_add(self.max_skew_ms()));
+        if self.chat.positions.get(self.rooms(), key).is_some_and(|known| known.time_ms >= time_ms)
+        {
+            return true;
+        }
+        let position = Position { time_ms, ..Position::default() };
+        let is_saved = positions::save(self.chat, self.node, self.now, key, position);
+        if is_saved {
+            announce(self.chat, self.node, key, time_ms);
+        }
+        is_saved
+    }
+}
+
+/// Handles a position from another server.
+pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
+    if let Some((key, time_ms)) = positions::on_remote(chat, node, now, event)
+        && key.kind == READ_TIME
+    {
+        announce(chat, node, key, time_ms);
+    }
+}
+
+fn announce(chat: &mut Chat, node: &mut Node, key: PositionKey, time_ms: u64) {
+    let room = RoomId::new(key.about);
+    let changed =
+        ReadTimeChanged { room, peer: chat.rooms.direct_with(room, key.account), time_ms };
+    let sessions = chat.sessions.live_gateways_of(key.account);
+    chat.send_update(node, sessions, &changed);
+}

@@ -1,0 +1,132 @@
+//! Signals: what the clients of gateways send each other besides messages. Like typing indicators,
+//! they need the permission to post, are never stored, and are dropped for slow clients.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::replies::message_texts;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::node::Node;
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::message::MessageRef;
+use crate::wire::frame::RawEphemeral;
+use crate::wire::session::{Request, Target};
+
+/// The number of its ephemeral event, whose payload is the signal and the access changes that it depends on.
+pub(crate) const SIGNAL_EVENT: u16 = 26;
+
+/// The content of a signal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Signal {
+    /// Tags without a message.
+    Tags(String),
+    /// A request to an IRC client, such as for its version, or the reply to one.
+    Ctcp {
+        /// Whether it is a reply.
+        is_reply: bool,
+        /// The command and its parameters.
+        text: String,
+    },
+    /// Why the sender is about to delete a message.
+    DeletionReason(MessageRef, String),
+}
+
+/// Sends a signal from a gateway session. Answered by done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SendSignal {
+    /// The recipient.
+    pub to: Target,
+    /// The signal.
+    pub signal: Signal,
+}
+
+/// Sent to the gateway sessions that receive a conversation's messages, including the sender's.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignalReceived {
+    /// The conversation.
+    pub room: RoomId,
+    /// The sender.
+    pub from: AccountId,
+    /// Their name.
+    pub nick: String,
+    /// The recipient, in a direct conversation.
+    pub to: Option<AccountId>,
+    /// The ID of the request that sent it.
+    pub mid: Mid,
+    /// When it was sent, in Unix milliseconds.
+    pub time_ms: u64,
+    /// The signal.
+    pub signal: Signal,
+}
+
+impl Tell for SignalReceived {}
+
+impl Feature for SendSignal {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for SendSignal {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let (Signal::Tags(text) | Signal::Ctcp { text, .. } | Signal::DeletionReason(_, text)) =
+            &self.signal;
+        message_texts(&self.to, text)
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_gateway()?;
+        let from = context.account();
+        let direct = |to| (RoomId::direct(from, to), Some(to));
+        let (room, to) = match &self.to {
+            Target::Room(name) => (context.authorize_named(name, Permission::Say)?, None),
+            Target::Nick(nick) => direct(context.account_named(nick)?),
+            Target::Account(to) => direct(*to),
+        };
+        let Request::Feature(asked) = context.raw_request else { return Ok(()) };
+        let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
+        let received = SignalReceived { room, from, nick, to, mid: asked.mid, time_ms, signal };
+        let RequestContext { chat, node, .. } = context;
+        // It does not travel in this server's log, so it must name that log's changes too.
+        let in_room = to.is_none().then_some(room);
+        let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
+        let what = crate::types::to_bytes(&(&received, access));
+        chat.ephemeral_outbox.push(RawEphemeral {
+            account: from,
+            room,
+            number: SIGNAL_EVENT,
+            what,
+        });
+        deliver(chat, node, &received);
+        context.done();
+        Ok(())
+    }
+}
+
+/// Delivers another server's signal, unless this one may not know yet who was removed.
+pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) {
+    if let Ok((received, access)) = postcard::from_bytes::<(_, Vec<EventId>)>(&event.what)
+        && chat.withheld.has_all(node, &access)
+    {
+        deliver(chat, node, &received);
+    }
+}
+
+fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceived) {
+    let audience: BTreeSet<_> = match received.to {
+        Some(to) => {
+            [received.from, to].iter().flat_map(|it| chat.sessions.taking_direct(*it)).collect()
+        }
+        None => chat.sessions_in(received.room),
+    };
+    let takes = |id: &_| chat.sessions.is_live_gateway(*id) && !chat.is_backlogged(node, *id);
+    let sessions = audience.into_iter().filter(takes).collect();
+    chat.send_update(node, sessions, received);
+}

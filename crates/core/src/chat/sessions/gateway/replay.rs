@@ -1,0 +1,144 @@
+//! Replays to a gateway session what its device missed.
+//!
+//! Its client keeps no cursor, so the cluster keeps one for it. The attach then catches up like that of
+//! any returning client.
+
+use std::collections::BTreeSet;
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::positions::Cursor;
+use crate::chat::features::account::settings::{Setting, Settings};
+use crate::chat::positions::{self, Position, PositionKey};
+use crate::chat::sessions::{Session, Sessions};
+use crate::node::Node;
+use crate::types::id::{AccountId, Log, Origin, SessionId};
+use crate::types::time::Now;
+use crate::types::vector::Vector;
+
+/// How many of the newest logs a stored cursor always names. Every server run starts one.
+const NAMED_LOGS: usize = 64;
+
+/// What an attaching gateway session catches up on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Replay {
+    /// Nothing, because it is a visitor's or its client fetches history.
+    Nothing,
+    /// The unread direct messages, because its device is new.
+    Unread,
+    /// Everything after its device's cursor.
+    Since(Vector),
+}
+
+impl Sessions {
+    pub(crate) fn is_gateway(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(Session::is_gateway)
+    }
+
+    /// Whether a session is a gateway session that receives live events.
+    pub(crate) fn is_live_gateway(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(|session| session.is_gateway() && session.is_live())
+    }
+
+    pub(crate) fn live_gateways_of(&self, account: AccountId) -> Vec<SessionId> {
+        self.index.of(account).filter(|id| self.is_live_gateway(*id)).collect()
+    }
+}
+
+/// Prepares the replay of a session that has just been welcomed, if it is a gateway session.
+pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -> Option<Replay> {
+    let session = chat.sessions.all.get(&id)?;
+    let (gateway, account) = (session.gateway.as_ref()?, session.account);
+    let key = PositionKey::cursor(account, &gateway.device);
+    let has_cursor = !gateway.fetches_history && !session.is_visitor();
+    let blocked = blocked_users(chat, account);
+    if !blocked.settings.is_empty() {
+        chat.send_update(node, vec![id], &blocked);
+    }
+    if !has_cursor {
+        return Some(Replay::Nothing);
+    }
+    let Some(cursor) = load_cursor(chat, node, key).filter(|_| !bug!(CursorIgnored)) else {
+        let shown = chat.withheld.shown(node.broadcast.durable());
+        save_cursor(chat, node, now, key, &shown);
+        return Some(Replay::Unread);
+    };
+    chat.send_update(node, vec![id], &Cursor(cursor.clone()));
+    Some(Replay::Since(cursor))
+}
+
+/// The settings that a gateway applies for its client.
+pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
+    let mut settings = Settings::of(&chat.rooms, account);
+    settings.settings.retain(|setting| matches!(setting, Setting::Ignored(_)));
+    settings
+}
+
+/// What a session has been sent, unless entries are being dropped that it has not been told of.
+pub(crate) fn delivered(chat: &mut Chat, node: &Node, id: SessionId) -> Option<Vector> {
+    chat.sessions.all.get(&id).filter(|session| session.pending.gapped.is_empty())?;
+    Some(chat.withheld.shown(node.broadcast.durable()).without_imports())
+}
+
+fn load_cursor(chat: &Chat, node: &Node, key: PositionKey) -> Option<Vector> {
+    let Position { mut events, floor, .. } = chat.positions.get(&chat.rooms, key)?;
+    for (log, upto) in node.broadcast.durable().iter() {
+        if log.origin < floor && events.upto(log) == 0 {
+            events.raise(log, upto);
+        }
+    }
+    Some(events)
+}
+
+/// Advances a device's cursor. Returns false if the account has too many.
+pub(crate) fn save_cursor(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    key: PositionKey,
+    confirmed: &Vector,
+) -> bool {
+    let mut cursor = load_cursor(chat, node, key).unwrap_or_default();
+    let durable = node.broadcast.durable().without_imports();
+    // A session can't have been sent more than this server has.
+    for (log, upto) in durable.iter() {
+        cursor.raise(log, upto.min(confirmed.upto(log)));
+    }
+    let running = node.links.values().map(|peer| Log::of(peer.origin)).chain([node.own_log()]);
+    let (events, floor) = compact(&cursor, &durable, &running.collect());
+    let after = chat.positions.get(&chat.rooms, key).map_or(0, |known| known.time_ms + 1);
+    let time_ms = node.clock.client_time_ms(now).max(after);
+    positions::save(chat, node, now, key, Position { time_ms, events, floor })
+}
+
+/// Leaves out the old logs that have ended and that a cursor covers. Returns the rest and its floor.
+fn compact(cursor: &Vector, durable: &Vector, running: &BTreeSet<Log>) -> (Vector, Origin) {
+    let old = durable.len().saturating_sub(NAMED_LOGS);
+    let floor = durable.iter().nth(old).filter(|_| old > 0).map(|(log, _)| log.origin);
+    // A log of which nothing is covered can't be named, so the floor must stay below it.
+    let unread = durable.iter().map(|(log, _)| log).chain(running.iter().copied());
+    let unread = unread.filter(|log| cursor.upto(*log) == 0).map(|log| log.origin);
+    let floor = unread.fold(floor.unwrap_or_default(), Ord::min);
+    let is_needed = |(log, upto): &(Log, u64)| {
+        log.origin >= floor || running.contains(log) || *upto != durable.upto(*log)
+    };
+    (cursor.iter().filter(is_needed).collect(), floor)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cursor_omits_only_old_logs_that_ended_and_are_covered() {
+        let log = |n| Log::of(Origin::new(n));
+        let durable: Vector = (1..=200).map(|n| (log(n), 5)).collect();
+        let behind = |n: u128, upto| -> Vector {
+            durable.iter().map(|(it, all)| (it, if it == log(n) { upto } else { all })).collect()
+        };
+        let (events, floor) = compact(&behind(7, 4), &durable, &[log(3)].into());
+        assert_eq!((events.len(), floor), (NAMED_LOGS + 2, Origin::new(137)));
+        assert_eq!([3, 7, 8].map(|n| events.upto(log(n))), [5, 4, 0]);
+        assert_eq!(compact(&behind(7, 0), &durable, &BTreeSet::new()).1, Origin::new(7));
+    }
+}

@@ -1,0 +1,104 @@
+//! `MARKREAD`: the time up to which the user has read a conversation, on any device.
+
+use std::collections::BTreeMap;
+
+use chatty_core::chat::features::Mark;
+use chatty_core::chat::features::account::positions::{ReadTime, ReadTimeChanged, ReadTimes};
+use chatty_core::id::RoomId;
+
+use super::history::{parse_timestamp, position_at};
+use crate::capabilities::Cap;
+use crate::client::{Client, timestamp};
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::{Delivery, Host};
+use crate::line::{Line, Message};
+use crate::names;
+
+/// How many of the latest messages are reported as displayed. That covers the earlier ones that the
+/// same servers accepted.
+const MARKED_MESSAGES: u32 = 100;
+/// How far a message's time can be ahead of the connection's clock, in milliseconds.
+const CLOCK_SLACK_MS: u64 = 1000;
+
+/// The user's read times in Unix milliseconds, once a client that takes them has loaded them.
+#[derive(Debug, Default)]
+pub(crate) struct ReadMarkers(Option<BTreeMap<RoomId, u64>>);
+
+impl ReadMarkers {
+    fn get(&self, room: RoomId) -> Option<u64> {
+        self.0.as_ref()?.get(&room).copied()
+    }
+
+    /// Advances a time, and returns whether it was earlier.
+    fn advance(&mut self, room: RoomId, ms: u64) -> bool {
+        let is_later = self.get(room) < Some(ms);
+        self.0.as_mut().filter(|_| is_later).map(|times| times.insert(room, ms)).is_some()
+    }
+}
+
+impl<H: Host> Connection<H> {
+    /// Loads the user's read times, so that joining a channel can show its own.
+    pub(crate) async fn load_read_markers(&mut self) -> Outcome {
+        let ReadTimes(times) = self.request(&ReadTime::List).await?.fact()?;
+        self.client.read_markers = ReadMarkers(Some(times.into_iter().collect()));
+        Ok(())
+    }
+
+    pub(crate) async fn markread(&mut self, line: &Line) -> Outcome {
+        let name = line.params.first();
+        let name =
+            name.ok_or_else(|| Error::fail(&["NEED_MORE_PARAMS"], "Give a channel or a nick"))?;
+        let invalid = || Error::fail(&["INVALID_PARAMS", name], "Give the time as timestamp=TIME");
+        let time =
+            line.params.get(1).map(|it| parse_timestamp(it).ok_or_else(invalid)).transpose()?;
+        if self.client.read_markers.0.is_none() {
+            self.load_read_markers().await?;
+        }
+        let of = match self.conversation_or_fail(name, &["INVALID_PARAMS", name]).await {
+            Err(Error::Fail(..)) if time.is_none() => {
+                self.client.out.reply(&self.client.read_marker_line(name, None));
+                return Ok(());
+            }
+            conversation => conversation?,
+        };
+        let time = time.map(|ms| ms.min(self.client.now_ms + CLOCK_SLACK_MS));
+        if let Some(ms) = time.filter(|ms| self.client.read_markers.advance(of.room, *ms)) {
+            self.change(&ReadTime::Advance(of.room, ms)).await?;
+            if self.client.login.is_some() {
+                // Unread counts and push notifications go by messages, not by time.
+                let page = self.page_before(&of, position_at(ms + 1), MARKED_MESSAGES).await?;
+                let shown = page.posts().iter().filter_map(|it| Some((of.room, it.key?))).collect();
+                self.call_change(|request| Mark { request, shown }).await?;
+            }
+        }
+        let time = self.client.read_markers.get(of.room);
+        self.client.out.reply(&self.client.read_marker_line(name, time));
+        Ok(())
+    }
+}
+
+impl Client {
+    fn read_marker_line(&self, target: &str, ms: Option<u64>) -> Message {
+        let time = ms.map(|ms| format!("timestamp={}", timestamp(ms)));
+        self.server_line("MARKREAD").param(target).param(time.unwrap_or_default())
+    }
+
+    /// Shows the read time of a channel that the client has just joined.
+    pub(crate) fn show_read_marker(&mut self, room: RoomId, channel: &str) {
+        if self.has(Cap::ReadMarker) {
+            self.out.reply(&self.read_marker_line(channel, self.read_markers.get(room)));
+        }
+    }
+
+    pub(super) fn on_read_time_changed(&mut self, changed: &ReadTimeChanged, delivery: &Delivery) {
+        let peer =
+            changed.peer.and_then(|peer| delivery.user(peer)).map(|it| names::nick(&it.nick));
+        if self.read_markers.advance(changed.room, changed.time_ms)
+            && self.has(Cap::ReadMarker)
+            && let Some(target) = self.rooms.get(&changed.room).or(peer.as_ref())
+        {
+            self.out.send(&self.read_marker_line(target, Some(changed.time_ms)));
+        }
+    }
+}

@@ -1,0 +1,210 @@
+//! Keeps track of what a client has received, and fetches what it missed.
+//!
+//! IRC has no acknowledgements, but a client that answers a `PING` has read everything before it. The
+//! position of that `PING` becomes its device's cursor, from which the next connection is replayed.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use chatty_core::chat::features::account::positions::{GetCursor, SaveCursor};
+use chatty_core::id::RoomId;
+use chatty_core::session::{Gap, Target};
+use chatty_core::time::Key;
+use chatty_core::vector::Vector;
+
+use super::history::HISTORY_LIMIT;
+use super::{Conversation, Post};
+use crate::connection::Connection;
+use crate::error::{Error, Outcome};
+use crate::host::Host;
+use crate::line::{Line, Message};
+
+/// How often a client that gets messages is asked to confirm them. It bounds both what can repeat and
+/// how often cursors are broadcast.
+const CONFIRM_EVERY: Duration = Duration::from_secs(30);
+
+/// What a client has received.
+#[derive(Debug, Default)]
+pub(crate) struct Replay {
+    /// The device whose cursor the client advances. Visitors and clients that fetch history have none.
+    pub(crate) device: Option<String>,
+    /// The events that were handled, apart from the gaps.
+    handled: Vector,
+    /// The conversations in which the server dropped messages, and what was handled before.
+    gaps: BTreeMap<RoomId, (Gap, Vector)>,
+    /// The conversation that was just fetched and what that showed, which may also arrive live.
+    fetched: Option<Box<(RoomId, Vector)>>,
+    /// Whether anything was shown since the last `PING`.
+    has_news: bool,
+    pinged_at: Duration,
+    /// The position of that `PING`, until it is answered.
+    unconfirmed: Option<Vector>,
+    /// Whether the final cursor is saved, so that nothing more may be shown.
+    is_finished: bool,
+}
+
+impl Replay {
+    /// Records a live post, and returns whether to show it now.
+    pub(super) fn admit(&mut self, post: &Post) -> bool {
+        self.has_news |= post.stamp.is_some();
+        let Some(event) = post.key.map(Key::event) else { return !self.is_finished };
+        self.handled.raise(event.log, event.seq);
+        let was_fetched =
+            self.fetched.as_ref().is_some_and(|it| it.0 == post.room && it.1.covers(event));
+        // Filling a gap will show it, in order.
+        !(self.is_finished || was_fetched || self.gaps.contains_key(&post.room))
+    }
+
+    /// Records that the session has been sent everything up to a cursor.
+    pub(super) fn advance(&mut self, cursor: &Vector) {
+        self.handled.join(cursor);
+    }
+
+    pub(super) fn add_gap(&mut self, gap: Gap) {
+        let mut seen = self.handled.clone();
+        self.fetched.iter().filter(|it| it.0 == gap.room).for_each(|it| seen.join(&it.1));
+        let (known, _) = self.gaps.entry(gap.room).or_insert((gap, seen));
+        known.since = known.since.min(gap.since);
+    }
+
+    pub(super) fn has_gaps(&self) -> bool {
+        !self.gaps.is_empty()
+    }
+
+    /// When to send a `PING` so that the cursor can advance.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        let is_due = self.has_news && self.device.is_some() && self.unconfirmed.is_none();
+        is_due.then(|| self.pinged_at + CONFIRM_EVERY)
+    }
+
+    fn token(&self) -> String {
+        self.pinged_at.as_millis().to_string()
+    }
+}
+
+impl<H: Host> Connection<H> {
+    /// Sends a `PING`, whose answer confirms everything before it.
+    pub(crate) async fn send_ping(&mut self) -> Outcome {
+        let replay = &self.messages.replay;
+        let is_useful =
+            replay.device.is_some() && (replay.has_news || replay.unconfirmed.is_some());
+        let position = if is_useful { self.position().await? } else { None };
+        let replay = &mut self.messages.replay;
+        replay.has_news &= position.is_none();
+        (replay.pinged_at, replay.unconfirmed) = (self.host.elapsed(), position);
+        self.client.out.send(&Message::new("", "PING").text(replay.token()));
+        Ok(())
+    }
+
+    pub(crate) async fn pong(&mut self, line: &Line) -> Outcome {
+        let replay = &mut self.messages.replay;
+        let is_answer = line.params.contains(&replay.token());
+        let position = replay.unconfirmed.take_if(|_| is_answer);
+        self.save_cursor(position).await
+    }
+
+    /// Gives a device its first cursor, when a visitor has registered.
+    pub(crate) async fn start_cursor(&mut self, device: &str) -> Outcome {
+        self.messages.replay.device = (!self.client.fetches_history()).then(|| device.to_owned());
+        let position = self.position().await?;
+        self.save_cursor(position).await
+    }
+
+    /// Saves the cursor of a client that quits, so that nothing repeats.
+    pub(crate) async fn finish_cursor(&mut self) -> Outcome {
+        let position = self.position().await?;
+        self.messages.replay.is_finished = position.is_some();
+        self.flush().await?;
+        self.save_cursor(position).await
+    }
+
+    /// The position up to which everything is in the client's output, if it has a cursor and the
+    /// server can tell.
+    async fn position(&mut self) -> Outcome<Option<Vector>> {
+        if self.messages.replay.device.is_none() {
+            return Ok(None);
+        }
+        if let Err(Error::Closing(reason)) = self.request(&GetCursor).await {
+            return Err(Error::Closing(reason));
+        }
+        self.fill_gaps().await?;
+        let replay = &self.messages.replay;
+        Ok((!replay.has_gaps()).then(|| replay.handled.clone()))
+    }
+
+    async fn save_cursor(&mut self, position: Option<Vector>) -> Outcome {
+        let (Some(device), Some(cursor)) = (self.messages.replay.device.clone(), position) else {
+            return Ok(());
+        };
+        match self.change(&SaveCursor { device, cursor }).await {
+            // An older cursor only makes more messages repeat.
+            Ok(_) | Err(Error::Rejected(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Shows the messages that the server dropped, because the client was slow or had been away long.
+    pub(super) async fn fill_gaps(&mut self) -> Outcome {
+        // Gaps that appear meanwhile wait, so that a slow client's commands still run.
+        for room in Vec::from_iter(self.messages.replay.gaps.keys().copied()) {
+            let Some((gap, seen)) = self.messages.replay.gaps.remove(&room) else { continue };
+            self.session.held = Some(VecDeque::new());
+            let seen = self.fill_gap(gap, seen).await?;
+            self.messages.replay.fetched = Some(Box::new((room, seen)));
+            self.release_deliveries()?;
+            self.messages.replay.fetched = None;
+        }
+        Ok(())
+    }
+
+    /// Shows the newest messages of a gap, and returns what the client then has of its conversation.
+    async fn fill_gap(&mut self, gap: Gap, seen: Vector) -> Outcome<Vector> {
+        let channel = self.client.rooms.get(&gap.room).cloned();
+        let target = match (gap.with, &channel) {
+            (Some(account), _) => Target::Account(account),
+            (None, Some(channel)) => Target::Room(self.client.room_reference(channel)?),
+            (None, None) => return Ok(seen),
+        };
+        let of = Conversation { room: gap.room, target };
+        let page = match self.page_before(&of, Key::MAX, HISTORY_LIMIT).await {
+            Err(Error::Rejected(rejection)) => {
+                self.note(channel, &format!("Some messages were skipped: {}", rejection.reason));
+                return Ok(seen);
+            }
+            page => page?,
+        };
+        let is_missed = |key: Key| gap.since <= key && !seen.covers(key.event());
+        if let Some(first) = page.posts().first()
+            && first.key.is_some_and(is_missed)
+            && page.raw().is_some_and(|page| page.more)
+        {
+            let peer = match &first.recipient {
+                Some((_, nick)) if first.author.account == self.client.account => {
+                    format!(" with {nick}")
+                }
+                Some(_) => format!(" with {}", first.author.nick()),
+                None => String::new(),
+            };
+            let count = page.posts().len();
+            let text = format!(
+                "Only the last {count} messages of this conversation{peer} follow. Earlier ones were \
+                 skipped, and are in the history."
+            );
+            self.note(channel, &text);
+        }
+        let mut shown = seen.clone();
+        for post in page.posts() {
+            let Some(key) = post.key.filter(|key| is_missed(*key)) else { continue };
+            shown.raise(key.event().log, key.seq);
+            self.messages.replay.has_news = true;
+            self.show_post(post);
+        }
+        Ok(shown)
+    }
+
+    /// Sends a notice from the server, in a channel if there is one.
+    fn note(&mut self, channel: Option<String>, text: &str) {
+        let target = channel.unwrap_or_else(|| self.client.nick());
+        self.client.out.send(&self.client.server_line("NOTICE").param(target).text(text));
+    }
+}
