@@ -10,6 +10,7 @@ pub mod annotations;
 mod api_tokens;
 mod conversation_lists;
 pub mod files;
+mod gateways;
 pub mod imports;
 mod retries;
 mod room_access;
@@ -175,6 +176,10 @@ scenes! {
     MessageBeforeKey = "message-before-key": room_modes::a_message_overtakes_a_key,
     /// A message reaches a watcher's server before a ban mask that matches them does.
     MessageBeforeMask = "message-before-mask": room_modes::a_message_overtakes_a_mask,
+    /// Two users without an account attach to gateways under the same name.
+    GatewayNameRace = "gateway-name-race": gateways::two_attach_under_one_name,
+    /// A gateway session synchronizes, and then ends, right after a message.
+    GatewayOrder = "gateway-order": gateways::messages_precede_what_follows_them,
 }
 
 /// A scenario that is scheduled in a world.

@@ -109,6 +109,18 @@ impl ScenarioContext<'_> {
         Visitor(session)
     }
 
+    /// Drops a visitor's connection.
+    pub(super) fn disconnect(&mut self, who: Visitor) {
+        if let Some(server) = self.visit_of(who).map(|visit| visit.server) {
+            self.world.end_visit(server, who.0);
+        }
+    }
+
+    /// The items that a visitor has received, in order.
+    pub(super) fn received(&self, who: Visitor) -> impl Iterator<Item = &Item> {
+        self.visit_of(who).into_iter().flat_map(|visit| &visit.received).map(|item| &**item)
+    }
+
     /// Sends a request.
     pub(super) fn request(&mut self, who: Visitor, request: Request) {
         let here = self.visit_of(who).map(|visit| visit.server).filter(|_| self.is_connected(who));

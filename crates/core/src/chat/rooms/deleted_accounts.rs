@@ -70,6 +70,8 @@ impl Rooms {
         }
         let mut rooms: BTreeSet<RoomId> = self.memberships(account).collect();
         rooms.iter().for_each(|room| self.reindex_member(*room, account));
+        self.set_visitor(account, None);
+        self.former_visitors.forget(account);
         rooms.extend(self.founded_by(account));
         rooms.iter().for_each(|room| _ = self.choose_heir(*room));
         Applied { renamed, renamed_rooms: rooms }

@@ -5,12 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Rooms, members, rules};
+use super::{Refusal, Rooms, members, rules};
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::time::{Hlc, Key};
-use crate::wire::session::ROOMS_OPEN_MAX;
+use crate::wire::session::{ROOMS_OPEN_MAX, Why};
 
 /// Everything that the servers share about a visitor. Only the visitor's own server changes it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -54,6 +54,18 @@ impl Rooms {
     /// Whether a user is a visitor who has not left or registered.
     pub fn is_visitor(&self, account: AccountId) -> bool {
         self.visitors.contains_key(&account)
+    }
+
+    /// Refuses to give a visitor something that must outlast their connection.
+    pub(crate) fn require_account(&self, account: AccountId) -> Result<(), Refusal> {
+        if self.is_visitor(account) {
+            let nick = self.display_name(account);
+            return Err((
+                Why::Forbidden,
+                format!("{nick} has no account; ask them to register first"),
+            ));
+        }
+        Ok(())
     }
 
     /// Adds, replaces or removes a visitor.

@@ -8,4 +8,5 @@ pub(crate) mod server;
 pub(crate) mod delivery;
 mod transcript;
 pub(crate) mod messaging;
+mod visitors;
 mod world;

@@ -198,6 +198,7 @@ impl StoredLink {
         let Some(nick) = rooms.nick(account) else {
             return Err((Why::NoSuchPerson, "There is no such account.".into()));
         };
+        rooms.require_account(account)?;
         if suspension(rooms, now_ms, account).is_some() {
             return Err((
                 Why::Forbidden,

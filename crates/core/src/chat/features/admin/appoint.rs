@@ -38,6 +38,9 @@ impl FeatureHandler for Appoint {
         if turn.rooms().nick(self.account).is_none() {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
+        if self.room == RoomId::cluster() {
+            turn.rooms().require_account(self.account)?;
+        }
         if self.rank > Rank::Member
             && suspension(turn.rooms(), turn.clock_ms(), self.account).is_some()
         {

@@ -173,6 +173,7 @@ impl FeatureHandler for AssignIdentity {
             let Some(nick) = rooms.nick(account) else {
                 return Err((Why::NoSuchPerson, "there is no such account".into()));
             };
+            rooms.require_account(account)?;
             if !is_unchanged && rooms.identities_of(account).count() >= HELD_MAX {
                 let why = format!("{nick} has reached the limit of {HELD_MAX} imported identities");
                 return Err((Why::Full, why));

@@ -84,6 +84,7 @@ pub(crate) fn kick_event(
 pub(crate) fn changed(after: &mut CommitContext<'_, event::Kick>) {
     let event::Kick { nick, account, reason, .. } = after.change.clone();
     after.evict(account, &ClosedWhy::Kicked { by: nick, reason });
+    after.announce_if_member(account);
     after.changed_for(account);
     after.changed_for_subscribers();
 }

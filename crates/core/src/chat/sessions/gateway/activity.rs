@@ -81,7 +81,11 @@ impl GatewayContext<'_> {
             (RegisterKey::Feature(ASSIGNMENT, ..), _) => Before::Assignment,
             _ => {
                 let deleted = deleted_by(&register).filter(|it| !rooms.is_account_deleted(*it))?;
-                let user = User { online: false, ..user(self.chat, deleted) };
+                let user = User {
+                    nick: rooms.display_name(deleted),
+                    online: false,
+                    ..user(self.chat, deleted)
+                };
                 let recipients = self.recipients(deleted, [user.nick.as_str()]);
                 Before::Deletion(Box::new(user), recipients, self.names_before(deleted, None))
             }
@@ -119,6 +123,7 @@ impl GatewayContext<'_> {
             }
             Before::Deletion(user, recipients, names) => {
                 self.forget_account(user.account);
+                self.chat.gateways.homes.forget(user.account);
                 self.send_change(recipients, *user, UserChange::Quit(ACCOUNT_DELETED.into()));
                 self.announce_renames(names);
             }
@@ -223,7 +228,7 @@ impl GatewayContext<'_> {
     }
 
     /// Announces a new member, and opens the room in their own sessions.
-    pub(super) fn announce_join(&mut self, room: RoomId, account: AccountId) {
+    pub(crate) fn announce_join(&mut self, room: RoomId, account: AccountId) {
         let own = Vec::from_iter(own_sessions(self.chat, account));
         let others = sessions_in(self.chat, room).filter(|id| !own.contains(id)).collect();
         let change = UserChange::Joined(room, privileges(&self.chat.rooms, room, account));

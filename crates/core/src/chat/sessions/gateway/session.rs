@@ -159,7 +159,13 @@ impl RequestContext<'_> {
     /// Takes the requester offline, and closes the session once the linked servers know.
     pub(crate) fn quit(&mut self, reason: &str) -> Result<(), Refusal> {
         let (id, account) = (self.id, self.account());
-        if !std::mem::replace(&mut self.require_gateway()?.has_quit, true) {
+        if !self.require_gateway()?.has_quit {
+            // An account's presence is not ordered with the logs, so its messages must arrive first.
+            if self.gateway().synchronize(id) == Progress::Waiting {
+                self.rerun_when_durable();
+                return Ok(());
+            }
+            self.require_gateway()?.has_quit = true;
             self.gateway().quit_visitor(account, reason);
             self.chat.withdraw_presence(id, None);
             if self.gateway().await_peers(id) == Progress::Waiting {

@@ -110,7 +110,7 @@ impl Homes {
         self.stopped = Some(server);
     }
 
-    /// Forgets a visitor who has become an account.
+    /// Forgets a visitor who is gone or has become an account.
     pub(super) fn forget(&mut self, account: AccountId) {
         self.of.remove(&account);
     }

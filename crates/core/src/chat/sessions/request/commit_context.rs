@@ -11,7 +11,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::{self, Refusal};
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::gateway::replay;
+use crate::chat::sessions::gateway::{GatewayContext, replay};
 use crate::node::Node;
 use crate::store::Entry;
 use crate::types::event::{Change, Event};
@@ -129,6 +129,14 @@ impl<What> CommitContext<'_, What> {
         }
         if !bug!(KickedHears) {
             self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), why);
+        }
+    }
+
+    /// Tells gateway sessions that a user is in the room, if a later join has overridden their kick.
+    pub(crate) fn announce_if_member(&mut self, account: AccountId) {
+        if self.rooms().is_member(self.event.room, account) {
+            GatewayContext::new(self.chat, self.node, self.now)
+                .announce_join(self.event.room, account);
         }
     }
 

@@ -11,7 +11,7 @@ use super::refuse::{BUSY_MS, busy, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::check_name::CheckName;
-use crate::chat::features::account::gateway::{StartGateway, Synchronize};
+use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
@@ -283,7 +283,7 @@ fn not_durable(node: &Node, key: Key) -> Option<u64> {
 /// Requests that leave a gateway session nothing to synchronize.
 const fn is_inert(request: &Request) -> bool {
     match request {
-        Request::Feature(asked) => asked.number == Synchronize::NUMBER,
+        Request::Feature(asked) => matches!(asked.number, Synchronize::NUMBER | Quit::NUMBER),
         request => matches!(request, Request::Ping(_)),
     }
 }

@@ -9,6 +9,7 @@ use crate::chat::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate, FollowAccount, ReadUpto,
 };
 use crate::chat::features::{Close, Kick, Mark, Nick, Tell};
+use crate::chat::read_markers::READ_EVENT;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
@@ -89,10 +90,12 @@ fn marks(world: &World) -> usize {
     world.written.iter().filter(is_mark).count()
 }
 
-/// The first ephemeral events sent to the other server.
+/// The first read markers sent to the other server.
 fn words_sent(world: &World) -> EphemeralBatch {
     let words = world.sent.iter().find_map(|(_, frame)| match &**frame {
-        Frame::Words(words) => Some(words.clone()),
+        Frame::Words(batch) if batch.words.iter().any(|it| it.number == READ_EVENT) => {
+            Some(batch.clone())
+        }
         _ => None,
     });
     words.unwrap()

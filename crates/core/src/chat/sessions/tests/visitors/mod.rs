@@ -1,0 +1,8 @@
+//! Tests of gateway sessions and visitors, on three servers.
+
+mod activity;
+mod cluster;
+mod failures;
+mod lookup;
+mod names;
+mod rooms;

@@ -1,0 +1,147 @@
+//! Visitors as members: private rooms, kicks, bans, and the rooms that they found.
+
+use super::cluster::{Client, Cluster, NOTHING};
+use crate::chat::features::Kick;
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::group::CreateGroup;
+use crate::chat::features::room::leave::LeaveRoom;
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::sessions::tests::world::room;
+use crate::types::id::RoomId;
+use crate::wire::session::ROOMS_OPEN_MAX;
+
+fn tea() -> RoomId {
+    RoomId::public("tea")
+}
+
+fn leave(cluster: &mut Cluster, client: Client, room: &str) {
+    cluster.ask(client, &LeaveRoom { room: room.into(), reason: String::new() });
+}
+
+fn kick(cluster: &mut Cluster, by: Client, nick: &str) {
+    let (room, nick, reason) = ("tea".into(), nick.into(), "out".into());
+    cluster.request(by, |request, _| Kick { request, room, nick, reason }.into());
+}
+
+fn is_member(cluster: &Cluster, nick: &str) -> bool {
+    let on = |n| cluster.rooms(n).is_member(tea(), cluster.rooms(n).account(nick).unwrap());
+    assert!(on(0) == on(1) && on(1) == on(2), "the servers disagree about {nick}");
+    on(0)
+}
+
+fn founder(cluster: &Cluster) -> String {
+    cluster.rooms(2).display_name(cluster.rooms(2).founder(tea()).unwrap())
+}
+
+#[test]
+fn kicked_visitor_is_out_until_they_rejoin() {
+    let (mut cluster, [ann, bob, eve]) = Cluster::in_tea(["ann", "bob", "eve"]);
+    kick(&mut cluster, ann, "bob");
+    assert_eq!(cluster.shown(bob), ["ann kicks bob: out", "out of tea: ann, out"]);
+    assert!(!is_member(&cluster, "bob"));
+    cluster.post_nick(bob, "rob");
+    cluster.join(bob, "tea");
+    assert_eq!(cluster.shown(eve), ["ann kicks bob: out", "rob joined"]);
+    assert!(is_member(&cluster, "rob"));
+}
+
+#[test]
+fn kick_that_lost_to_a_later_join_is_followed_by_that_join() {
+    let (mut cluster, [ann, _, eve]) = Cluster::in_tea(["ann", "bob", "eve"]);
+    cluster.servers.unlink(2);
+    kick(&mut cluster, ann, "eve");
+    cluster.pass_ms(100);
+    leave(&mut cluster, eve, "tea");
+    cluster.join(eve, "tea");
+    cluster.take(eve);
+    (0..2).for_each(|n| cluster.servers.link(n, 2));
+    cluster.pass_ms(2000);
+    assert_eq!(cluster.shown(eve), ["ann kicks eve: out", "entered tea: @ann bob eve"]);
+    assert!(is_member(&cluster, "eve"));
+}
+
+#[test]
+fn ban_keeps_out_the_next_visitor_from_that_address() {
+    let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
+    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+    cluster.ask(ann, &Ban { room: tea(), whom: UserRef::Nick("bob".into()), sentence });
+    cluster.join(bob, "tea");
+    assert!(!is_member(&cluster, "bob"));
+    for (nick, address, is_let_in) in [("rob", 1, false), ("cat", 9, true)] {
+        cluster.set_address(address);
+        let next = cluster.visitor(2, nick);
+        cluster.join(next, "tea");
+        assert_eq!(is_member(&cluster, nick), is_let_in);
+    }
+}
+
+#[test]
+fn admission_to_a_private_room_is_good_for_one_join() {
+    let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
+    cluster.ask(
+        ann,
+        &SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None },
+    );
+    let bob = cluster.visitor(1, "bob");
+    cluster.join(bob, "tea");
+    assert!(!is_member(&cluster, "bob"));
+    cluster.ask(ann, &AdmitUser { room: tea(), whom: UserRef::Nick("bob".into()) });
+    cluster.join(bob, "tea");
+    assert!(is_member(&cluster, "bob"));
+    leave(&mut cluster, bob, "tea");
+    // Enough other rooms that a visit has to be forgotten.
+    for n in 0..ROOMS_OPEN_MAX {
+        cluster.join(bob, &format!("r{n}"));
+        leave(&mut cluster, bob, &format!("r{n}"));
+        cluster.servers.advance(std::time::Duration::from_millis(50));
+    }
+    assert!(!cluster.shown(bob).iter().skip(1).any(|line| line.starts_with("refused")));
+    cluster.post_message(ann, room("tea"), "secret");
+    assert_eq!(cluster.shown(bob), NOTHING);
+    cluster.join(bob, "tea");
+    assert!(!is_member(&cluster, "bob"));
+}
+
+#[test]
+fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
+    let mut cluster = Cluster::new();
+    let ((ann, _), bob) = (cluster.guest(0, "ann"), cluster.visitor(1, "bob"));
+    cluster.ask(
+        ann,
+        &CreateGroup { name: Some("den".into()), people: vec![UserRef::Nick("bob".into())] },
+    );
+    cluster.join(bob, "den");
+    assert_eq!(cluster.shown(bob), ["entered den: @ann bob"]);
+    cluster.quit(bob, "");
+    assert_eq!(cluster.rooms(0).members(cluster.rooms(0).find("den").unwrap()).count(), 1);
+}
+
+#[test]
+fn room_passes_to_an_account_then_to_whoever_joined_first() {
+    let (mut cluster, [ann, bob, eve]) = Cluster::in_tea(["ann", "bob", "eve"]);
+    cluster.quit(ann, "");
+    assert_eq!(founder(&cluster), "bob");
+    let (cat, _) = cluster.guest(0, "cat");
+    cluster.join(cat, "tea");
+    cluster.disconnect(bob);
+    assert_eq!(founder(&cluster), "cat");
+    leave(&mut cluster, cat, "tea");
+    cluster.disconnect(cat);
+    cluster.quit(eve, "");
+    assert_eq!(founder(&cluster), "cat", "an account keeps its rooms");
+}
+
+#[test]
+fn empty_room_passes_to_the_next_user_who_joins() {
+    let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
+    cluster.quit(ann, "");
+    let bob = cluster.visitor(1, "bob");
+    cluster.join(bob, "tea");
+    assert_eq!(founder(&cluster), "bob");
+    cluster.quit(bob, "");
+    let (cat, _) = cluster.guest(0, "cat");
+    cluster.join(cat, "tea");
+    assert_eq!(founder(&cluster), "cat");
+}
