@@ -18,12 +18,15 @@ fn restrictions_hold_on_every_server() {
     cluster.wait_converged();
     for server in cluster.names() {
         let (bob, eve) = (bob.on(&server), eve.on(&server));
-        for command in [&["join", "vault"][..], &["send", "vault", "hello"], &["history", "vault"]]
-        {
+        for command in [
+            &["join", "vault"][..],
+            &["send", "vault", "hello"],
+            &["history", "vault"],
+            &["room", "vault"],
+        ] {
             assert!(bob.refused(command).contains("vault needs a key"), "{server}: {command:?}");
             assert!(eve.refused(command).contains("you match a ban"), "{server}: {command:?}");
         }
-        assert_eq!(bob.ok(&["room", "vault"])[0]["key"], "*");
     }
     assert!(bob.refused(&["join", "vault", "--key", "tea"]).contains("not the key of vault"));
     bob.ok(&["join", "vault", "--key", "hardtack"]);

@@ -30,6 +30,8 @@ is_private: boolean, } }
 room: string,
 /** The member. */
 account: string, } } | "load_directory" | "load_account" | "load_users" | "load_rooms"
+  | { "load_restrictions": string }
+  | { "restrict": [string, string] }
   | { "load_credentials": string | null }
   | { "create_credential": [string | null, string] }
   | { "revoke_credential": [string | null, string] } | "load_identities"
@@ -62,6 +64,8 @@ rooms: Array<RoomSummary>,
 directory: Directory,
 /** The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived. */
 read_only: ReadOnlyStatus | null,
+/** The answer to the latest [`AccountAction::LoadRestrictions`], once it has arrived. */
+restrictions: RoomRestrictions | null,
 /** The answer to the latest [`AccountAction::LoadCredentials`], once it has arrived. */
 credentials: CredentialList | null,
 /** The answer to the latest [`AccountAction::CreateCredential`]. */
@@ -477,6 +481,25 @@ at_ms: number,
 };
 
 export type Role = "member" | "moderator" | "founder";
+
+export type RoomRestrictions = {
+/** The room. */
+room: string,
+/** The key that users need to join. Outsiders see `*`. */
+key: string | null,
+/** The maximum number of members. */
+limit: number | null,
+/** Whether only moderators can set the topic. */
+is_topic_locked: boolean,
+/** The members who can post while only moderators can. */
+voiced: Array<string>,
+/** The `nick!user@host` patterns of users who can't join or post, including those of banned accounts. */
+ban_masks: Array<string>,
+/** The patterns of users to whom the ban masks don't apply. */
+except_masks: Array<string>,
+/** The patterns of users who can join although the room is private. */
+invite_masks: Array<string>,
+};
 
 export type RoomSummary = {
 /** The room's id. */

@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn the_help_on_one_command_has_an_example() {
-        let join = "/join ROOM\njoin or create a room\nExample: /join tea\nAliases: /j, /open";
+        let join =
+            "/join ROOM [KEY]\njoin or create a room\nExample: /join tea\nAliases: /j, /open";
         for asked in ["join", "/JOIN", "j"] {
             assert_eq!(about(asked), join);
         }

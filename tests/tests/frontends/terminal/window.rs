@@ -19,7 +19,7 @@ fn help_fits_narrow_window_and_next_key_is_typed() {
     ann.send("/help");
     ann.wait_for_text("/join ROOM ");
     ann.resize(40, 20);
-    ann.wait_for_text("\n /join ROOM\n   join or create a room\n");
+    ann.wait_for_text("\n /join ROOM [KEY]\n   join or create a room\n");
     ann.type_text("Hello");
     ann.wait_for_text("▏Hello");
 }

@@ -1,6 +1,13 @@
 // Fixtures for the fake session: devices, users, rooms and imported identities.
 
-import type { DeviceSummary, DirectoryRoom, IdentitySummary, RoomSummary, UserSummary } from "../types";
+import type {
+  DeviceSummary,
+  DirectoryRoom,
+  IdentitySummary,
+  RoomRestrictions,
+  RoomSummary,
+  UserSummary,
+} from "../types";
 import { MINUTE, NOW } from "./conversation-fixtures";
 
 export const devices = (nick: string): DeviceSummary[] => [
@@ -48,3 +55,14 @@ export const directory = (): DirectoryRoom[] =>
       ["tea-time", "Biscuits at four", 1],
     ] as const
   ).map(([name, topic, members]) => ({ id: `room-${name}`, name, topic, members }));
+
+export const restrictions = (room: string): RoomRestrictions => ({
+  room,
+  key: "hardtack",
+  limit: 40,
+  is_topic_locked: true,
+  voiced: ["cook"],
+  ban_masks: ["pirate*!*@*"],
+  except_masks: [],
+  invite_masks: [],
+});

@@ -29,7 +29,7 @@ import {
   sampleConversations,
   spansOf,
 } from "./conversation-fixtures";
-import { users, rooms, devices, directory, identities } from "./account-fixtures";
+import { users, rooms, devices, directory, identities, restrictions } from "./account-fixtures";
 import { FakeCredentials } from "./fake-credentials";
 import { FakeFiles, checksum } from "./fake-files";
 import { FakeMessages, rootOf, threadOf } from "./fake-messages";
@@ -104,6 +104,7 @@ export class FakeSession implements ChatSession {
     rooms: [],
     directory: { rooms: [], status: "idle" },
     read_only: null,
+    restrictions: null,
     credentials: null,
     new_credential: null,
     identities: [],
@@ -403,6 +404,8 @@ export class FakeSession implements ChatSession {
             ({ id }) => id !== request.revoke_invitation,
           );
         if ("set_chat_name" in request) this.chat.name = request.set_chat_name || null;
+        if ("load_restrictions" in request)
+          accountState.restrictions = restrictions(request.load_restrictions);
         accountState.status = this.#credentials.handle(request, accountState);
       }
       this.changed();
@@ -506,7 +509,7 @@ function activeConversationOf(place: FakeConversation, viewport: Viewport, role:
 
 const HELP = `Chat   /me TEXT                              send an action
        /msg NICK [TEXT]                      send a direct message
-Rooms  /join ROOM                            join or create a room
+Rooms  /join ROOM [KEY]                      join or create a room
        /leave [ROOM]                         leave a room
        /topic [TEXT]                         show or set the topic
 You    /nick NAME                            change your nickname

@@ -1,16 +1,13 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, ComponentProps } from "preact";
 import type { Action, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { BrowseRoomsDialog } from "./browse-rooms";
 import { UserCard, RoomCard } from "./user-and-room-cards";
-import { ChatNameDialog } from "./chat-name";
 import { HomeScreenDialog } from "./home-screen";
 import { NewGroupDialog } from "./new-group";
-import { InviteDialog } from "./invite";
 import { QuickSwitcher } from "./quick-switcher";
-import { ShortcutsDialog } from "./shortcuts-help";
 import { ProfileMenu } from "./profile-menu";
 import { WithSettings } from "../settings/loader";
 import { Dialog } from "../components/dialog";
@@ -25,6 +22,8 @@ export type DialogState =
   | "owner"
   | "tokens"
   | "chat_name"
+  /** Those of the active room. */
+  | "restrictions"
   | "home_screen"
   /** `invite` preselects the active room; `invite_all` doesn't. */
   | "invite"
@@ -63,6 +62,9 @@ export function ActiveDialog(props: Props) {
   const { open, snapshot, session, leave, list, memberList, act, go, command, setOpen } = props;
   const { active: conversation, me, clock_ms: now } = snapshot;
   const onClose = () => setOpen(null);
+  const deferred = (dialog: ComponentProps<typeof WithSettings>["children"]) => (
+    <WithSettings onClose={onClose}>{dialog}</WithSettings>
+  );
   const joined = snapshot.conversations;
   if (open === "jump") {
     const create = (name: string) => setOpen({ what: "browse", name });
@@ -76,25 +78,26 @@ export function ActiveDialog(props: Props) {
         startGroup={() => setOpen("group")}
       />
     );
-  if (open === "keys") return <ShortcutsDialog onClose={onClose} />;
+  if (open === "keys") return deferred(({ ShortcutsDialog }) => <ShortcutsDialog onClose={onClose} />);
   if (open === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
   if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
   if (open === "owner" || open === "tokens" || (typeof open === "object" && open.what === "webhooks")) {
     const shared = { session, now, onClose };
-    return (
-      <WithSettings onClose={onClose}>
-        {({ AdminDialog, TokensDialog, WebhooksDialog }) => {
-          if (open === "owner") return <AdminDialog {...shared} invite={() => setOpen("invite_all")} />;
-          if (open === "tokens") return <TokensDialog {...shared} />;
-          return <WebhooksDialog {...shared} room={open.room} name={open.name} />;
-        }}
-      </WithSettings>
-    );
+    return deferred(({ AdminDialog, TokensDialog, WebhooksDialog }) => {
+      if (open === "owner") return <AdminDialog {...shared} invite={() => setOpen("invite_all")} />;
+      if (open === "tokens") return <TokensDialog {...shared} />;
+      return <WebhooksDialog {...shared} room={open.room} name={open.name} />;
+    });
   }
   if (open === "invite" || open === "invite_all")
-    return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />;
-  if (open === "chat_name") return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
+    return deferred(({ InviteDialog }) => (
+      <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />
+    ));
+  if (open === "chat_name")
+    return deferred(({ ChatNameDialog }) => (
+      <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />
+    ));
   if (open === "list" || open === "home") {
     return (
       <Dialog name="Conversations" variant="drawer" isHome={open === "home"} onClose={onClose}>
@@ -109,6 +112,13 @@ export function ActiveDialog(props: Props) {
         {memberList}
       </Dialog>
     );
+  }
+  if (open === "restrictions") {
+    const { id, name, role } = conversation;
+    if (!("room" in id)) return null;
+    return deferred(({ RestrictionsDialog }) => (
+      <RestrictionsDialog {...{ session, name, onClose }} room={id.room} isModerator={role !== "member"} />
+    ));
   }
   if ("entry" in open)
     return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;
@@ -152,6 +162,7 @@ export function ActiveDialog(props: Props) {
         mute={mute}
         leave={() => go({ leave: conversation.id })}
         invite={() => setOpen("invite")}
+        openRestrictions={() => setOpen("restrictions")}
         openWebhooks={() => {
           if ("room" in conversation.id)
             setOpen({ what: "webhooks", room: conversation.id.room, name: conversation.name });

@@ -160,6 +160,7 @@ interface RoomProps extends CardProps {
   mute: () => void;
   leave: () => void;
   invite: () => void;
+  openRestrictions: () => void;
   openWebhooks: () => void;
 }
 
@@ -198,6 +199,11 @@ export function RoomCard(props: RoomProps) {
       )}
       <div class="menu">
         {isRoom && <button onClick={runs("/pins")}>Pinned messages</button>}
+        {isRoom && (
+          <button aria-haspopup="dialog" onClick={props.openRestrictions}>
+            Key, limit and bans
+          </button>
+        )}
         {isModerator && <button onClick={invite}>Invite to this room</button>}
         {isRoom && !isModerator && !conversation.is_private && <CopyLink room={conversation.name} />}
         {isRoom && (

@@ -4,6 +4,10 @@ import css from "./settings.css" with { type: "text" };
 
 export { AdminDialog } from "./admin";
 export { TokensDialog, WebhooksDialog } from "./credentials";
+export { RestrictionsDialog } from "./restrictions";
+export { ChatNameDialog } from "../dialogs/chat-name";
+export { InviteDialog } from "../dialogs/invite";
+export { ShortcutsDialog } from "../dialogs/shortcuts-help";
 
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(css);

@@ -149,6 +149,7 @@ test.each([
   ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
   ["the new group dialog", "/", "Browse or create > start a private group"],
   ["a private room's settings", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
+  ["a room's restrictions", "/?scene=owner", "About deck > Key, limit and bans > hardtack"],
   ["a user's card", "/?scene=owner", "cook > Moderate"],
   ["the account dialog", "/?scene=owner", "bosun profile and settings > My account > Change password"],
   ["the admin dialog", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],

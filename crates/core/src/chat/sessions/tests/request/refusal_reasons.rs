@@ -10,6 +10,7 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::refusal_detail::RefusalDetail;
+use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, Kick, Nick, Open, Tell, Topic, Who};
@@ -47,12 +48,13 @@ fn whom(nick: &str) -> UserRef {
 }
 
 /// Ann has a room `tea`, where bob is read-only and eve is banned, and a room `den`, to which she
-/// admits bob. Eva has eve's address, and another session has not attached.
+/// admits bob. Her `vault` has a key, and her `cabin` is full. Eva has eve's address, and another
+/// session has not attached.
 fn people(minor: u16) -> (World, [SessionId; 5]) {
-    let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
+    let mut world = with_disk(Limits { rooms: 4, ..Limits::default() }, 1);
     let [ann, bob, eve] =
         [("ann", 1), ("bob", 2), ("eve", 3)].map(|who| come(&mut world, minor, who));
-    for (id, room) in [(ann, "tea"), (bob, "tea"), (ann, "den")] {
+    for (id, room) in [(ann, "tea"), (bob, "tea"), (ann, "den"), (ann, "vault"), (ann, "cabin")] {
         world.open(id, room, Mode::Join);
     }
     let [tea, den] = ["tea", "den"].map(RoomId::public);
@@ -62,6 +64,11 @@ fn people(minor: u16) -> (World, [SessionId; 5]) {
     does(&mut world, ann, &Ban { room: tea, whom: whom("eve"), sentence });
     does(&mut world, ann, &SetRoom { room: den, door, listing: None, writers: None });
     does(&mut world, ann, &AdmitUser { room: den, whom: whom("bob") });
+    for (room, mode) in
+        [("vault", RoomMode::Key(Some("key".into()))), ("cabin", RoomMode::Limit(Some(1)))]
+    {
+        does(&mut world, ann, &SetRoomMode { room: room.into(), mode });
+    }
     let eva = come(&mut world, minor, ("eva", 3));
     let people = [ann, bob, eve, eva, world.session()];
     people.into_iter().for_each(|id| drop(world.take(id)));
@@ -100,6 +107,8 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
         (Why::Full, ann, opens("soup", Mode::Join)),
         (Why::NameTaken, eve, Nick { request, nick: "bob".into() }.into()),
         (Why::WrongPassword, stranger, asks(&Login { name, password, device })),
+        (Why::WrongKey, bob, opens("vault", Mode::Join)),
+        (Why::RoomFull, bob, opens("cabin", Mode::Join)),
     ]
 }
 
