@@ -180,7 +180,7 @@ async fn run(args: Arc<Args>) -> Result<serde_json::Value> {
     }
     let began = Instant::now();
     let args2 = args.clone();
-    let clients: Vec<Result<Client>> = futures::stream::iter(clients)
+    let clients: Vec<Result<Client>> = futures_util::stream::iter(clients)
         .map(|c| attach(c, args2.clone(), sh.clone()))
         .buffered(256)
         .collect()
