@@ -83,6 +83,9 @@ fn sections(grant: &Grant, address: &Address) -> Sections {
     }
     Sections {
         top: settings.top,
+        irc: settings
+            .irc
+            .and_then(|irc| irc.section(address.listen(), settings.web_port.is_some())),
         web,
         limits: settings.limits,
         retention: settings.retention,

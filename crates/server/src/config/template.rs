@@ -15,6 +15,8 @@ use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, PURGE_SECONDS, WA
 pub(crate) struct Sections {
     pub(crate) top: Table,
     pub(crate) web: Table,
+    /// Without it, the section has no heading either, because older servers reject that.
+    pub(crate) irc: Option<Table>,
     pub(crate) limits: Table,
     pub(crate) retention: Table,
     pub(crate) push: Table,
@@ -45,7 +47,8 @@ pub(crate) fn member_template(name: &Slot, listen: SocketAddr, sections: &Sectio
 
 /// A configuration without the server list, every key explained. `keys` is the folder of the keys.
 fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
-    let Sections { top, web, limits, retention, push } = sections;
+    let Sections { top, web, irc, limits, retention, push } = sections;
+    let irc = irc.as_ref().map(|keys| format!("[irc]\n{keys}")).unwrap_or_default();
     let Limits {
         sessions,
         session_rate,
@@ -139,7 +142,7 @@ token_key = "{keys}token.key"
 #   guests = "no"
 #   server_name = "{name}.chatty"
 #   network = "chatty"
-
+{irc}
 [limits]
 {limits}# Maximum number of connected clients.
 # sessions = {sessions}

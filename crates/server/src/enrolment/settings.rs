@@ -1,11 +1,12 @@
 //! The settings that a new server takes over from the one that admits it.
 
 use std::error::Error;
+use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use toml::Table;
 
-use crate::config::{self, Config};
+use crate::config::{self, Config, GuestPolicy};
 use crate::system::files;
 
 /// The keys of `[web]` that are the same on all servers.
@@ -25,6 +26,49 @@ pub(crate) struct Settings {
     pub(crate) web_port: Option<u16>,
     /// The contents of the file `acme_authority`.
     pub(crate) acme_authority: Option<String>,
+    /// The admitting server's IRC gateway, if it has a TCP listener.
+    pub(crate) irc: Option<IrcSettings>,
+}
+
+/// What a new server's `[irc]` section is derived from.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct IrcSettings {
+    /// The first listener.
+    listen: SocketAddr,
+    /// The UDP port of the same server.
+    udp_port: u16,
+    allows_guests: bool,
+    network: String,
+}
+
+impl IrcSettings {
+    fn of(config: &Config) -> Option<Self> {
+        let irc = config.irc.as_ref()?;
+        Some(Self {
+            listen: *irc.listen.first()?,
+            udp_port: config.listen.port(),
+            allows_guests: irc.guests == GuestPolicy::Allowed,
+            network: irc.network.clone(),
+        })
+    }
+
+    /// The section for a server with this UDP address, unless it would lack a certificate. Servers on
+    /// loopback share a machine, so there the IRC port keeps its distance from the UDP port.
+    pub(crate) fn section(self, udp: SocketAddr, has_https: bool) -> Option<Table> {
+        let listen = match (udp.ip().is_loopback(), self.listen.ip().is_loopback()) {
+            (true, _) => {
+                let port = udp.port().wrapping_add(self.listen.port().wrapping_sub(self.udp_port));
+                SocketAddr::new(udp.ip(), port)
+            }
+            (false, true) => self.listen,
+            (false, false) if has_https => SocketAddr::new(udp.ip(), self.listen.port()),
+            (false, false) => return None,
+        };
+        let guests = if self.allows_guests { "yes" } else { "no" };
+        let keys =
+            [("listen", listen.to_string()), ("guests", guests.into()), ("network", self.network)];
+        Some(keys.into_iter().map(|(key, value)| (key.into(), value.into())).collect())
+    }
 }
 
 impl Settings {
@@ -38,17 +82,38 @@ impl Settings {
         let authority = web.get("acme_authority").and_then(toml::Value::as_str);
         let authority =
             authority.map(|file| files::read(&config.file.with_file_name("").join(file)));
-        let web_port = config.web.listen.first().map(std::net::SocketAddr::port);
+        let web_port = config.web.listen.first().map(SocketAddr::port);
         top.retain(|key, _| key == "guests");
         web.retain(|key, _| SHARED_WEB_KEYS.contains(&key));
         Ok(Self {
             web_port: web_port.filter(|_| web.contains_key("https")),
             acme_authority: authority.transpose()?,
+            irc: IrcSettings::of(config),
             top,
             web,
             limits,
             retention,
             push,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_server_serves_irc_where_it_can() {
+        let listen = |first: &str, udp: &str, has_https| {
+            let (listen, network) = (first.parse().unwrap(), "chatty".into());
+            let irc = IrcSettings { listen, udp_port: 7400, allows_guests: false, network };
+            let section = irc.section(udp.parse().unwrap(), has_https)?;
+            assert_eq!(section["guests"].as_str(), Some("no"));
+            section["listen"].as_str().map(str::to_owned)
+        };
+        assert_eq!(listen("127.0.0.1:6667", "127.0.0.1:7403", false).unwrap(), "127.0.0.1:6670");
+        assert_eq!(listen("127.0.0.1:6667", "[::]:7400", true).unwrap(), "127.0.0.1:6667");
+        assert_eq!(listen("10.0.0.1:6697", "[::]:7400", true).unwrap(), "[::]:6697");
+        assert_eq!(listen("10.0.0.1:6697", "[::]:7400", false), None);
     }
 }
