@@ -3,6 +3,8 @@
 mod api;
 mod browser;
 mod file_urls;
+mod irc_clients;
+mod irc_listener;
 mod plain;
 mod terminal;
 mod web_onboarding;

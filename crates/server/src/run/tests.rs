@@ -354,6 +354,7 @@ fn shutdown_does_not_wait_for_a_stuck_dns_lookup() {
 
 mod cloned;
 mod floods;
+mod irc;
 mod newer_peer;
 #[path = "../../../../tests/src/ports.rs"]
 mod ports;

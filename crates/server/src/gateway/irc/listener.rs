@@ -108,3 +108,37 @@ async fn handshake(
     let peer = Peer { uses_tls: true, certificate: certificate.map(Fingerprint::of), ..peer };
     Ok((Transport::stream(stream), peer))
 }
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::io::GuestPolicy;
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+    use super::*;
+    use crate::config::{self, Irc};
+    use crate::gateway::Sessions;
+    use crate::identity::credentials;
+    use crate::init::{self, ClusterSpec};
+    use crate::runtime::inbox::inbox;
+
+    #[tokio::test]
+    async fn plain_text_from_another_machine_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = init::init(folder.path(), &ClusterSpec::default()).unwrap();
+        let config = config::load(&cluster.layout.server(&cluster.servers[0].name).config());
+        let certificates = Certificates::new(None, &credentials::load(&config.unwrap()).unwrap());
+        let guests = GuestPolicy::Allowed;
+        let irc =
+            Irc { listen: Vec::new(), guests, server_name: "a.b".into(), network: "c".into() };
+        let gateway = IrcGateway::new(&irc, Sessions::new(inbox().0, 1, 1, guests), <_>::default());
+
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (stream, _) = listener.accept().await.unwrap();
+        tokio::spawn(admit(gateway, certificates, stream, [192, 0, 2, 1].into()));
+        client.write_all(b"PING a\r\nQUIT\r\n").await.unwrap();
+        let mut lines = String::new();
+        client.read_to_string(&mut lines).await.unwrap();
+        assert_eq!(lines, "ERROR :This server requires TLS. Turn it on in your client.\r\n");
+    }
+}
