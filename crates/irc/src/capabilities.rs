@@ -48,7 +48,7 @@ capabilities! {
     LabeledResponse = "labeled-response",
     MessageTags = "message-tags",
     MultiPrefix = "multi-prefix",
-    Sasl = "sasl" with "PLAIN",
+    Sasl = "sasl" with "PLAIN,EXTERNAL",
     ServerTime = "server-time",
     SetName = "setname",
     StandardReplies = "standard-replies",

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::certificate::Fingerprint;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::chat::features::account::positions::ReadTimeChanged;
 use chatty_core::chat::features::members::lookup::User;
@@ -112,6 +113,15 @@ pub trait Host: Send {
 
     /// Logs in, using a separate session.
     fn log_in(&mut self, login: Login) -> impl Future<Output = Result<LoggedIn, Rejection>> + Send;
+
+    /// The client's TLS certificate, if it has proved that it holds one.
+    fn certificate(&self) -> Option<Fingerprint>;
+
+    /// Logs in with that certificate, if the account with this name has added it.
+    fn log_in_with_certificate(
+        &mut self,
+        name: String,
+    ) -> impl Future<Output = Option<LoggedIn>> + Send;
 
     /// The time since the connection began.
     fn elapsed(&self) -> Duration;

@@ -35,15 +35,18 @@ impl<H: Host> Connection<H> {
         account: &str,
         password: &str,
     ) -> Result<Credentials, Rejection> {
-        let (name, device) = match account.split_once('@') {
-            Some((name, device)) => (name, format!("{DEVICE} {device}")),
-            None => (account, DEVICE.to_owned()),
-        };
-        let name = names::unescape(name);
+        let (name, device) = name_and_device(account);
         let login =
             Login { name: name.clone(), password: Secret::new(password), device: device.clone() };
         let logged_in = self.host.log_in(login).await?;
         Ok(Credentials { account: logged_in.account, name, device, token: logged_in.token })
+    }
+
+    /// Logs in as `NAME` or `NAME@DEVICE` with the client's certificate.
+    pub(super) async fn log_in_with_certificate(&mut self, account: &str) -> Option<Credentials> {
+        let (name, device) = name_and_device(account);
+        let logged_in = self.host.log_in_with_certificate(name.clone()).await?;
+        Some(Credentials { account: logged_in.account, name, device, token: logged_in.token })
     }
 
     /// Makes the client the user of an account: at its welcome, or now if it was a visitor.
@@ -141,5 +144,13 @@ impl<H: Host> Connection<H> {
         let success = self.client.server_line("REGISTER").param("SUCCESS").param(account);
         self.client.out.reply(&success.text("Your account was created"));
         Ok(())
+    }
+}
+
+/// Splits `NAME` or `NAME@DEVICE`.
+fn name_and_device(account: &str) -> (String, String) {
+    match account.split_once('@') {
+        Some((name, device)) => (names::unescape(name), format!("{DEVICE} {device}")),
+        None => (names::unescape(account), DEVICE.to_owned()),
     }
 }

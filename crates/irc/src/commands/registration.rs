@@ -9,6 +9,7 @@ use chatty_core::vector::Vector;
 
 use super::accounts::Credentials;
 use super::need_more_params;
+use super::sasl::SaslExchange;
 use crate::capabilities::Cap;
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
@@ -24,8 +25,7 @@ pub(crate) struct Registration {
     pub(super) is_negotiating: bool,
     /// Whether lists of capabilities can span lines.
     pub(super) takes_long_lists: bool,
-    /// The encoded response so far, during a SASL exchange.
-    pub(super) sasl: Option<String>,
+    pub(super) sasl: Option<SaslExchange>,
     pub(super) credentials: Option<Box<Credentials>>,
     user: Option<String>,
     password: Option<String>,

@@ -1,8 +1,9 @@
-//! SASL authentication, with the PLAIN mechanism of RFC 4616.
+//! SASL authentication, with the mechanisms PLAIN (RFC 4616) and EXTERNAL (RFC 4422).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
+use super::accounts::Credentials;
 use crate::capabilities::Cap;
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
@@ -15,6 +16,15 @@ use crate::numeric::*;
 const CHUNK_BYTES: usize = 400;
 /// The maximum length of an encoded response. It has room for two names and the longest password.
 const RESPONSE_BYTES_MAX: usize = 8 * CHUNK_BYTES;
+
+/// An exchange in progress.
+#[derive(Debug, Default)]
+pub(super) struct SaslExchange {
+    /// Whether the client logs in with its certificate.
+    is_external: bool,
+    /// The encoded response so far.
+    response: String,
+}
 
 fn failure(reason: impl Into<String>) -> Error {
     Error::numeric(ERR_SASLFAIL, &[], reason)
@@ -31,33 +41,44 @@ impl<H: Host> Connection<H> {
             self.abort_sasl();
             return Ok(());
         }
-        let Some(mut response) = self.registration.sasl.take() else {
+        let Some(mut exchange) = self.registration.sasl.take() else {
             return self.begin_sasl(chunk);
         };
         if chunk.len() > CHUNK_BYTES {
             return Err(Error::numeric(ERR_SASLTOOLONG, &[], "The SASL message is too long"));
         }
         if chunk != "+" {
-            response.push_str(chunk);
+            exchange.response.push_str(chunk);
         }
-        if response.len() > RESPONSE_BYTES_MAX {
+        if exchange.response.len() > RESPONSE_BYTES_MAX {
             return Err(failure("The SASL response is too long"));
         }
         if chunk.len() == CHUNK_BYTES {
-            self.registration.sasl = Some(response);
+            self.registration.sasl = Some(exchange);
             return Ok(());
         }
-        let (account, password) =
-            decode_plain(&response).ok_or_else(|| failure("Invalid SASL response"))?;
-        let credentials =
-            self.log_in(&account, &password).await.map_err(|it| failure(it.reason))?;
+        let credentials = self.check_response(&exchange).await?;
         self.adopt(credentials).await?;
         self.client.reply(RPL_SASLSUCCESS, &[], "SASL authentication successful");
         Ok(())
     }
 
+    async fn check_response(&mut self, exchange: &SaslExchange) -> Outcome<Credentials> {
+        let invalid = || failure("Invalid SASL response");
+        let bytes = STANDARD.decode(&exchange.response).map_err(|_| invalid())?;
+        let text = String::from_utf8(bytes).map_err(|_| invalid())?;
+        if exchange.is_external {
+            let account = if text.is_empty() { names::nick(&self.client.name) } else { text };
+            let reason = "That account has not added your certificate. Log in with the password, and use NickServ's CERT ADD.";
+            return self.log_in_with_certificate(&account).await.ok_or_else(|| failure(reason));
+        }
+        let (account, password) = split_plain(&text).ok_or_else(invalid)?;
+        self.log_in(account, password).await.map_err(|rejection| failure(rejection.reason))
+    }
+
     fn begin_sasl(&mut self, mechanism: &str) -> Outcome {
-        if !mechanism.eq_ignore_ascii_case("PLAIN") {
+        let is_external = mechanism.eq_ignore_ascii_case("EXTERNAL");
+        if !is_external && !mechanism.eq_ignore_ascii_case("PLAIN") {
             self.client.reply(
                 RPL_SASLMECHS,
                 &[Cap::Sasl.value()],
@@ -65,7 +86,7 @@ impl<H: Host> Connection<H> {
             );
             return Err(failure("That SASL mechanism is not available"));
         }
-        self.registration.sasl = Some(String::new());
+        self.registration.sasl = Some(SaslExchange { is_external, response: String::new() });
         self.client.out.reply(&Message::new("", "AUTHENTICATE").param("+"));
         Ok(())
     }
@@ -79,9 +100,8 @@ impl<H: Host> Connection<H> {
 }
 
 /// Returns the account and the password. Nobody can act for another user.
-fn decode_plain(response: &str) -> Option<(String, String)> {
-    let text = String::from_utf8(STANDARD.decode(response).ok()?).ok()?;
+fn split_plain(text: &str) -> Option<(&str, &str)> {
     let [acting, account, password] = text.split('\0').collect::<Vec<_>>()[..] else { return None };
     let is_valid = (acting.is_empty() || names::same(acting, account)) && !account.is_empty();
-    (is_valid && !password.is_empty()).then(|| (account.to_owned(), password.to_owned()))
+    (is_valid && !password.is_empty()).then_some((account, password))
 }

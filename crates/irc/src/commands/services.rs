@@ -1,5 +1,9 @@
 //! NickServ and ChanServ, which IRC users address by habit. Messages to them are never stored.
 
+use chatty_core::chat::features::account::certificate::{
+    AddCertificate, DEVICE_PREFIX, Fingerprint,
+};
+use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
 use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::members::lookup::FindUsers;
 use chatty_core::chat::features::room::modes::{RoomMode, SetRoomMode};
@@ -16,6 +20,7 @@ const NICKSERV_HELP: &str = "\
 REGISTER <password>: creates an account with your current nick
 IDENTIFY [account] <password>: logs in
 SET PASSWORD <old> <new>: changes your password, and logs out your other devices
+CERT ADD|DEL [fingerprint], CERT LIST: manages the certificates that log you in with SASL EXTERNAL
 INFO [nick]: shows whether a nick is registered
 GHOST <nick>: explains how to get your nick back";
 
@@ -83,6 +88,9 @@ impl<H: Host> Connection<H> {
                     .await?;
                 "Your password was changed. Update it in your client's settings.".into()
             }
+            ("CERT", [action, rest @ ..]) => {
+                self.manage_certificates(action, rest.first().copied()).await?
+            }
             ("INFO", [] | [_]) => {
                 let nick = words.first().copied().unwrap_or(&nick);
                 match self.find_nick(nick).await?.and_then(|found| found.user.login) {
@@ -110,6 +118,30 @@ impl<H: Host> Connection<H> {
                 Ok(format!("{}. Use IDENTIFY <account> <password>.", rejection.reason))
             }
         }
+    }
+
+    async fn manage_certificates(&mut self, action: &str, given: Option<&str>) -> Outcome<String> {
+        let certificate = given.map_or_else(|| self.host.certificate(), Fingerprint::parse);
+        Ok(match (action.to_ascii_uppercase().as_str(), certificate) {
+            ("ADD", Some(certificate)) => {
+                self.change(&AddCertificate(certificate)).await?;
+                "The certificate was added. It works until you change your password.".into()
+            }
+            ("DEL", Some(certificate)) => {
+                self.change(&RevokeDevice { device: certificate.device() }).await?;
+                "The certificate was revoked.".into()
+            }
+            ("ADD" | "DEL", None) => {
+                "Give a SHA-256 fingerprint, or connect with the certificate.".into()
+            }
+            _ => {
+                let DeviceList { devices } = self.request(&ListDevices {}).await?.fact()?;
+                let listed = Vec::from_iter(
+                    devices.iter().filter_map(|it| it.name.strip_prefix(DEVICE_PREFIX)),
+                );
+                format!("Certificates: {}\n{}", listed.len(), listed.join("\n"))
+            }
+        })
     }
 
     async fn ask_chanserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {

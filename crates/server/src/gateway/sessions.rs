@@ -40,7 +40,7 @@ const SPARE: usize = 64;
 /// Admits clients across all transports. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct Sessions {
-    inbox: InboxSender,
+    pub(super) inbox: InboxSender,
     next: Arc<AtomicU64>,
     capacity: Arc<Semaphore>,
     /// Permits for sending a large attach.

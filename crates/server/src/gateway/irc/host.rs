@@ -9,6 +9,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::certificate::Fingerprint;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::io::ClientSource;
 use chatty_core::session::{Item, Request};
@@ -55,7 +56,6 @@ pub(super) struct IrcHost<'a> {
 }
 
 impl<'a> IrcHost<'a> {
-    /// `peer.certificate` identifies the client if it presented a TLS certificate.
     pub(super) fn new(
         transport: Transport,
         peer: Peer,
@@ -230,6 +230,18 @@ impl Host for &mut IrcHost<'_> {
         };
         let late = |_| Err(local::Rejection::unavailable("the login timed out; try again"));
         Ok(timeout(LOGIN_LIMIT, logged_in).await.unwrap_or_else(late)?)
+    }
+
+    fn certificate(&self) -> Option<Fingerprint> {
+        Fingerprint::parse(&self.peer.certificate?.to_string())
+    }
+
+    async fn log_in_with_certificate(&mut self, name: String) -> Option<LoggedIn> {
+        let certificate = self.certificate()?;
+        self.sessions
+            .inbox
+            .ask(move |replica, _| replica.certificate_login(&name, certificate))
+            .await?
     }
 
     fn elapsed(&self) -> Duration {
