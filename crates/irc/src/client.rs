@@ -7,6 +7,7 @@ use chatty_core::chat::features::members::lookup::{Privileges, User};
 use chatty_core::chat::features::members::profile::Profile;
 use chatty_core::chat::features::room::modes::RoomMode;
 use chatty_core::id::{AccountId, RoomId};
+use chatty_core::types::mask;
 
 use crate::capabilities::{Cap, Caps};
 use crate::error::{Error, Outcome};
@@ -207,6 +208,14 @@ pub(crate) fn timestamp(unix_ms: u64) -> String {
     let time =
         i64::try_from(unix_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     format!("{:.3}", time.unwrap_or_default())
+}
+
+/// The user name that lookups show. The source of a line always has [`mask::USER`].
+pub(crate) fn user_name(user: &User) -> String {
+    match &*user.profile.user_name {
+        "" => mask::USER.into(),
+        name => format!("~{name}"),
+    }
 }
 
 /// Why a user is away, if they are. A member who is offline stays in their channels, and is away.

@@ -14,7 +14,7 @@ use crate::error::{Error, Outcome};
 use crate::host::{Host, Rejection};
 use crate::line::Line;
 use crate::names;
-use crate::numeric::RPL_LOGGEDIN;
+use crate::numeric::{RPL_LOGGEDIN, RPL_SASLSUCCESS};
 
 /// The name of the device of a client that gives none, and the prefix of all others.
 const DEVICE: &str = "IRC";
@@ -50,10 +50,13 @@ impl<H: Host> Connection<H> {
     }
 
     /// Makes the client the user of an account: at its welcome, or now if it was a visitor.
-    pub(super) async fn adopt(&mut self, credentials: Credentials) -> Outcome {
+    pub(super) async fn adopt(&mut self, credentials: Credentials, is_sasl: bool) -> Outcome {
         self.client.login = Some(credentials.name.clone());
+        self.confirm_login(credentials.account);
+        if is_sasl {
+            self.client.reply(RPL_SASLSUCCESS, &[], "SASL authentication successful");
+        }
         if !self.client.is_welcomed() {
-            self.confirm_login(credentials.account);
             self.registration.credentials = Some(Box::new(credentials));
             return Ok(());
         }
@@ -81,7 +84,6 @@ impl<H: Host> Connection<H> {
             self.client.out.reply(&line);
         }
         self.client.account = welcome.account;
-        self.confirm_login(welcome.account);
         self.release_deliveries()?;
         // Its response also follows the account's rooms.
         self.watch_monitored().await?;

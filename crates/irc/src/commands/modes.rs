@@ -5,6 +5,7 @@ use chatty_core::chat::features::room::modes::{
 };
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Why;
+use chatty_core::types::mask::HOST_LETTERS;
 
 use super::need_more_params;
 use crate::client::Client;
@@ -216,11 +217,24 @@ fn format(modes: &[RoomMode]) -> Vec<String> {
 }
 
 /// Fills in the missing parts of a `nick!user@host` mask.
+///
+/// Clients build masks from the user name that `WHO` shows, which masks don't match. It is dropped if
+/// the host identifies the user anyway.
 fn complete_mask(mask: &str) -> String {
-    match (mask.contains('!'), mask.contains('@')) {
-        (true, true) => mask.to_owned(),
-        (true, false) => format!("{mask}@*"),
-        (false, true) => format!("*!{mask}"),
-        (false, false) => format!("{mask}!*@*"),
+    let (rest, host) = mask.split_once('@').unwrap_or((mask, "*"));
+    let bare = if mask.contains('@') { ("*", rest) } else { (rest, "*") };
+    let (nick, user) = rest.split_once('!').unwrap_or(bare);
+    let is_exact = host.len() == HOST_LETTERS && !host.contains(['*', '?']);
+    format!("{nick}!{}@{host}", if is_exact { "*" } else { user })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn partial_masks_are_completed() {
+        let masks = ["ann", "ann!x", "x@y*", "*!*ann@abcdefghij", "*!ann@*"].map(complete_mask);
+        assert_eq!(masks, ["ann!*@*", "ann!x@*", "*!x@y*", "*!*@abcdefghij", "*!ann@*"]);
     }
 }

@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::Nick;
 use chatty_core::chat::features::account::gateway::StartGateway;
-use chatty_core::chat::features::members::profile::REAL_NAME_BYTES_MAX;
+use chatty_core::chat::features::members::profile::{REAL_NAME_BYTES_MAX, USER_NAME_BYTES_MAX};
 use chatty_core::id::RequestId;
 use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Item, Request, Welcome, Why, check_nick};
 use chatty_core::vector::Vector;
@@ -27,6 +27,8 @@ pub(crate) struct Registration {
     pub(super) takes_long_lists: bool,
     pub(super) sasl: Option<SaslExchange>,
     pub(super) credentials: Option<Box<Credentials>>,
+    /// The first nick that was taken, which a later `IDENTIFY` probably means.
+    pub(super) taken_nick: Option<String>,
     user: Option<String>,
     password: Option<String>,
 }
@@ -46,6 +48,9 @@ impl<H: Host> Connection<H> {
         let mut real_name = line.param(3).replace(char::is_control, "");
         real_name.truncate(real_name.floor_char_boundary(REAL_NAME_BYTES_MAX));
         self.client.profile.real_name = real_name;
+        let letters =
+            line.param(0).chars().take_while(|c| *c != '@').filter(char::is_ascii_alphanumeric);
+        self.client.profile.user_name = letters.take(USER_NAME_BYTES_MAX).collect();
         self.complete_registration().await
     }
 
@@ -97,7 +102,9 @@ impl<H: Host> Connection<H> {
         let welcome = match self.attach(credentials.as_deref()).await {
             Err(error) if error.why() == Some(Why::NameTaken) => {
                 self.close_session();
-                return Err(in_use(error, &names::nick(&std::mem::take(&mut self.client.name))));
+                let nick = names::nick(&std::mem::take(&mut self.client.name));
+                self.registration.taken_nick.get_or_insert_with(|| nick.clone());
+                return Err(in_use(error, &nick));
             }
             Err(Error::Rejected(rejection)) => return Err(Error::Closing(rejection.reason)),
             outcome => outcome?,
@@ -116,7 +123,7 @@ impl<H: Host> Connection<H> {
         let mut reason = String::new();
         for (account, password) in pass.split_once(':').into_iter().chain([(own.as_str(), pass)]) {
             match self.log_in(account, password).await {
-                Ok(credentials) => return self.adopt(credentials).await,
+                Ok(credentials) => return self.adopt(credentials, false).await,
                 Err(rejection) => reason = rejection.reason,
             }
         }

@@ -58,9 +58,7 @@ impl<H: Host> Connection<H> {
             return Ok(());
         }
         let credentials = self.check_response(&exchange).await?;
-        self.adopt(credentials).await?;
-        self.client.reply(RPL_SASLSUCCESS, &[], "SASL authentication successful");
-        Ok(())
+        self.adopt(credentials, true).await
     }
 
     async fn check_response(&mut self, exchange: &SaslExchange) -> Outcome<Credentials> {

@@ -79,7 +79,10 @@ impl<H: Host> Connection<H> {
             ("IDENTIFY", [_, ..]) if self.client.login.is_some() => {
                 "You are already logged in.".into()
             }
-            ("IDENTIFY", [password]) => self.identify(&nick, password).await?,
+            ("IDENTIFY", [password]) => {
+                let account = self.registration.taken_nick.clone().unwrap_or(nick);
+                self.identify(&account, password).await?
+            }
             ("IDENTIFY", [account, password @ ..]) => {
                 self.identify(account, &password.join(" ")).await?
             }
@@ -112,7 +115,7 @@ impl<H: Host> Connection<H> {
     async fn identify(&mut self, account: &str, password: &str) -> Outcome<String> {
         match self.log_in(account, password).await {
             Ok(credentials) => {
-                self.adopt(credentials).await.map(|()| "You are now logged in.".into())
+                self.adopt(credentials, false).await.map(|()| "You are now logged in.".into())
             }
             Err(rejection) => {
                 Ok(format!("{}. Use IDENTIFY <account> <password>.", rejection.reason))

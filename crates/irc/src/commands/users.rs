@@ -6,7 +6,7 @@ use chatty_core::chat::features::members::profile::{Profile, SetProfile};
 use chatty_core::session::Why;
 use chatty_core::types::mask;
 
-use crate::client::{Client, away_text};
+use crate::client::{Client, away_text, user_name};
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
 use crate::host::Host;
@@ -124,7 +124,7 @@ impl<H: Host> Connection<H> {
                 format!(
                     "{}={sign}{}@{}",
                     names::nick(&user.nick),
-                    mask::USER,
+                    user_name(&user),
                     mask::host(user.account)
                 )
             });
@@ -185,7 +185,7 @@ impl<H: Host> Connection<H> {
 impl Client {
     fn show_user(&mut self, number: u16, user: &User) {
         let (nick, host) = (names::nick(&user.nick), mask::host(user.account));
-        self.reply(number, &[&nick, mask::USER, &host, "*"], &user.profile.real_name);
+        self.reply(number, &[&nick, &user_name(user), &host, "*"], &user.profile.real_name);
     }
 }
 

@@ -3,7 +3,7 @@
 use chatty_core::chat::features::members::lookup::{FindUsers, FoundUser};
 use chatty_core::types::mask;
 
-use crate::client::{Client, away_text};
+use crate::client::{Client, away_text, user_name};
 use crate::connection::Connection;
 use crate::error::Outcome;
 use crate::host::Host;
@@ -64,7 +64,7 @@ impl Client {
         match field {
             't' => token.into(),
             'c' => rooms.first().map_or_else(|| "*".into(), |(room, _)| names::channel(room)),
-            'u' => mask::USER.into(),
+            'u' => user_name(user),
             'i' => HIDDEN_ADDRESS.into(),
             'h' => mask::host(user.account),
             's' => self.settings.server_name.clone(),

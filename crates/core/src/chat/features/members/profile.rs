@@ -9,12 +9,16 @@ use crate::wire::session::Why;
 
 /// The maximum length of a real name, in bytes.
 pub const REAL_NAME_BYTES_MAX: usize = 150;
+/// The maximum length of a user name, in bytes.
+pub const USER_NAME_BYTES_MAX: usize = 16;
 
 /// How a user describes themselves.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct Profile {
     /// Free text, which may be empty.
     pub real_name: String,
+    /// The user name that an IRC client gave: letters and digits, or empty. Masks don't match it.
+    pub user_name: String,
     /// Whether only users who share a room find them by a pattern.
     pub invisible: bool,
     /// Whether they are a program.
@@ -30,6 +34,12 @@ impl Profile {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         if self.real_name.contains(['\r', '\n', '\0']) {
             return Err((Why::Invalid, "a real name can't contain line breaks or NUL".into()));
+        }
+        let is_word = self.user_name.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        if !is_word || self.user_name.len() > USER_NAME_BYTES_MAX {
+            let why =
+                format!("a user name can have up to {USER_NAME_BYTES_MAX} letters and digits");
+            return Err((Why::Invalid, why));
         }
         Ok(())
     }
