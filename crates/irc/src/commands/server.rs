@@ -140,8 +140,7 @@ impl Client {
     }
 
     fn show_counts(&mut self, counts: &UserCounts) {
-        let UserCounts { online, invisible, here, online_peak, here_peak, rooms, servers } =
-            *counts;
+        let UserCounts { online, invisible, online_peak, rooms, servers } = *counts;
         let visible = online.saturating_sub(invisible);
         self.reply(
             RPL_LUSERCLIENT,
@@ -152,14 +151,12 @@ impl Client {
         self.reply(
             RPL_LUSERME,
             &[],
-            format!("I have {here} clients and {} servers", servers.saturating_sub(1)),
+            format!("I have {online} clients and {} servers", servers.saturating_sub(1)),
         );
-        for (number, scope, now, peak) in [
-            (RPL_LOCALUSERS, "local", here, here_peak),
-            (RPL_GLOBALUSERS, "global", online, online_peak),
-        ] {
-            let text = format!("Current {scope} users {now}, max {peak}");
-            self.reply(number, &[&now.to_string(), &peak.to_string()], text);
+        // To a client the cluster is one server, on which all users are local.
+        for (number, scope) in [(RPL_LOCALUSERS, "local"), (RPL_GLOBALUSERS, "global")] {
+            let text = format!("Current {scope} users {online}, max {online_peak}");
+            self.reply(number, &[&online.to_string(), &online_peak.to_string()], text);
         }
     }
 

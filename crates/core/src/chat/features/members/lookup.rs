@@ -95,12 +95,8 @@ pub struct UserCounts {
     pub online: usize,
     /// How many of them are invisible.
     pub invisible: usize,
-    /// How many of them are on this server.
-    pub here: usize,
     /// The highest `online` that this server has seen since it started.
     pub online_peak: usize,
-    /// The highest `here` since this server started.
-    pub here_peak: usize,
     /// The rooms that everyone can see.
     pub rooms: usize,
     /// This server and those that it is linked to.

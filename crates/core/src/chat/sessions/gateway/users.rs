@@ -33,7 +33,6 @@ pub(crate) struct Users {
     /// Users as they were when they gave up a name, with that name folded, oldest first.
     former: VecDeque<(String, User)>,
     online_peak: usize,
-    here_peak: usize,
     /// The number of public rooms, unless a room has changed since they were counted.
     pub(super) public_rooms: Option<usize>,
 }
@@ -162,8 +161,6 @@ impl GatewayContext<'_> {
             users.online.insert(account, now_ms);
             users.index_visibility(account);
             users.online_peak = users.online_peak.max(users.online.len());
-            users.here_peak =
-                users.here_peak.max(self.chat.sessions.accounts().min(users.online.len()));
             self.announce(account, UserChange::Online);
         }
     }
@@ -190,14 +187,10 @@ impl GatewayContext<'_> {
         self.announce_presence();
         let (rooms, users) = (&self.chat.rooms, &mut self.chat.gateways.users);
         let count = || rooms.rooms().filter(|(room, _)| access::is_public(rooms, *room)).count();
-        let here = self.chat.sessions.accounts().min(users.online.len());
-        users.here_peak = users.here_peak.max(here);
         UserCounts {
             online: users.online.len(),
             invisible: users.invisible.len(),
-            here,
             online_peak: users.online_peak,
-            here_peak: users.here_peak,
             rooms: *users.public_rooms.get_or_insert_with(count),
             servers: self.node.links.len() + 1,
         }

@@ -80,15 +80,7 @@ fn counts_cover_all_servers_and_drop_at_once() {
     cluster.quit(eve, "");
     cluster.quit(dan, "");
     cluster.ask(ann, &CountUsers);
-    let expected = UserCounts {
-        online: 3,
-        invisible: 1,
-        here: 1,
-        online_peak: 5,
-        here_peak: 2,
-        rooms: 1,
-        servers: 3,
-    };
+    let expected = UserCounts { online: 3, invisible: 1, online_peak: 5, rooms: 1, servers: 3 };
     assert_eq!(cluster.facts::<UserCounts>(ann), [expected]);
     cluster.join(bob, "cake");
     cluster.ask(ann, &CountUsers);
