@@ -5,6 +5,8 @@ mod browser;
 mod file_urls;
 mod irc_clients;
 mod irc_listener;
+mod irc_commands;
+mod irc_privacy;
 mod plain;
 mod terminal;
 mod web_onboarding;
