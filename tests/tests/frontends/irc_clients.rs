@@ -84,7 +84,7 @@ impl RealClient {
             "/set server_reconnect_time 3s".into(),
             format!("/set autolog_path {}/$0.log", home.display()),
             "/set autolog on".into(),
-            "/connect chatty".into(),
+            format!("/connect 127.0.0.1 {}", relay.port),
         ] {
             window.send(&command);
         }
