@@ -21,6 +21,7 @@ use std::time::Duration;
 use crate::chat::Chat;
 use crate::chat::features::Tell;
 use crate::chat::history_cache::Reader;
+use crate::chat::rooms::masks;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
@@ -365,6 +366,11 @@ impl Chat {
         let rooms: Vec<RoomId> = self.rooms.directs(account).collect();
         for room in rooms {
             self.changed(now, room);
+        }
+        // The name decides whether a ban mask keeps the user from posting.
+        let has_bans = |room: &RoomId| masks::has_bans(&self.rooms, *room);
+        for room in Vec::from_iter(self.rooms.memberships(account).filter(has_bans)) {
+            self.changed_for(now, account, room);
         }
     }
 

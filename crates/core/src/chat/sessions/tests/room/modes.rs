@@ -1,5 +1,6 @@
 //! What a room's key, limit, masks, voice and topic lock allow and prevent.
 
+use super::access::told_of_room;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::entry::{InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms};
@@ -7,12 +8,14 @@ use crate::chat::features::room::modes::{
     GetRoomModes, MASKS_MAX, MaskList, RoomMode, RoomModes, SetRoomMode,
 };
 use crate::chat::features::room::policy::{Listing, SetRoom, Writers};
+use crate::chat::features::timeline::conversations::{ConversationKind, FollowAccount};
 use crate::chat::features::timeline::files::GetFileTickets;
 use crate::chat::features::timeline::pins::ListPins;
 use crate::chat::features::timeline::search::Search;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    Close, Feature, History, ListRooms, Open, Role, Tell, Topic, Who, refusal_detail::RefusalDetail,
+    Close, Feature, History, ListRooms, Nick, Open, Role, Tell, Topic, Who,
+    refusal_detail::RefusalDetail,
 };
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -224,6 +227,21 @@ fn ban_mask_silences_members_without_privileges_and_never_locks_out_moderators()
     sets(world, ann, mask(MaskList::BanExceptions, "eve", true)).unwrap();
     does(world, ann, &admit).unwrap();
     assert_eq!((joins(world, eve, ""), posts(world, eve)), (Ok(()), Ok(())));
+}
+
+#[test]
+fn member_is_told_when_mask_silences_them_and_when_new_name_ends_that() {
+    let (mut world, [ann, bob, _]) = people();
+    does(&mut world, bob, &FollowAccount {}).unwrap();
+    let is_silenced = |world: &mut World| match told_of_room(world, bob) {
+        Some(ConversationKind::Room { silence, .. }) => Some(!silence.is_empty()),
+        _ => None,
+    };
+    sets(&mut world, ann, mask(MaskList::Bans, "bob", true)).unwrap();
+    assert_eq!(is_silenced(&mut world), Some(true));
+    let request = world.request();
+    world.ask(bob, Nick { request, nick: "rob".into() }.into());
+    assert_eq!(is_silenced(&mut world), Some(false));
 }
 
 #[test]
