@@ -7,6 +7,7 @@ use serde_json::json;
 fn restrictions_hold_on_every_server() {
     let cluster = TestCluster::up(3);
     let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    ann.ok(&["join", "vault"]);
     ann.say("vault", "the plan");
     let flags = ["--key", "hardtack", "--limit", "2", "--topic-lock", "--ban-mask", "ev*"];
     let expected = json!({

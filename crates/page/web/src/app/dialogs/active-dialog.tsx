@@ -3,10 +3,7 @@
 import type { ComponentChildren, ComponentProps } from "preact";
 import type { Action, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
-import { BrowseRoomsDialog } from "./browse-rooms";
 import { UserCard, RoomCard } from "./user-and-room-cards";
-import { HomeScreenDialog } from "./home-screen";
-import { NewGroupDialog } from "./new-group";
 import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
 import { WithSettings } from "../settings/loader";
@@ -71,17 +68,20 @@ export function ActiveDialog(props: Props) {
     return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
   if (typeof open === "object" && open.what === "browse")
-    return (
+    return deferred(({ BrowseRoomsDialog }) => (
       <BrowseRoomsDialog
         {...{ session, joined, go, onClose }}
         name={open.name}
         startGroup={() => setOpen("group")}
       />
-    );
+    ));
   if (open === "keys") return deferred(({ ShortcutsDialog }) => <ShortcutsDialog onClose={onClose} />);
   if (open === "home_screen")
-    return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
-  if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
+    return deferred(({ HomeScreenDialog }) => (
+      <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />
+    ));
+  if (open === "group")
+    return deferred(({ NewGroupDialog }) => <NewGroupDialog {...{ snapshot, command, onClose }} />);
   if (open === "owner" || open === "tokens" || (typeof open === "object" && open.what === "webhooks")) {
     const shared = { session, now, onClose };
     return deferred(({ AdminDialog, TokensDialog, WebhooksDialog }) => {

@@ -1,4 +1,4 @@
-// Loads the settings dialogs when one is first opened, because few users need them.
+// Loads the less common dialogs when one is first opened, because the app can start without them.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -25,9 +25,9 @@ export function WithSettings({ onClose, children }: Props) {
   }, []);
   if (loaded) return <>{children(loaded)}</>;
   return (
-    <Dialog name="Settings" variant="middle" onClose={onClose}>
+    <Dialog name="Loading" variant="middle" onClose={onClose}>
       <p role="status">
-        {status === "failed" ? "The settings didn't load. Reload the page and try again." : "Loading…"}
+        {status === "failed" ? "This dialog didn't load. Reload the page and try again." : "Loading…"}
       </p>
     </Dialog>
   );
