@@ -1,7 +1,8 @@
-//! Gateway sessions of users without an account: their names, and the order of what others see.
+//! Gateway sessions: the names of users without an account, the order of what others see, and replays.
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::gateway::{StartGateway, Synchronize};
+use chatty_core::chat::features::account::positions::{Cursor, GetCursor, SaveCursor};
 use chatty_core::chat::features::members::activity::{UserChange, UserChanged};
 use chatty_core::chat::features::members::profile::Profile;
 use chatty_core::session::{Item, Level, Mode, Request, Send, Target};
@@ -75,4 +76,41 @@ pub(super) fn messages_precede_what_follows_them(
     let before = stage.received(reader).take_while(|item| !is_quit(item));
     let messages = before.flat_map(entries_of).filter(|line| line.identity().is_some()).count();
     stage.require("a user quits after their last message", messages == 2)
+}
+
+/// A gateway session of an account's device, once it has been sent what it missed.
+fn device(stage: &mut ScenarioContext<'_>, server: usize, token: &[u8]) -> ScenarioResult<Visitor> {
+    let session = stage.connect(server);
+    let (profile, device) = (Profile::default(), "IRC".into());
+    stage.perform(session, &StartGateway { profile, device, fetches_history: false })?;
+    stage.attach(session, None, token);
+    stage.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
+    stage.perform(session, &Synchronize)?;
+    Ok(session)
+}
+
+/// A device confirms one message, loses its connection, and returns on another server.
+pub(super) fn device_returns_elsewhere(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = stage.servers()?;
+    stage.wait_for_all_links(a)?;
+    let user = stage.guest(a)?;
+    let (_, room) = stage.create_room(&user)?;
+    stage.wait_for_sync(&[a, b])?;
+    let (first, writer) = (device(stage, a, &user.token)?, member(stage, b, &room)?);
+    post(stage, writer, &room, "confirmed");
+    stage.until(|stage| stage.has_received(first, "confirmed"))?;
+    stage.perform(first, &GetCursor)?;
+    let Cursor(cursor) = stage.facts(first).last().ok_or(ScenarioStop::Inconclusive)?;
+    stage.perform(first, &SaveCursor { device: "IRC".into(), cursor })?;
+    stage.perform(first, &Synchronize)?;
+    stage.disconnect(first);
+
+    post(stage, writer, &room, "missed");
+    stage.perform(writer, &Synchronize)?;
+    let second = device(stage, b, &user.token)?;
+    stage.require("a device gets what it missed", stage.has_received(second, "missed"))?;
+    stage.require(
+        "nothing that a device confirmed repeats",
+        !stage.has_received(second, "confirmed"),
+    )
 }

@@ -180,6 +180,8 @@ scenes! {
     GatewayNameRace = "gateway-name-race": gateways::two_attach_under_one_name,
     /// A gateway session synchronizes, and then ends, right after a message.
     GatewayOrder = "gateway-order": gateways::messages_precede_what_follows_them,
+    /// A gateway's client loses its connection, and returns on another server.
+    GatewayReplay = "gateway-replay": gateways::device_returns_elsewhere,
 }
 
 /// A scenario that is scheduled in a world.

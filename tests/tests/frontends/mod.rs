@@ -7,6 +7,8 @@ mod irc_clients;
 mod irc_listener;
 mod irc_commands;
 mod irc_privacy;
+mod irc_messages;
+mod irc_replay;
 mod plain;
 mod terminal;
 mod web_onboarding;

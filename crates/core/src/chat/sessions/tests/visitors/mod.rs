@@ -5,4 +5,5 @@ mod cluster;
 mod failures;
 mod lookup;
 mod names;
+mod replay;
 mod rooms;
