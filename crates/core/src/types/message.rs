@@ -368,12 +368,14 @@ impl Event {
             return self.clone();
         };
         let mut besides = self.besides();
-        let details = MessageDetails { annotations, ..self.details() };
+        let mut details = MessageDetails { annotations, ..self.details() };
         if let Some(mut new_text) = new_text {
             if let Some(file) = &details.file {
                 new_text = file.text_with(&new_text);
             }
             besides.manner = Manner::of(&new_text).0;
+            // They may repeat the old text.
+            details.tags.clear();
             *text = new_text;
         }
         Self { body: details.encode_after(&body, &besides), ..*self }
@@ -458,6 +460,18 @@ mod tests {
         assert_eq!((besides.manner, besides.mentions), (Manner::Done, vec![AccountId::new(7)]));
         let details = event.details();
         assert_eq!((details.reply, details.annotations), (reply, Some(edited(2, "/me waves"))));
+    }
+
+    #[test]
+    fn tags_are_kept_by_a_reaction_and_removed_by_an_edit() {
+        let plain = message("secret", None);
+        let details = MessageDetails { tags: "original=secret".into(), ..plain.details() };
+        let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+        let event = Event { body, ..plain };
+        assert_eq!(event.details(), details);
+        assert_eq!(event.with_annotations(&Annotations::default()).details().tags, details.tags);
+        let event = event.with_annotations(&edited(2, "public"));
+        assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
     }
 
     #[test]

@@ -52,12 +52,17 @@ struct Conversation {
 impl<H: Host> Connection<H> {
     /// Whether [`Self::recover_messages`] has anything to do.
     pub(crate) fn must_recover_messages(&self) -> bool {
-        self.messages.outbox.is_throttled() || self.messages.replay.has_gaps()
+        self.messages.outbox.is_throttled()
+            || self.messages.replay.has_gaps()
+            || self.client.lacks_read_markers()
     }
 
-    /// Resends what the server was too busy for, and fetches what it had to drop.
+    /// Resends what the server was too busy for, and fetches what the client lacks.
     pub(crate) async fn recover_messages(&mut self) -> Outcome {
         self.drain_outbox().await?;
+        if self.client.lacks_read_markers() {
+            self.load_read_markers().await?;
+        }
         self.fill_gaps().await
     }
 

@@ -40,7 +40,11 @@ impl ReadMarkers {
 impl<H: Host> Connection<H> {
     /// Loads the user's read times, so that joining a channel can show its own.
     pub(crate) async fn load_read_markers(&mut self) -> Outcome {
-        let ReadTimes(times) = self.request(&ReadTime::List).await?.fact()?;
+        let times = match self.request(&ReadTime::List).await {
+            // The client can do without them.
+            Err(Error::Rejected(_)) => Vec::new(),
+            response => response?.fact::<ReadTimes>()?.0,
+        };
         self.client.read_markers = ReadMarkers(Some(times.into_iter().collect()));
         Ok(())
     }
@@ -79,6 +83,11 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
+    /// Whether it has asked for read markers since its welcome, and they are not loaded yet.
+    pub(super) fn lacks_read_markers(&self) -> bool {
+        self.has(Cap::ReadMarker) && self.read_markers.0.is_none() && self.is_welcomed()
+    }
+
     fn read_marker_line(&self, target: &str, ms: Option<u64>) -> Message {
         let time = ms.map(|ms| format!("timestamp={}", timestamp(ms)));
         self.server_line("MARKREAD").param(target).param(time.unwrap_or_default())
