@@ -243,6 +243,8 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("sessions/gateway/notices.rs NOTICE_EVENT", 20),
     ("sessions/gateway/users.rs PROFILE_EVENT", 21),
     ("features/room/entry.rs INVITATION_EVENT", 25),
+    ("features/timeline/signals.rs SIGNAL_EVENT", 26),
+    ("positions.rs POSITION_EVENT", 27),
 ];
 
 /// The advice for a new entry in a list.
