@@ -11,6 +11,9 @@ use super::context::ScenarioContext;
 use super::visitors::{Visitor, entries_of};
 use super::{ScenarioResult, ScenarioStop};
 
+/// How often a scenario repeats a race that the network decides.
+const ROUNDS: usize = 16;
+
 fn start_gateway(stage: &mut ScenarioContext<'_>, server: usize) -> ScenarioResult<Visitor> {
     let session = stage.connect(server);
     let (profile, device) = (Profile::default(), "IRC".into());
@@ -54,6 +57,10 @@ pub(super) fn two_attach_under_one_name(stage: &mut ScenarioContext<'_>) -> Scen
 pub(super) fn messages_precede_what_follows_them(
     stage: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
+    (0..ROUNDS).try_for_each(|_| check_order(stage))
+}
+
+fn check_order(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = stage.servers()?;
     stage.wait_for_all_links(a)?;
     let founder = stage.guest(b)?;

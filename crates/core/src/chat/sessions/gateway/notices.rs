@@ -140,7 +140,8 @@ impl GatewayContext<'_> {
             Some(Notice::Visitor(visitor, String::new()).encode(account, &[]))
         });
         let profiles = chat.gateways.users.events_for_new_link(&chat.presence);
-        let events = profiles.chain(visitors).chain([Notice::AllSent.encode(nobody, &[])]);
+        let end = chat.gateways.homes.has_had_local.then(|| Notice::AllSent.encode(nobody, &[]));
+        let events = profiles.chain(visitors).chain(end);
         ephemeral::send(self.node, &[link], events.collect());
     }
 

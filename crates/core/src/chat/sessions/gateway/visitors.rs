@@ -75,6 +75,8 @@ pub(super) struct Homes {
     deadlines: BTreeMap<Origin, Time>,
     /// The last server that announced its stop. Notices that it sent earlier can still arrive.
     stopped: Option<Origin>,
+    /// Whether this run has had a visitor, whom another server may still show.
+    pub(super) has_had_local: bool,
 }
 
 impl Homes {
@@ -156,6 +158,7 @@ impl GatewayContext<'_> {
     pub(super) fn add_visitor(&mut self, id: SessionId) {
         let account = self.chat.sessions.account(id);
         self.chat.gateways.homes.of.insert(account, Home::Local(id));
+        self.chat.gateways.homes.has_had_local = true;
         let before = self.chat.rooms.visitor(account).cloned().unwrap_or_default();
         let connected = self.node.clock.stamp(self.now, before.connected);
         let visitor = Visitor { connected, reserved: None, ..before };
