@@ -16,6 +16,9 @@ use crate::types::vector::Vector;
 impl RequestContext<'_> {
     /// Marks these entries as displayed by the requester's client.
     pub(crate) fn mark(&mut self, shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
+        if self.rooms().is_visitor(self.account()) {
+            return Ok(()); // a stored marker would outlast them
+        }
         let shown = self.chat.sessions.untranslate(self.id, shown);
         let account = self.account();
         let mine: BTreeSet<RoomId> = self.rooms().directs(account).collect();

@@ -1,6 +1,7 @@
 //! A visitor's admission, name and registration.
 
 use super::cluster::{Cluster, NOTHING};
+use crate::chat::features::Mark;
 use crate::chat::features::account::api_tokens::CreateApiToken;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::login::{LoggedIn, Login};
@@ -11,7 +12,7 @@ use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::members::activity::WatchNicks;
 use crate::chat::sessions::tests::admin::owner::pass;
 use crate::chat::sessions::tests::world::room;
-use crate::io::GuestPolicy;
+use crate::io::{GuestPolicy, Input};
 use crate::types::event::{Boot, Msg, Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::mask;
@@ -26,6 +27,15 @@ fn visitor_stores_only_rooms_and_messages_and_gets_no_token() {
     cluster.join(bob, "tea");
     cluster.post_message(ann, room("tea"), "hello");
     cluster.post_nick(bob, "rob");
+    cluster.settle();
+    let mut entries = cluster.take(bob).into_iter().filter_map(|item| match &*item {
+        Item::Event(shown) => Some((shown.line.event.room, shown.line.key())),
+        _ => None,
+    });
+    let shown = vec![entries.next().unwrap()];
+    cluster.request(bob, |request, _| Mark { request, shown }.into());
+    cluster.servers.input(1, Input::Drain);
+    cluster.servers.input(1, Input::Resume);
     cluster.pass_ms(3000);
     assert!(!cluster.take(bob).iter().any(|item| matches!(**item, Item::Token(_))));
     cluster.ask(bob, &CreateApiToken::new("bot".into()));
