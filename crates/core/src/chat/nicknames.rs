@@ -13,6 +13,7 @@ use super::rooms::visitors::Visitor;
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, Origin};
+use crate::types::small_map::SmallMap;
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 
@@ -33,7 +34,7 @@ const DELETED_NAME: &str = "deleted";
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct NickIndex {
     /// The claims to each folded name. The first one holds it.
-    claims: BTreeMap<String, BTreeMap<Claim, AccountId>>,
+    claims: BTreeMap<String, SmallMap<Claim, AccountId>>,
     /// The registered name of each account that has one.
     registered: BTreeMap<AccountId, (Key, String)>,
     /// Each guest's last visit. An unrecorded visit counts as long ago.
@@ -204,8 +205,7 @@ impl NickIndex {
 
     fn holder_of(&self, folded: &str) -> Option<AccountId> {
         let claims = self.claims.get(folded)?;
-        let first =
-            if bug!(LaterKeeps) { claims.last_key_value() } else { claims.first_key_value() };
+        let first = if bug!(LaterKeeps) { claims.iter().next_back() } else { claims.iter().next() };
         let ((ground, _), account) = first?;
         (*ground != ClaimKind::Freed).then_some(*account)
     }
@@ -250,7 +250,7 @@ impl Rooms {
 
     /// The users who hold a name or would be the next to.
     pub(super) fn first_claimants(&self, nick: &str) -> impl Iterator<Item = AccountId> + use<'_> {
-        let claims = self.names.claims.get(&fold(nick)).into_iter().flat_map(BTreeMap::values);
+        let claims = self.names.claims.get(&fold(nick)).into_iter().flat_map(SmallMap::values);
         claims.take(DECISIVE_CLAIMS).copied()
     }
 
@@ -314,7 +314,7 @@ impl Rooms {
         if name.contains('~') {
             return self.account(name).into_iter().collect();
         }
-        let claims = self.names.claims.get(&fold(name)).into_iter().flatten();
+        let claims = self.names.claims.get(&fold(name)).into_iter().flat_map(SmallMap::iter);
         let registered = claims.take_while(|((ground, _), _)| *ground == ClaimKind::Registered);
         let mut accounts = Vec::new();
         for account in registered.map(|(_, account)| *account).chain(self.names.holder(name)) {

@@ -18,6 +18,7 @@ pub mod rng;
 pub mod roster;
 pub mod secret;
 pub mod server;
+pub(crate) mod small_map;
 #[doc(hidden)]
 pub mod sort;
 pub mod disk_health;

@@ -30,6 +30,7 @@ use std::time::Duration;
 use crate::config::{Config, Limits};
 use crate::store::LoadedState;
 use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::small_map::SmallMap;
 use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::vector::Vector;
 
@@ -62,7 +63,7 @@ pub(crate) struct Session {
     client: ClientInfo,
     /// Whether it follows its account.
     follows: bool,
-    rooms: BTreeMap<RoomId, OpenRoom>,
+    rooms: SmallMap<RoomId, OpenRoom>,
     requests: RequestState,
     pending: PendingOutput,
     causal: CausalPast,
@@ -303,7 +304,7 @@ impl Session {
                 unattended: false,
             },
             follows: false,
-            rooms: BTreeMap::new(),
+            rooms: SmallMap::default(),
             requests: RequestState::new(rate, now),
             pending: PendingOutput::default(),
             causal: CausalPast::default(),

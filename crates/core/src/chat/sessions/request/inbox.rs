@@ -108,6 +108,10 @@ impl Sessions {
     pub(crate) fn take_request(&mut self, id: SessionId) -> Option<Queued> {
         let asks = &mut self.all.get_mut(&id)?.requests;
         let queued = asks.inbox.pop_front()?;
+        if asks.inbox.is_empty() {
+            // An idle session keeps no buffer.
+            asks.inbox = VecDeque::new();
+        }
         asks.inbox_bytes -= queued.bytes;
         self.inbox_bytes -= queued.bytes;
         Some(queued)

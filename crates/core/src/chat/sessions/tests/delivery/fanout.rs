@@ -86,7 +86,8 @@ fn far_future_timestamp_makes_nothing_late() {
     world.take(ann);
     let log = Log::of(Origin::at(WALL_MS, 2));
     assert_eq!(world.replica.durable().upto(log), 1);
-    let newest = world.replica.chat.sessions.all[&ann].rooms[&RoomId::public("lobby")].newest;
+    let newest =
+        world.replica.chat.sessions.all[&ann].rooms.get(&RoomId::public("lobby")).unwrap().newest;
     assert_eq!(newest.hlc.ms(), WALL_MS + 2000);
     told_of(&mut world, 7, 1, &[(998, 7, "one"), (999, 8, "two")]);
     assert_eq!(world.heard(ann), ["late zoe: one", "late zoe: two"]);
