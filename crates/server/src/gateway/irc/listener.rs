@@ -130,7 +130,8 @@ mod tests {
         let guests = GuestPolicy::Allowed;
         let irc =
             Irc { listen: Vec::new(), guests, server_name: "a.b".into(), network: "c".into() };
-        let gateway = IrcGateway::new(&irc, Sessions::new(inbox().0, 1, 1, guests), <_>::default());
+        let gateway =
+            IrcGateway::new(&irc, Sessions::new(inbox().0, 1, 1, guests), <_>::default(), None);
 
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
