@@ -15,8 +15,8 @@ use tokio_tungstenite::tungstenite::protocol::Role;
 
 use super::*;
 
-const VISIT: [&str; 3] = ["NICK ann", "USER u 0 * :Ann", "QUIT"];
-const WELCOME: &str = ":s1.chatty 001 ann ";
+const VISIT: [&str; 3] = ["NICK eve", "USER u 0 * :Eve", "QUIT"];
+const WELCOME: &str = ":s1.chatty 001 eve ";
 
 type SelfSigned = rcgen::CertifiedKey<rcgen::KeyPair>;
 
