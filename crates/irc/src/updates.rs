@@ -77,17 +77,17 @@ impl Client {
     }
 
     fn on_room_entered(&mut self, entered: &RoomEntered) {
-        if !self.rooms.contains_key(&entered.room) {
-            let channel = names::channel(&entered.name);
+        let channel = names::channel(&entered.name);
+        if self.rooms.get(&entered.room) != Some(&channel) {
+            self.show_own_part(entered.room, &format!("Renamed to {channel}"));
             let join = self.own_line("JOIN").param(&channel);
             self.out.reply(&self.extend_join(join, self.login.as_deref(), &self.profile.real_name));
             if let Some(topic) = &entered.topic {
                 self.show_topic(&channel, topic);
             }
             self.show_read_marker(entered.room, &channel);
-            self.rooms.insert(entered.room, channel);
+            self.rooms.insert(entered.room, channel.clone());
         }
-        let channel = self.rooms[&entered.room].clone();
         let members = entered.members.iter().map(|(user, privileges)| (user, *privileges));
         self.show_names(&channel, entered.hidden, members);
         if !entered.more {

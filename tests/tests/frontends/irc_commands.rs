@@ -116,3 +116,18 @@ fn channel_modes_hold_for_native_clients() {
     ann.command("MODE #tea -mv+b bob b?b");
     bob.refused(&["send", "tea", "banned"]);
 }
+
+#[test]
+fn client_follows_a_room_that_is_renamed_and_deleted() {
+    let cluster = TestCluster::up_with_irc(1);
+    let (mut ann, bob) = (cluster.irc("s1", "ann"), cluster.person("bob"));
+    bob.ok(&["join", "tea"]);
+    ann.command("JOIN #tea");
+    bob.ok(&["rename", "tea", "coffee"]);
+    bob.ok(&["send", "coffee", "hello"]);
+    let expected =
+        ["ann PART #tea Renamed to #coffee", "ann JOIN #coffee", "bob PRIVMSG #coffee hello"];
+    assert_eq!(events(&ann.sync()), expected);
+    bob.ok(&["delete", "coffee"]);
+    assert_eq!(commands(&ann.sync()), ["KICK"]);
+}

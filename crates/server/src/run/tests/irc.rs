@@ -46,6 +46,16 @@ impl TestCluster {
     /// Whether a client that trusts only this certificate is welcomed. `own` is the certificate that
     /// it presents, and the one whose key it signs with.
     async fn is_welcomed(&self, trusted: &SelfSigned, own: Option<[&SelfSigned; 2]>) -> bool {
+        self.visit(trusted, own, &VISIT).await.contains(WELCOME)
+    }
+
+    /// What such a client receives after sending these lines.
+    async fn visit(
+        &self,
+        trusted: &SelfSigned,
+        own: Option<[&SelfSigned; 2]>,
+        lines: &[&str],
+    ) -> String {
         let mut roots = RootCertStore::empty();
         roots.add(trusted.cert.der().clone()).unwrap();
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -65,12 +75,11 @@ impl TestCluster {
             let stream = TcpStream::connect(self.irc_address()).await.unwrap();
             let name = ServerName::try_from("localhost").unwrap();
             let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-            stream.write_all((VISIT.join("\r\n") + "\r\n").as_bytes()).await?;
+            stream.write_all((lines.join("\r\n") + "\r\n").as_bytes()).await?;
             let mut lines = String::new();
             stream.read_to_string(&mut lines).await.map(|_| lines)
         };
-        let lines = tokio::time::timeout(LIMIT, visit).await.expect("in time");
-        lines.is_ok_and(|lines| lines.contains(WELCOME))
+        tokio::time::timeout(LIMIT, visit).await.expect("in time").unwrap_or_default()
     }
 
     /// Requests a WebSocket, and returns the head of the response.
@@ -106,6 +115,38 @@ async fn tls_presents_the_current_web_certificate_and_checks_only_a_clients_key(
     let second = made.write_web_certificate();
     server.reloader.reload_now().await.unwrap();
     assert!(made.is_welcomed(&second, None).await && !made.is_welcomed(&first, None).await);
+    stop(server).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
+    let made = make(1);
+    made.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
+    let (web, own, other) = (made.write_web_certificate(), self_signed(), self_signed());
+    let server = made.start("s1").await;
+    made.attach("s1").await;
+    let add =
+        [VISIT[0], VISIT[1], "NS REGISTER correct-horse", "NS CERT ADD", "NS CERT LIST", "QUIT"];
+    let listed = made.visit(&web, Some([&own, &own]), &add).await;
+    assert!(listed.contains(&chatty_net::Fingerprint::of(own.cert.der()).to_string()), "{listed}");
+
+    let log_in =
+        [VISIT[0], "AUTHENTICATE EXTERNAL", "AUTHENTICATE +", VISIT[1], "NS CERT DEL", "QUIT"];
+    for (shown, is_accepted) in
+        [(None, false), (Some(&other), false), (Some(&own), true), (Some(&own), false)]
+    {
+        let lines = made.visit(&web, shown.map(|it| [it, it]), &log_in).await;
+        assert_eq!(
+            [lines.contains(WELCOME), !lines.contains(" 904 ")],
+            [is_accepted; 2],
+            "{lines}"
+        );
+        if is_accepted {
+            // A connection can't revoke the certificate that it logged in with.
+            let revoke = [&["PASS ann:correct-horse"], &VISIT[..2], &log_in[4..]].concat();
+            assert!(made.visit(&web, Some([&own, &own]), &revoke).await.contains("was revoked"));
+        }
+    }
     stop(server).await;
 }
 

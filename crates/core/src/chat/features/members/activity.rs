@@ -50,7 +50,7 @@ pub enum UserChange {
 impl Tell for UserChanged {}
 
 /// A room was opened in a gateway session: it attached, or its user joined the room on any device.
-/// The room's entries follow. A long member list continues in further updates.
+/// It is repeated if the room is renamed. The room's entries follow. A long member list continues in further updates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomEntered {
     /// The room.

@@ -38,8 +38,8 @@ pub(crate) enum Before {
     Deletion(Box<User>, Recipients, Names),
     /// It creates a room.
     Creation,
-    /// It changes the room setting with this subkey.
-    Setting(u128),
+    /// It changes the room setting with this subkey, and the room's name.
+    Setting(u128, Option<String>),
     /// It assigns an imported identity, and with it rooms.
     Assignment,
 }
@@ -77,7 +77,9 @@ impl GatewayContext<'_> {
             (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { value, .. }) => {
                 names(postcard::from_bytes(value).ok().filter(|_| about == NAME))
             }
-            (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, about), _) => Before::Setting(about),
+            (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, about), _) => {
+                Before::Setting(about, rooms.name(event.room).map(str::to_owned))
+            }
             (RegisterKey::Feature(ASSIGNMENT, ..), _) => Before::Assignment,
             _ => {
                 let deleted = deleted_by(&register).filter(|it| !rooms.is_account_deleted(*it))?;
@@ -137,8 +139,13 @@ impl GatewayContext<'_> {
                     self.on_founder_written(room);
                 }
             }
-            Before::Setting(about) => {
+            Before::Setting(about, name) => {
                 self.chat.gateways.users.public_rooms = None;
+                if self.chat.rooms.name(room) != name.as_deref() {
+                    for id in Vec::from_iter(sessions_in(self.chat, room)) {
+                        self.describe_room(id, room);
+                    }
+                }
                 if is_own && about == FOUNDER {
                     self.on_founder_written(room);
                 }
@@ -259,10 +266,14 @@ impl GatewayContext<'_> {
 
     /// Opens one of its user's rooms in a session, and sends its topic and members.
     pub(super) fn enter_room(&mut self, id: SessionId, room: RoomId) {
-        let Some(name) = self.chat.rooms.name(room).map(str::to_owned) else { return };
-        if !self.chat.stream_room(self.clock_ms(), id, room) {
-            return;
+        if self.chat.rooms.name(room).is_some() && self.chat.stream_room(self.clock_ms(), id, room)
+        {
+            self.describe_room(id, room);
         }
+    }
+
+    fn describe_room(&mut self, id: SessionId, room: RoomId) {
+        let Some(name) = self.chat.rooms.name(room).map(str::to_owned) else { return };
         let (chat, rooms) = (&*self.chat, &self.chat.rooms);
         let member = |account| (user(chat, account), privileges(rooms, room, account));
         let members = Vec::from_iter(rooms.members(room).map(member));

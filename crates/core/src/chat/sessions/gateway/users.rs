@@ -157,8 +157,8 @@ impl GatewayContext<'_> {
             return self.take_offline(account, UserChange::Offline);
         }
         let users = &mut self.chat.gateways.users;
-        if !users.online.contains_key(&account) {
-            users.online.insert(account, now_ms);
+        if let std::collections::btree_map::Entry::Vacant(entry) = users.online.entry(account) {
+            entry.insert(now_ms);
             users.index_visibility(account);
             users.online_peak = users.online_peak.max(users.online.len());
             self.announce(account, UserChange::Online);
