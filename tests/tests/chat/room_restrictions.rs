@@ -15,7 +15,7 @@ fn restrictions_hold_on_every_server() {
         "key": "hardtack", "limit": 2, "topic_lock": true, "voiced": [],
         "ban_masks": ["ev*!*@*"], "except_masks": [], "invite_masks": [],
     });
-    assert_eq!(ann.ok(&[&["room", "vault"][..], &flags].concat()), [expected.clone()]);
+    assert_eq!(ann.ok(&[&["room", "vault"][..], &flags].concat()), std::slice::from_ref(&expected));
     cluster.wait_converged();
     for server in cluster.names() {
         let (bob, eve) = (bob.on(&server), eve.on(&server));
