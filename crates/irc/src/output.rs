@@ -4,6 +4,9 @@ use std::ops::Range;
 
 use crate::line::{Message, push_tag};
 
+/// The usual size of the messages that a client in a busy room gets at once.
+const BATCH_BYTES: usize = 8 * 1024;
+
 /// Rendered lines. It holds no memory once they are taken.
 #[derive(Debug, Default)]
 pub(crate) struct Output {
@@ -22,6 +25,9 @@ impl Output {
 
     /// Adds rendered lines that are no reply to the current command.
     pub(crate) fn send_rendered(&mut self, lines: &[u8]) {
+        if self.bytes.is_empty() {
+            self.bytes.reserve(BATCH_BYTES);
+        }
         self.bytes.extend_from_slice(lines);
     }
 

@@ -5,6 +5,9 @@ use std::fmt::Display;
 
 use super::{LINE_BYTES_MAX, TAG_ESCAPES};
 
+/// The characters that can't be in a line.
+const FORBIDDEN: [char; 3] = ['\r', '\n', '\0'];
+
 /// A line for a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
@@ -49,7 +52,10 @@ impl Message {
     #[must_use]
     pub fn text(mut self, text: impl AsRef<str>) -> Self {
         self.body.push_str(" :");
-        self.body.extend(text.as_ref().chars().map(|c| if is_forbidden(c) { ' ' } else { c }));
+        match text.as_ref() {
+            text if has_forbidden(text) => self.body.push_str(&text.replace(FORBIDDEN, " ")),
+            text => self.body.push_str(text),
+        }
         self
     }
 
@@ -92,11 +98,11 @@ pub fn push_tag(tags: &mut String, key: &str, value: &str) {
     }
 }
 
-const fn is_forbidden(c: char) -> bool {
-    matches!(c, '\r' | '\n' | '\0')
+fn has_forbidden(text: &str) -> bool {
+    text.bytes().any(|byte| FORBIDDEN.contains(&char::from(byte)))
 }
 
 fn word(text: &str) -> &str {
-    let is_unfit = text.starts_with(':') || text.contains(|c| c == ' ' || is_forbidden(c));
+    let is_unfit = text.starts_with(':') || text.contains(' ') || has_forbidden(text);
     if text.is_empty() || is_unfit { "*" } else { text }
 }

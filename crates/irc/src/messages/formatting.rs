@@ -6,6 +6,8 @@
 /// Separates two parts of one line.
 pub(super) const CONCAT: char = '\r';
 
+/// The first byte of the control characters that are not ASCII.
+const C1_LEAD: u8 = 0xc2;
 const COLOR: char = '\x03';
 const HEX_COLOR: char = '\x04';
 const RESET: char = '\x0f';
@@ -28,6 +30,9 @@ fn is_code(c: char) -> bool {
 
 /// Stored text as IRC's text: every line ending becomes LF, and other control characters are removed.
 pub(super) fn from_stored(text: &str) -> String {
+    if !text.bytes().any(|byte| byte.is_ascii_control() || byte == C1_LEAD) {
+        return text.to_owned();
+    }
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     text.chars().filter(|c| is_safe(*c) || *c == '\n').collect()
 }

@@ -27,11 +27,11 @@ const PART_BYTES_MIN: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct Cache(OnceLock<Box<Forms>>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Forms {
     /// The target in them. After a room was renamed, clients know it under different names.
     target: String,
-    is_one_line: bool,
+    is_one_line: OnceLock<bool>,
     /// One for each combination of [`TAG_CAPS`].
     lines: [OnceLock<Vec<u8>>; 1 << TAG_CAPS.len()],
 }
@@ -48,11 +48,13 @@ impl Post {
     /// A message's lines for a client, unless it needs a form of its own.
     pub(super) fn shared_lines(&self, client: &Client, target: &str) -> Option<&[u8]> {
         self.key?;
-        let forms = self.cache.0.get_or_init(|| {
-            let is_one_line = self.lines(client, target, None).len() == 1;
-            Box::new(Forms { target: target.into(), is_one_line, lines: Default::default() })
-        });
-        if forms.target != target || (!forms.is_one_line && takes_multiline(client)) {
+        let forms = self
+            .cache
+            .0
+            .get_or_init(|| Box::new(Forms { target: target.into(), ..Forms::default() }));
+        let is_one_line =
+            || *forms.is_one_line.get_or_init(|| self.lines(client, target, None).len() == 1);
+        if forms.target != target || (takes_multiline(client) && !is_one_line()) {
             return None;
         }
         let form = TAG_CAPS.iter().fold(0, |form, cap| 2 * form + usize::from(client.has(*cap)));
@@ -151,8 +153,9 @@ impl Post {
         if multiline.is_none() {
             parts.retain(|part| !part.text.is_empty());
         }
-        let note = format!("[{} more lines]", parts.len().saturating_sub(LINES_MAX - 1));
+        let note;
         if parts.len() > LINES_MAX {
+            note = format!("[{} more lines]", parts.len() - (LINES_MAX - 1));
             parts.truncate(LINES_MAX - 1);
             parts.push(Part { text: &note, continues: false });
         }

@@ -57,7 +57,14 @@ fn candidates(
     let is_boundary =
         |at: usize| !(text[..at].ends_with(is_letter) && text[at..].starts_with(is_letter));
     let (mut found, mut lookups) = (Vec::new(), 0);
-    for (start, _) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
+    // Whether any name starts with each ASCII character. Most words are ruled out by that alone.
+    let mut is_initial = [None; 128];
+    for (start, first) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
+        if let Some(known) = is_initial.get_mut(first as usize)
+            && !*known.get_or_insert_with(|| is_prefix(&text[start..=start]))
+        {
+            continue;
+        }
         let word = name_in(&text[start..]);
         let ends = word.char_indices().map(|(at, c)| at + c.len_utf8());
         for end in ends.filter(|end| is_boundary(start + end)) {
@@ -186,7 +193,7 @@ mod tests {
         let found = candidates("hi a.b, Zoë and bob~k3v9xq! kabob", is_name, is_prefix);
         assert_eq!(found, ["a.b", "Zoë", "bob", "bob~k3v9xq"]);
         let after =
-            |words| candidates(&format!("{}bob", "x ".repeat(words)), is_name, is_prefix).len();
+            |words| candidates(&format!("{}bob", "b ".repeat(words)), is_name, is_prefix).len();
         assert_eq!([WORD_LOOKUPS_MAX - 1, WORD_LOOKUPS_MAX].map(after), [1, 0]);
     }
 
