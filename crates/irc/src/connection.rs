@@ -11,11 +11,12 @@ use std::time::Duration;
 use chatty_core::chat::features::account::gateway::Quit;
 use chatty_core::session::{Plain, Request};
 
+use crate::capabilities::Cap;
 use crate::client::Client;
 use crate::commands::{DeferredParts, Registration};
 use crate::error::{Error, Outcome};
 use crate::host::{Host, Input, Settings};
-use crate::line::{BadLine, Line, LineReader, Message};
+use crate::line::{BadLine, Line, LineReader, Message, Problem};
 use crate::messages::Messages;
 use crate::numeric::ERR_INPUTTOOLONG;
 use crate::session::SessionState;
@@ -77,7 +78,10 @@ impl<H: Host> Connection<H> {
             self.handle_deliveries()?;
         }
         if let Some(line) = self.reader.next_line() {
-            Box::pin(self.on_line(line)).await?;
+            match line {
+                Ok(line) => Box::pin(self.on_line(line)).await?,
+                Err(bad) => self.on_bad_line(bad)?,
+            }
             return self.flush_if_long().await;
         }
         self.flush().await?;
@@ -96,18 +100,24 @@ impl<H: Host> Connection<H> {
         if deadline <= self.host.elapsed() { Box::pin(self.on_deadline()).await } else { Ok(()) }
     }
 
-    async fn on_line(&mut self, line: Result<Line, BadLine>) -> Outcome {
-        let line = match line {
-            Ok(line) => line,
-            Err(BadLine::TooLong) => {
-                self.client.reply(ERR_INPUTTOOLONG, &[], "The line is too long");
-                return Ok(());
-            }
-            Err(BadLine::NotText) => {
-                let text = "The line was ignored. Set your client's encoding to UTF-8.";
-                return self.client.report("*", Err(Error::fail(&["INVALID_UTF8"], text)));
-            }
+    fn on_bad_line(&mut self, BadLine { problem, label }: BadLine) -> Outcome {
+        let client = &mut self.client;
+        if let Some(label) = label.filter(|_| client.has(Cap::LabeledResponse)) {
+            client.out.begin_label(&label);
+        }
+        let error = match problem {
+            Problem::TooLong => Error::numeric(ERR_INPUTTOOLONG, &[], "The line is too long"),
+            Problem::NotText => Error::fail(
+                &["INVALID_UTF8"],
+                "The line was ignored. Set your client's encoding to UTF-8.",
+            ),
         };
+        let outcome = client.report("*", Err(error));
+        client.out.end_label(&client.settings.server_name);
+        outcome
+    }
+
+    async fn on_line(&mut self, line: Line) -> Outcome {
         self.prepare_for(&line).await?;
         // A labeled message is not pipelined, so that its response has all of its replies and no others.
         let label = self.label_of(&line);

@@ -7,7 +7,7 @@ mod tests;
 
 pub use message::{Message, push_tag};
 pub(crate) use reader::parse_tags;
-pub use reader::{BadLine, Line, LineReader};
+pub use reader::{BadLine, Line, LineReader, Problem};
 
 /// The maximum length of a line, without its tags and its CRLF.
 pub const LINE_BYTES_MAX: usize = 510;

@@ -13,13 +13,33 @@ pub struct Line {
     pub params: Vec<String>,
 }
 
+/// A line that was not accepted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BadLine {
+    /// What is wrong with it.
+    pub problem: Problem,
+    /// Its `label` tag, if that is readable. The client waits for a response with it.
+    pub label: Option<String>,
+}
+
 /// Why a line was not accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BadLine {
+pub enum Problem {
     /// The line or its tags are too long.
     TooLong,
     /// It is not UTF-8, or contains NUL.
     NotText,
+}
+
+impl BadLine {
+    fn new(problem: Problem, line: &[u8]) -> Self {
+        let tags = line.strip_prefix(b"@").and_then(|rest| rest.split(|byte| *byte == b' ').next());
+        let tags = tags
+            .filter(|tags| tags.len() < TAGS_BYTES_MAX)
+            .and_then(|tags| str::from_utf8(tags).ok());
+        let label = parse_tags(tags.unwrap_or_default()).find(|(key, _)| key == "label");
+        Self { problem, label: label.map(|(_, value)| value) }
+    }
 }
 
 impl Line {
@@ -29,10 +49,10 @@ impl Line {
     /// It is too long, or not text.
     pub fn parse(bytes: &[u8]) -> Result<Option<Self>, BadLine> {
         let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-        let text = text.ok_or(BadLine::NotText)?;
+        let text = text.ok_or_else(|| BadLine::new(Problem::NotText, bytes))?;
         let (tags, mut rest) = text.strip_prefix('@').map_or(("", text), first_word);
         if tags.len() + 2 > TAGS_BYTES_MAX || rest.len() > LINE_BYTES_MAX {
-            return Err(BadLine::TooLong);
+            return Err(BadLine::new(Problem::TooLong, bytes));
         }
         rest = rest.trim_start_matches(' ');
         // A client's own idea of its source is ignored.
@@ -115,7 +135,7 @@ impl LineReader {
             };
             self.start += end + 1;
             if std::mem::take(&mut self.overflowed) || end > TAGS_BYTES_MAX + LINE_BYTES_MAX {
-                return Some(Err(BadLine::TooLong));
+                return Some(Err(BadLine::new(Problem::TooLong, &[])));
             }
             if let Some(line) = Line::parse(&rest[..end]).transpose() {
                 return Some(line);

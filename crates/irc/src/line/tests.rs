@@ -33,12 +33,14 @@ fn parses_tags_source_and_parameters() {
 #[test]
 fn bad_line_is_reported_once_and_never_split() {
     let long = vec![b'x'; 5000];
+    let bad =
+        |problem, label: Option<&str>| Err(BadLine { problem, label: label.map(String::from) });
     assert_eq!(
-        read(&[&long, &long, b" QUIT\r\nA \xff\r\nA \0\r\nPI", b"NG\r\n"]),
+        read(&[&long, &long, b" QUIT\r\n@label=1 A \xff\r\nA \0\r\nPI", b"NG\r\n"]),
         [
-            Err(BadLine::TooLong),
-            Err(BadLine::NotText),
-            Err(BadLine::NotText),
+            bad(Problem::TooLong, None),
+            bad(Problem::NotText, Some("1")),
+            bad(Problem::NotText, None),
             Ok(line("PING", &[]))
         ]
     );
