@@ -318,6 +318,7 @@ scene_format_4() {
     as ann identity assign bob bob --yes
     as ann token create 'tea bot'
     as ann webhook create bridge --name kettle
+    as ann room bridge --key hardtack --limit 9 --topic-lock --ban-mask 'ev*' --voice bob
   } >/dev/null
   agree
   back_up
@@ -333,6 +334,7 @@ scene_format_4() {
     told ann identity list
     told ann token list
     told ann webhook list bridge
+    told ann room bridge
     refused 'no user is named' ann dm dora hello
     refused 'was revoked' carl accept "$swept"
     refused 'was revoked' carl accept "$revoked"
