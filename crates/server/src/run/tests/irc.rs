@@ -143,7 +143,7 @@ async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
         );
         if is_accepted {
             // A connection can't revoke the certificate that it logged in with.
-            let revoke = [&["PASS ann:correct-horse"], &VISIT[..2], &log_in[4..]].concat();
+            let revoke = [&["PASS correct-horse"], &VISIT[..2], &log_in[4..]].concat();
             assert!(made.visit(&web, Some([&own, &own]), &revoke).await.contains("was revoked"));
         }
     }

@@ -58,10 +58,13 @@ impl Users {
     }
 
     pub(super) fn remember(&mut self, user: User, now_ms: u64) {
+        // One entry for each user and name, so that reconnecting doesn't push out the others.
+        let name = fold(&user.nick);
+        self.former.retain(|(former, known)| known.account != user.account || *former != name);
         if self.former.len() >= FORMER_MAX {
             self.former.pop_front();
         }
-        self.former.push_back((fold(&user.nick), User { online: false, since_ms: now_ms, ..user }));
+        self.former.push_back((name, User { online: false, since_ms: now_ms, ..user }));
     }
 
     pub(super) fn forget_profile(&mut self, account: AccountId) {
