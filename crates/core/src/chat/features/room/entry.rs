@@ -26,7 +26,7 @@ pub(crate) const INVITATION_EVENT: u16 = 25;
 /// The maximum number of rooms in [`InvitedRooms`].
 const INVITED_ROOMS_MAX: usize = 200;
 
-/// Joins a room, creating it if necessary. Answered like [`Open`](super::open::Open).
+/// Joins a room, creating it if necessary. Answered like [`Open`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinRoom {
     /// The room's name.
