@@ -31,7 +31,7 @@ pub(crate) struct Client {
     /// The registered name, if the user is logged in.
     pub(crate) login: Option<String>,
     pub(crate) profile: Profile,
-    /// The rooms that the client was told it is in, with their channel names.
+    /// The rooms for which the client has received its `JOIN`, with their channel names.
     pub(crate) rooms: BTreeMap<RoomId, String>,
     pub(crate) read_markers: ReadMarkers,
     /// The nicks that it monitors.

@@ -15,7 +15,7 @@ use chatty_core::session::{Item, Request, Why};
 
 use crate::messages::Post;
 
-/// What a listener's clients are told about the server.
+/// A listener's settings, which its clients see.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The source of the server's lines. Like a host name, it has a dot and no spaces.

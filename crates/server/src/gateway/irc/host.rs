@@ -37,7 +37,7 @@ pub(super) struct IrcHost<'a> {
     sessions: &'a Sessions,
     source: ClientSource,
     session: Option<Session<Deliveries>>,
-    /// A closed session that the replica has not been told about.
+    /// A closed session whose end has not been reported to the replica.
     closed: Option<Session<Deliveries>>,
     /// Items that were taken from the send queue, and that the translator has not seen.
     deliveries: VecDeque<Deliveries>,

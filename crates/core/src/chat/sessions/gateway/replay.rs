@@ -74,7 +74,7 @@ pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
     settings
 }
 
-/// What a session has been sent, unless entries are being dropped that it has not been told of.
+/// What a session has been sent, unless it has dropped entries whose gap is not reported yet.
 pub(crate) fn delivered(chat: &mut Chat, node: &Node, id: SessionId) -> Option<Vector> {
     chat.sessions.all.get(&id).filter(|session| session.pending.gapped.is_empty())?;
     Some(chat.withheld.shown(node.broadcast.durable()).without_imports())

@@ -20,7 +20,7 @@ pub(crate) const PROFILE_EVENT: u16 = 21;
 /// The maximum number of former names remembered. The oldest is forgotten first.
 const FORMER_MAX: usize = 1024;
 
-/// The users as gateway sessions have been told of them.
+/// The state of users, as last announced to gateway sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Users {
     profiles: AccountCache<Profile>,

@@ -1,4 +1,4 @@
-//! What room modes need from the sessions: who is told of a change, and who set a recent topic.
+//! What room modes need from the sessions: who is notified of a change, and who set a recent topic.
 
 use crate::chat::Chat;
 use crate::chat::rooms::modes::{self, TopicDetails};

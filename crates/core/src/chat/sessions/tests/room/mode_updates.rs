@@ -1,4 +1,4 @@
-//! What gateway sessions are told about modes and invitations.
+//! The updates that gateway sessions receive about modes and invitations.
 
 use super::modes::{ban, does, invite, joins, key, mask, sets, tea, updates};
 use crate::chat::features::Role;

@@ -1,4 +1,4 @@
-//! What gateway sessions are told about users, and when.
+//! The updates that gateway sessions receive about users, and their order.
 
 use super::cluster::{Cluster, NOTHING};
 use crate::chat::features::account::delete::DeleteAccount;
