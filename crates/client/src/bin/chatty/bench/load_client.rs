@@ -9,7 +9,6 @@ use chatty_client::driver::Driver;
 use chatty_client::identity::{Found, IdentityFile, Kept, Minting};
 use chatty_client::{Cluster, Level, Target, Ticket};
 use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Config, Failure, Roam};
-use chatty_core::event::Body;
 use chatty_core::id::RoomId;
 use chatty_core::session::{Line, Mode};
 
@@ -81,13 +80,13 @@ enum Flow {
 impl LoadClient {
     pub async fn new(
         n: usize,
+        file: IdentityFile,
         shared: Arc<Shared>,
         cluster: &Cluster,
         way: &Connector,
         addrs: &[String],
     ) -> Result<Self, Trouble> {
-        let nick = format!("bench-{n}");
-        let file = IdentityFile::of(cluster, &nick)?;
+        let nick = Shared::nick(n);
         let (token, minting) = match file.find(TIMEOUT).await? {
             Found::Account(kept) => (kept.token(), None),
             Found::None(minting) => (Vec::new(), Some(minting)),
@@ -126,7 +125,10 @@ impl LoadClient {
     }
 
     pub async fn run(mut self) -> Result<ClientReport, String> {
+        let shared = self.shared.clone();
+        let turn = shared.joining.acquire().await;
         self.open_rooms().await?;
+        drop(turn);
         let mut start = self.shared.start.subscribe();
         self.shared.ready.fetch_add(1, Ordering::AcqRel);
         let start = loop {
@@ -147,10 +149,10 @@ impl LoadClient {
         let from = start.duration_since(self.shared.started) + plan.warmup;
         let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
         self.measured = micros(from)..micros(from + plan.seconds);
-        if self.n < self.shared.plan.senders() && !self.rooms.is_empty() {
-            self.send(start).await?;
-            self.shared.finished.fetch_add(1, Ordering::AcqRel);
-        } else if self.n < self.shared.plan.senders() {
+        if let Some(index) = plan.sender_index(self.n) {
+            if !self.rooms.is_empty() {
+                self.send(index, start).await?;
+            }
             self.shared.finished.fetch_add(1, Ordering::AcqRel);
         }
         self.drain(start).await?;
@@ -187,7 +189,7 @@ impl LoadClient {
     }
 
     /// Sends until the time is up.
-    async fn send(&mut self, start: Instant) -> Result<(), String> {
+    async fn send(&mut self, index: usize, start: Instant) -> Result<(), String> {
         let plan = self.shared.plan.clone();
         let end = start + plan.warmup + plan.seconds;
         self.flow = Flow::Sending;
@@ -204,7 +206,7 @@ impl LoadClient {
                 let every = Duration::from_secs_f64(f64::from(senders) / plan.rate);
                 // Stagger the senders over the first interval, so that they don't all send at once.
                 let offset = every
-                    .mul_f64(f64::from(u32::try_from(self.n).unwrap_or(0)) / f64::from(senders));
+                    .mul_f64(f64::from(u32::try_from(index).unwrap_or(0)) / f64::from(senders));
                 let mut next = start + offset;
                 while next < end {
                     self.until(next).await?;
@@ -324,9 +326,9 @@ impl LoadClient {
 
     fn on_line(&mut self, line: &Line) {
         let Some(room) = self.open.get(&line.event.room).copied() else { return };
-        let Some(Body::Msg(msg)) = line.event.body() else { return };
+        let Some(text) = line.event.text() else { return };
         // Messages from an earlier run may still arrive.
-        let Some((sender, number, at, server)) = parse(&msg.text, self.shared.run) else { return };
+        let Some((sender, number, at, server)) = parse(text, self.shared.run) else { return };
         let numbers =
             self.report.received_numbers.entry(room).or_default().entry(sender).or_default();
         if !numbers.insert(number) {
@@ -340,7 +342,7 @@ impl LoadClient {
         }
         if self.measured.contains(&at) {
             let latency = now.saturating_sub(at);
-            if server == self.server {
+            if server == self.server.as_bytes() {
                 self.report.same.add(latency);
             } else {
                 self.report.other.add(latency);
@@ -369,11 +371,15 @@ impl LoadClient {
 }
 
 /// Parses the sender, number, send time and server from a message of this run.
-fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &str)> {
-    let mut words = text.split(' ');
-    let is_ours = u32::from_str_radix(words.next()?, 16) == Ok(run);
-    let sender = words.next()?.parse().ok()?;
-    let number = words.next()?.parse().ok()?;
-    let at = words.next()?.parse().ok()?;
+fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &[u8])> {
+    let mut words = text.as_bytes().split(|byte| *byte == b' ');
+    let mut number = |radix: u32| {
+        words.next()?.iter().try_fold(0_u64, |sum, byte| {
+            let digit = char::from(*byte).to_digit(radix)?;
+            sum.checked_mul(radix.into())?.checked_add(digit.into())
+        })
+    };
+    let is_ours = number(16)? == u64::from(run);
+    let (sender, number, at) = (number(10)?.try_into().ok()?, number(10)?, number(10)?);
     is_ours.then_some((sender, number, at, words.next()?))
 }

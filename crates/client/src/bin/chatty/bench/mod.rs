@@ -25,8 +25,9 @@ use std::time::{Duration, Instant};
 
 use chatty_client::Cluster;
 use chatty_client::driver::Sockets;
+use chatty_client::identity::IdentityFile;
 use chatty_net::{Endpoint, Trust};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use crate::Trouble;
 use crate::args::{Safety, seconds};
@@ -42,8 +43,10 @@ const OWN_SOCKETS_MAX: usize = 64;
 const CLIENTS_PER_SOCKET: usize = 16;
 /// The maximum number of shared sockets. The default limit on open files is 1,024.
 const SHARED_SOCKETS_MAX: usize = 512;
+/// The most clients that attach at once. Thousands of handshakes on one machine would time out.
+const JOINING_MAX: usize = 128;
 /// The timeout for all clients to attach and open their rooms.
-const SETUP_TIMEOUT: Duration = Duration::from_secs(60);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// What to measure.
 #[derive(Clone, Debug, clap::Args)]
@@ -57,7 +60,7 @@ pub struct Plan {
     /// How many clients are in each room [default: all].
     #[arg(long, value_name = "M")]
     members: Option<usize>,
-    /// How many clients send [default: all].
+    /// How many clients send, spread over the rooms [default: all].
     #[arg(long, value_name = "N")]
     senders: Option<usize>,
     /// Open loop: messages per second, across all senders.
@@ -151,6 +154,15 @@ impl Plan {
         self.senders.unwrap_or(self.clients).min(self.clients)
     }
 
+    /// A client's position among the senders, if it sends. The first member of each room is chosen
+    /// first, then the second, so that the senders are spread over all rooms.
+    fn sender_index(&self, client: usize) -> Option<usize> {
+        let members = self.members();
+        let (group, member) = (client / members, client % members);
+        let before = member * (self.clients / members) + member.min(self.clients % members);
+        Some(before + group).filter(|index| *index < self.senders())
+    }
+
     /// The rooms of a client. Neighbours on a ring share rooms, so that every client has the same
     /// number.
     fn rooms_of(&self, client: usize) -> Vec<usize> {
@@ -167,6 +179,8 @@ struct Shared {
     /// Identifies this run, because all runs use the same rooms.
     run: u32,
     started: Instant,
+    /// Permits to attach.
+    joining: Semaphore,
     ready: AtomicUsize,
     /// When sending starts.
     start: watch::Sender<Option<Instant>>,
@@ -179,6 +193,10 @@ struct Shared {
 impl Shared {
     fn room(room: usize) -> String {
         format!("bench-{room}")
+    }
+
+    fn nick(client: usize) -> String {
+        format!("bench-{client}")
     }
 
     fn micros(&self) -> u64 {
@@ -221,6 +239,7 @@ pub async fn run(
         plan: plan.clone(),
         run: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
         started: Instant::now(),
+        joining: Semaphore::new(JOINING_MAX),
         ready: AtomicUsize::new(0),
         start: watch::Sender::new(None),
         finished: AtomicUsize::new(0),
@@ -284,11 +303,14 @@ fn run_thread(
             (0..of_this_thread).map(|_| Endpoint::client()).collect::<Result<Vec<_>, _>>()?;
         let mut endpoints = endpoints.iter().cycle();
         let mut tasks = tokio::task::JoinSet::new();
-        for n in (thread..clients).step_by(shared.plan.threads()) {
+        // Looking for a missing file reads the folder, so do that before it is filled.
+        let file = |n| IdentityFile::of(cluster, &Shared::nick(n)).map(|file| (n, file));
+        let files = (thread..clients).step_by(shared.plan.threads()).map(file);
+        for (n, file) in files.collect::<Result<Vec<_>, _>>()? {
             let sockets =
                 endpoints.next().map_or(Sockets::Own, |endpoint| Sockets::Shared(endpoint.clone()));
             let way = Connector { sockets, trust: trust.clone(), door: through.door() };
-            let member = LoadClient::new(n, shared.clone(), cluster, &way, addrs);
+            let member = LoadClient::new(n, file, shared.clone(), cluster, &way, addrs);
             tasks.spawn(member.await?.run());
         }
         let mut reports = Vec::new();
@@ -304,31 +326,18 @@ fn run_thread(
 
 #[cfg(test)]
 mod tests {
+    use clap::{Args as _, FromArgMatches as _};
+
     use super::*;
+
+    fn plan(options: &str) -> Plan {
+        let command = Plan::augment_args(clap::Command::new("bench").no_binary_name(true));
+        Plan::from_arg_matches(&command.get_matches_from(options.split(' '))).unwrap()
+    }
 
     #[test]
     fn every_room_has_its_members_and_clients_share_the_rooms_evenly() {
-        let plan = Plan {
-            clients: 300,
-            rooms: 100,
-            members: Some(9),
-            senders: None,
-            rate: 1.0,
-            window: None,
-            body: 128,
-            seconds: Duration::ZERO,
-            warmup: Duration::ZERO,
-            level: Safety::Replicated,
-            threads: Some(1),
-            through: BenchTransport::Quic,
-            storm: false,
-            crowd: false,
-            idle: false,
-            pid: None,
-            logins: None,
-            guesses: None,
-            prepare: None,
-        };
+        let plan = plan("--clients 300 --rooms 100 --members 9");
         let mut members = vec![0; 100];
         for client in 0..300 {
             let rooms = plan.rooms_of(client);
@@ -336,5 +345,20 @@ mod tests {
             rooms.iter().for_each(|room| members[*room] += 1);
         }
         assert!(members.iter().all(|count| *count == 9), "{members:?}");
+    }
+
+    #[test]
+    fn senders_are_spread_over_all_rooms() {
+        let even = plan("--clients 900 --rooms 100 --members 9 --senders 300");
+        let mut senders = vec![0; 100];
+        for client in (0..900).filter(|client| even.sender_index(*client).is_some()) {
+            even.rooms_of(client).iter().for_each(|room| senders[*room] += 1);
+        }
+        assert_eq!(senders, [3; 100]);
+
+        let uneven = plan("--clients 23 --rooms 3 --members 5 --senders 19");
+        let mut indexes: Vec<_> = (0..23).filter_map(|n| uneven.sender_index(n)).collect();
+        indexes.sort_unstable();
+        assert_eq!(indexes, Vec::from_iter(0..19));
     }
 }
