@@ -10,8 +10,9 @@ mod disk;
 mod activity;
 mod links;
 mod pacing;
+mod release;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::id::{Origin, SessionId, Slot};
@@ -42,6 +43,7 @@ use activity::{input_activity, output_activity};
 pub(crate) use disk::Disk;
 use fanout_batch::Bundle;
 use pacing::Pacer;
+use release::{Releaser, SLICE};
 
 /// The maximum bytes of input per tick.
 const TICK_BYTES: usize = 64 * 1024;
@@ -99,8 +101,7 @@ pub(crate) struct Driver {
     pace: Pacer,
     /// Items being batched, until the next item has other recipients.
     bundle: Bundle,
-    /// Sessions whose output is held back for batching, ordered by deadline.
-    held: VecDeque<(Instant, SessionId)>,
+    releaser: Releaser,
     sender: InboxSender,
     inbox: Inbox,
     writing: Writing,
@@ -176,7 +177,7 @@ impl Driver {
             sessions: BTreeMap::new(),
             pace: Pacer::start(Instant::now()),
             bundle: Bundle::default(),
-            held: VecDeque::new(),
+            releaser: Releaser::spawn(),
             sender: doors,
             inbox,
             writing: Writing::No,
@@ -249,14 +250,16 @@ impl Driver {
         };
         let contest = self.contests.next_deadline(&self.links).map(Into::into);
         let hand_over = self.hand_over_at.map(Into::into);
-        let held = self.held.front().map(|(until, _)| (*until).into());
         let turn = tokio::time::Instant::now() + BEAT_INTERVAL;
-        [due, stop, contest, hand_over, held].into_iter().flatten().fold(turn, Ord::min)
+        [due, stop, contest, hand_over].into_iter().flatten().fold(turn, Ord::min)
     }
 
     fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
         let began = Instant::now();
         let mut left = TICK_BYTES;
+        while let Some(report) = self.inbox.next_report() {
+            self.handle(report);
+        }
         let mut next = first;
         let mut taken = InboxDrained::All;
         while let Some((event, bytes)) = next.take() {
@@ -287,7 +290,6 @@ impl Driver {
         let now = Instant::now();
         self.pace.end_tick(now);
         self.probe.tick_ended(&self.replica, now);
-        self.release_held(now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(SessionQueue::finish);
         }
@@ -303,15 +305,6 @@ impl Driver {
         taken
     }
 
-    /// Releases output that has been held back long enough.
-    fn release_held(&mut self, now: Instant) {
-        while let Some((_, session)) = self.held.pop_front_if(|(until, _)| *until <= now) {
-            if let Some(queue) = self.sessions.get(&session) {
-                queue.release();
-            }
-        }
-    }
-
     /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
     /// with what follows.
     fn deliver(&mut self) {
@@ -319,23 +312,26 @@ impl Driver {
         let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
         let (mut encoded, mut deliveries) = (None, None);
         let hold = self.pace.hold();
+        let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
+        let mut held = Vec::new();
         for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
             self.pace.add(items);
             let added = match queue {
                 SessionQueue::Encoded(queue) => {
                     let encoded = encoded.get_or_insert_with(|| bundle.encode());
-                    queue.add(encoded.clone(), !hold.is_zero())
+                    queue.add(encoded.clone(), is_held)
                 }
                 SessionQueue::Irc(queue) => {
                     let shared = deliveries.get_or_insert_with(|| bundle.deliveries(&self.replica));
-                    queue.add(shared.clone(), !hold.is_zero())
+                    queue.add(shared.clone(), is_held)
                 }
             };
             if added == Hold::First {
-                self.held.push_back((Instant::now() + hold, id));
+                held.push(queue.clone());
             }
         }
+        self.releaser.release_after(hold, held);
     }
 
     /// Publishes the members and the disk health if they changed, and stops a server that is no

@@ -8,7 +8,7 @@
 //! ```text
 //!           calm            from 5,000           at 20,000 a second and more
 //!   gap     0               grows evenly to      3 ms from one tick to the next
-//!   hold    0               grows evenly to      15 ms for a client's first item to be written
+//!   hold    0               grows evenly to      15 ms until a client's first item may be released
 //! ```
 
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ const BUSY: f64 = 20_000.0;
 /// The maximum time between the starts of two ticks. A message passes through about five ticks
 /// until it is `replicated`.
 const GAP_MAX: Duration = Duration::from_millis(3);
-/// The longest time that an item waits for others to the same client.
+/// The longest time that an item waits for others to the same client, before it waits for its turn.
 const HOLD_MAX: Duration = Duration::from_millis(15);
 /// The window over which the rate is measured.
 const WINDOW: Duration = Duration::from_millis(50);

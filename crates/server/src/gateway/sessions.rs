@@ -250,7 +250,7 @@ impl<F: Queued> Session<F> {
     /// Tells the replica that this much of its queued output was sent.
     pub(super) fn on_sent(&self, cost: usize) {
         if cost > 0 {
-            self.inbox.send(InboxEvent::Input(Input::Drained(self.id, cost)));
+            self.inbox.report_written(Input::Drained(self.id, cost), cost);
         }
     }
 

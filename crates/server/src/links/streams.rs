@@ -29,7 +29,7 @@ pub(super) fn start(
     for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
         let (queue, doors, connection) = (queue.clone(), doors.clone(), connection.clone());
         tokio::spawn(async move {
-            let left = |cost| doors.send(InboxEvent::Input(Input::Wrote(id, class, cost)));
+            let left = |cost| doors.report_written(Input::Wrote(id, class, cost), cost);
             tokio::select! {
                 () = queue.write(&mut writer, left) => {}
                 _ = connection.closed() => {}

@@ -1,10 +1,10 @@
 //! The inbox of the task that owns the replica. Other tasks depend on this module rather than on
 //! the driver.
 //!
-//! It has two channels. Results of the replica's own work (writes, reads, sent bytes) use an
-//! unbounded channel, since the work bounds their number. Network input uses a channel that is
-//! bounded in count and bytes. That applies backpressure: a reader that waits there stops reading,
-//! and QUIC's flow control stops the sender.
+//! Results of the replica's own work (writes, reads, sent bytes) use unbounded channels, since the
+//! work bounds their number. Network input uses a channel that is bounded in count and bytes. That
+//! applies backpressure: a reader that waits there stops reading, and QUIC's flow control stops the
+//! sender.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -28,6 +28,8 @@ use crate::transport::session_queue::SessionQueue;
 const WAITING: usize = 1024;
 /// The most bytes they take together. A single frame is always shorter.
 const WAITING_BYTES: u32 = 8 * 1024 * 1024;
+/// A write of fewer bytes has emptied a short queue, so no backpressure depends on its report.
+const SMALL_WRITE_BYTES: usize = 2048;
 
 /// An event for the driver.
 pub(crate) enum InboxEvent {
@@ -112,6 +114,7 @@ pub(crate) struct ExternalEvent {
 #[derive(Clone)]
 pub(crate) struct InboxSender {
     internal: mpsc::UnboundedSender<InboxEvent>,
+    reports: mpsc::UnboundedSender<Input>,
     external: mpsc::Sender<ExternalEvent>,
     budget: Arc<Semaphore>,
 }
@@ -125,6 +128,16 @@ impl InboxSender {
     pub(crate) fn send(&self, event: InboxEvent) {
         // If the task is gone, nobody needs the result.
         let _ = self.internal.send(event);
+    }
+
+    /// Reports that this many bytes of a queue were written. A small write does not wake the
+    /// replica, which would cost a tick for each delivery. It is handled first in the next tick.
+    pub(crate) fn report_written(&self, report: Input, bytes: usize) {
+        if bytes < SMALL_WRITE_BYTES {
+            let _ = self.reports.send(report);
+        } else {
+            self.send(InboxEvent::Input(report));
+        }
     }
 
     /// Runs a short function in the replica's task, with the host's clocks. Returns `None` if the
@@ -162,17 +175,19 @@ impl InboxSender {
 /// The receiving side, owned by the replica's task.
 pub(crate) struct Inbox {
     internal: mpsc::UnboundedReceiver<InboxEvent>,
+    reports: mpsc::UnboundedReceiver<Input>,
     external: mpsc::Receiver<ExternalEvent>,
 }
 
 /// Creates an inbox.
 pub(crate) fn inbox() -> (InboxSender, Inbox) {
     let (inner, inner_end) = mpsc::unbounded_channel();
+    let (reports, reports_end) = mpsc::unbounded_channel();
     let (outer, outer_end) = mpsc::channel(WAITING);
     let budget = Arc::new(Semaphore::new(WAITING_BYTES as usize));
     (
-        InboxSender { internal: inner, external: outer, budget },
-        Inbox { internal: inner_end, external: outer_end },
+        InboxSender { internal: inner, reports, external: outer, budget },
+        Inbox { internal: inner_end, reports: reports_end, external: outer_end },
     )
 }
 
@@ -187,11 +202,34 @@ impl Inbox {
         }
     }
 
+    /// The next report of a small write, if there is one.
+    pub(crate) fn next_report(&mut self) -> Option<Input> {
+        self.reports.try_recv().ok()
+    }
+
     /// The next event if there is one already.
     pub(crate) fn next_ready(&mut self) -> Option<(InboxEvent, usize)> {
         match self.internal.try_recv() {
             Ok(event) => Some((event, 0)),
             Err(_) => self.external.try_recv().ok().map(|outside| (outside.event, outside.bytes)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_large_write_is_an_event() {
+        let (sender, mut inbox) = inbox();
+        let (small, large) = (SMALL_WRITE_BYTES - 1, SMALL_WRITE_BYTES);
+        for bytes in [small, large] {
+            sender.report_written(Input::Drained(SessionId(1), bytes), bytes);
+        }
+        let event = inbox.next_ready().map(|(event, _)| event);
+        assert!(matches!(event, Some(InboxEvent::Input(Input::Drained(_, n))) if n == large));
+        assert!(inbox.next_ready().is_none());
+        assert!(matches!(inbox.next_report(), Some(Input::Drained(_, n)) if n == small));
     }
 }

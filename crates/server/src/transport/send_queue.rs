@@ -146,15 +146,16 @@ impl<F: Queued> SendQueue<F> {
         Hold::Another
     }
 
-    /// Releases the held frames for writing.
-    pub(crate) fn release(&self) {
+    /// Releases the held frames for writing. Returns whether there were any.
+    pub(crate) fn release(&self) -> bool {
         let mut state = self.lock();
-        if state.frames.is_empty() {
-            return;
+        if state.frames.is_empty() || state.is_ready {
+            return false;
         }
         state.is_ready = true;
         drop(state);
         self.wake.notify_one();
+        true
     }
 
     /// Drops what was not taken yet.

@@ -21,6 +21,7 @@ impl Queued for Deliveries {
 }
 
 /// A session's queue, as the driver sees it.
+#[derive(Clone)]
 pub(crate) enum SessionQueue {
     /// For a client that speaks the client protocol.
     Encoded(Arc<SendQueue>),
@@ -42,7 +43,7 @@ impl From<Arc<SendQueue<Deliveries>>> for SessionQueue {
 
 impl SessionQueue {
     /// See [`SendQueue::release`].
-    pub(crate) fn release(&self) {
+    pub(crate) fn release(&self) -> bool {
         match self {
             Self::Encoded(queue) => queue.release(),
             Self::Irc(queue) => queue.release(),
