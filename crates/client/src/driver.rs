@@ -34,6 +34,7 @@ use chatty_core::types::secret::Secret;
 use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
+use tokio::time::{Sleep, sleep_until};
 
 use crate::cluster::LearnedServers;
 use crate::identity::IdentityFile;
@@ -76,6 +77,8 @@ pub struct Driver<M = Client> {
     /// The endpoint of the last connection, kept until its close frame has been sent.
     closed_endpoint: Option<Endpoint>,
     started: Instant,
+    /// The timer of [`Self::wait`], which is cheaper to postpone than to create for each message.
+    timer: Option<Pin<Box<Sleep>>>,
     /// Dials in progress. They are not polled while there is a connection.
     dials: Vec<(Conn, String, Dial)>,
     link: Option<Box<ServerConnection>>,
@@ -189,6 +192,7 @@ impl<M: Machine> Driver<M> {
             door: None,
             closed_endpoint: None,
             started: Instant::now(),
+            timer: None,
             dials: Vec::new(),
             link: None,
             head_start: HEAD_START,
@@ -420,7 +424,7 @@ impl<M: Machine> Driver<M> {
             return tokio::select! {
                 dialed = dialing => dialed,
                 kept = written => Wakeup::Kept(kept),
-                () = until(deadline) => Wakeup::Timer,
+                () = until(&mut self.timer, deadline) => Wakeup::Timer,
             };
         };
         let found = self.quic_upgrade.wait_ready();
@@ -440,7 +444,7 @@ impl<M: Machine> Driver<M> {
             frame = reader.next() => Wakeup::Frame(frame),
             () = way.hint() => Wakeup::Hint,
             () = found => Wakeup::QuicReady,
-            () = until(wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
+            () = until(&mut self.timer, wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
         }
     }
 
@@ -556,11 +560,11 @@ impl<M: Machine> Driver<M> {
     }
 }
 
-async fn until(deadline: Option<Instant>) {
-    match deadline {
-        Some(at) => tokio::time::sleep_until(at.into()).await,
-        None => std::future::pending().await,
-    }
+async fn until(timer: &mut Option<Pin<Box<Sleep>>>, deadline: Option<Instant>) {
+    let Some(at) = deadline else { return std::future::pending().await };
+    let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(at.into())));
+    timer.as_mut().reset(at.into());
+    timer.await;
 }
 
 #[cfg(test)]

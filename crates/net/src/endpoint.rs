@@ -17,7 +17,7 @@ mod handshake_limit;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex as StdMutex, OnceLock, PoisonError, RwLock};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use quinn::{ClientConfig, Connection, VarInt};
 use tokio::runtime::Handle;
@@ -64,6 +64,8 @@ struct Inner {
     socket: Arc<HintSocket>,
     /// Dials addresses of the family that `socket` cannot reach. Created on first use.
     other: StdMutex<Option<DialSocket>>,
+    /// The addresses that were probed recently, and when.
+    probed: StdMutex<Vec<(SocketAddr, Instant)>>,
     role: Role,
 }
 
@@ -118,7 +120,7 @@ impl Endpoint {
         let accepted = Mutex::new(accepted);
         let server = Server { tls, accepted, acceptor, slots, transfers };
         let role = Role::Server(Box::new(server));
-        Ok(Self(Arc::new(Inner { quinn, socket, other: StdMutex::default(), role })))
+        Ok(Self::new(quinn, socket, role))
     }
 
     /// An endpoint that only dials, on a free port. Must be called inside a tokio runtime.
@@ -132,8 +134,12 @@ impl Endpoint {
         let socket = config::bind(any).or_else(|_| config::bind(any_v4))?;
         let (quinn, socket) = config::endpoint(socket, quinn::EndpointConfig::default(), None)
             .map_err(|source| BindError::Socket { address: any, source })?;
-        let (other, role) = (StdMutex::default(), Role::Client);
-        Ok(Self(Arc::new(Inner { quinn, socket, other, role })))
+        Ok(Self::new(quinn, socket, Role::Client))
+    }
+
+    fn new(quinn: quinn::Endpoint, socket: Arc<HintSocket>, role: Role) -> Self {
+        let (other, probed) = Default::default();
+        Self(Arc::new(Inner { quinn, socket, other, probed, role }))
     }
 
     /// The local address.
@@ -361,6 +367,25 @@ impl Endpoint {
     pub fn probe(&self, address: SocketAddr) -> std::io::Result<()> {
         let way = self.socket_for(address).map_err(std::io::Error::other)?;
         way.socket.probe(address)
+    }
+
+    /// Like [`Self::probe`], unless this was called for the address within `recent`. All users of an
+    /// endpoint get its hints, so they need only one probe.
+    ///
+    /// # Errors
+    /// As [`Self::probe`].
+    pub fn probe_unless_recent(
+        &self,
+        address: SocketAddr,
+        recent: Duration,
+    ) -> std::io::Result<()> {
+        let mut probed = self.0.probed.lock().unwrap_or_else(PoisonError::into_inner);
+        probed.retain(|(_, at)| at.elapsed() < recent);
+        if probed.iter().any(|(to, _)| *to == address) {
+            return Ok(());
+        }
+        probed.push((address, Instant::now()));
+        self.probe(address)
     }
 
     /// Closes all connections with this reason and stops accepting and dialling. A second call does

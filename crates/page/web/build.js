@@ -173,9 +173,9 @@ async function build_worker(emoji) {
 
 /** The size budget after brotli. `/live`, the emoji data and deferred scripts don't count: the app starts without them. */
 const BYTES_MAX = 400_000;
-/** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
+/** The Brotli parameters that compress the wasm best. */
 const MACHINE = {
-  params: { [constants.BROTLI_PARAM_NPOSTFIX]: 3, [constants.BROTLI_PARAM_NDIRECT]: 24 },
+  params: { [constants.BROTLI_PARAM_LGBLOCK]: 16, [constants.BROTLI_PARAM_NDIRECT]: 15 },
 };
 
 /** Writes brotli and gzip versions of each compressible file. Servers send whichever the browser accepts. */

@@ -124,7 +124,7 @@ impl LinkTransport {
         if let Self::Quic(quic) = self {
             // A full socket buffer means that other packets are in flight, and they serve as
             // canaries.
-            let _ = quic.endpoint.probe(quic.addr);
+            let _ = quic.endpoint.probe_unless_recent(quic.addr, CANARY_INTERVAL / 2);
         }
     }
 

@@ -1,8 +1,9 @@
 //! Deduplicates delivered timeline entries.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use crate::types::id::{AccountId, EventId, Log, Mid};
+use crate::types::id::{EventId, Log};
+use crate::types::small_map::SmallMap;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
@@ -10,16 +11,21 @@ use crate::wire::session::Line;
 /// duplicates are delivered. A server replays at most 10,000 entries before it asks for a refetch.
 const SEEN_MAX: usize = 65_536;
 
-/// Identifies a message independently of its position.
-type MessageIdentity = (Mid, AccountId);
-
-/// The entries delivered in one room. Messages are tracked by identity, other entries by event id.
+/// The entries delivered in one room. A message is identified by its sender and its ID, and another
+/// entry by its origin and its number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeliveredSet {
-    /// Newest last.
-    order: VecDeque<(EventId, Option<MessageIdentity>)>,
-    messages: BTreeSet<MessageIdentity>,
-    others: BTreeSet<EventId>,
+    /// Each entry, its source and its ID. Newest last.
+    order: VecDeque<(EventId, u128, u128)>,
+    /// Accounts and origins are both random, so they can share a map.
+    sources: SmallMap<u128, SourceIds>,
+}
+
+/// A summary of the IDs from one source. They nearly always increase, so a new one needs no search.
+#[derive(Clone, Debug, Default)]
+struct SourceIds {
+    count: usize,
+    greatest: u128,
 }
 
 impl DeliveredSet {
@@ -27,25 +33,27 @@ impl DeliveredSet {
     /// the cursor covers them, since no server sends those again.
     pub(super) fn insert(&mut self, line: &Line, remembered: usize, cursor: &Vector) -> bool {
         let event = line.event.id(Log::of(line.origin));
-        let said = line.identity().map(|identity| (identity.mid, identity.account));
-        let is_new = match said {
-            Some(said) => self.messages.insert(said),
-            None => self.others.insert(event),
+        let (source, id) = match line.identity() {
+            Some(identity) => (identity.account.bits(), identity.mid.bits()),
+            None => (line.origin.bits(), event.seq.into()),
         };
-        if !is_new {
+        let seen = self.sources.get_or_default(source);
+        if id <= seen.greatest && self.order.iter().rev().any(|it| (it.1, it.2) == (source, id)) {
             return false;
         }
-        self.order.push_back((event, said));
-        while self.order.len() > remembered {
-            let covered = self.order.front().is_some_and(|(event, _)| cursor.covers(*event));
-            if !covered && self.order.len() <= SEEN_MAX {
-                break;
+        seen.greatest = seen.greatest.max(id);
+        seen.count += 1;
+        self.order.push_back((event, source, id));
+        while self.order.len() > remembered
+            && let Some(&(event, source, _)) = self.order.front()
+            && (cursor.covers(event) || self.order.len() > SEEN_MAX)
+        {
+            self.order.pop_front();
+            let seen = self.sources.get_or_default(source);
+            seen.count -= 1;
+            if seen.count == 0 {
+                self.sources.remove(&source);
             }
-            match self.order.pop_front() {
-                Some((_, Some(said))) => self.messages.remove(&said),
-                Some((event, None)) => self.others.remove(&event),
-                None => break,
-            };
         }
         true
     }
@@ -57,7 +65,8 @@ mod tests {
 
     use super::*;
     use crate::types::event::{Body, Event, Leave, Msg};
-    use crate::types::id::{Origin, RoomId};
+    use crate::types::id::{AccountId, Mid, Origin, RoomId};
+    use crate::types::rng::Rng;
     use crate::types::time::Hlc;
 
     fn line(seq: u64) -> Line {
@@ -70,7 +79,7 @@ mod tests {
             hlc: Hlc::at_ms(seq),
             wall_ms: seq,
             room: RoomId::new(1),
-            actor: AccountId::new(1),
+            actor: AccountId::new(2),
             mid: Mid::new(seq.into()),
             kind: body.kind(),
             body: body.encode(),
@@ -103,7 +112,20 @@ mod tests {
             seen.insert(&line(seq), 4, &Vector::new());
             seen.insert(&line_of(seq + 1, &left), 4, &Vector::new());
         }
-        let held = [seen.order.len(), seen.messages.len(), seen.others.len()];
-        assert_eq!(held, [SEEN_MAX, SEEN_MAX / 2, SEEN_MAX / 2]);
+        assert_eq!(seen.order.len(), SEEN_MAX);
+        assert_eq!(Vec::from_iter(seen.sources.values().map(|it| it.count)), [SEEN_MAX / 2; 2]);
+    }
+
+    #[test]
+    fn ids_in_any_order_are_remembered_until_they_are_evicted() {
+        let (mut seen, mut model, mut rng) =
+            (DeliveredSet::default(), VecDeque::new(), Rng::new(1));
+        for _ in 0..2000 {
+            let seq = 1 + rng.below(40);
+            let is_new = !model.contains(&seq);
+            assert_eq!(seen.insert(&line(seq), 16, &upto(40)), is_new);
+            model.extend(is_new.then_some(seq));
+            model.drain(..model.len().saturating_sub(16));
+        }
     }
 }

@@ -40,6 +40,19 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.position(key).ok().map(|at| &mut self.0[at].1)
     }
 
+    /// Returns the value of a key, which is inserted if it is missing.
+    pub(crate) fn get_or_default(&mut self, key: K) -> &mut V
+    where
+        V: Default,
+    {
+        let at = self.position(&key).unwrap_or_else(|at| {
+            self.0.reserve_exact(1);
+            self.0.insert(at, (key, V::default()));
+            at
+        });
+        &mut self.0[at].1
+    }
+
     pub(crate) fn contains_key(&self, key: &K) -> bool {
         self.position(key).is_ok()
     }
@@ -63,6 +76,10 @@ impl<K: Ord, V> SmallMap<K, V> {
 
     pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
         self.0.iter().map(|(_, value)| value)
+    }
+
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+        self.0.iter_mut().map(|(_, value)| value)
     }
 }
 

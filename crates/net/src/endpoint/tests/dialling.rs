@@ -207,3 +207,19 @@ async fn a_connection_to_a_dead_server_ends_after_the_idle_time() {
     dead.kill().await;
     assert_eq!(soon(connection.closed()).await, ConnectionError::TimedOut);
 }
+
+#[tokio::test]
+async fn recent_probe_of_the_same_address_is_not_repeated() {
+    let endpoint = Endpoint::client().unwrap();
+    let sockets = [(); 2].map(|()| std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap());
+    let (long, none) = (Duration::from_secs(3600), Duration::ZERO);
+    for (nth, recent) in [(0, long), (1, long), (0, long), (1, long), (1, none)] {
+        endpoint.probe_unless_recent(sockets[nth].local_addr().unwrap(), recent).unwrap();
+    }
+    for (socket, probes) in sockets.iter().zip([1, 2]) {
+        socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+        (0..probes).for_each(|_| assert_eq!(socket.recv(&mut [0; 8]).unwrap(), 1));
+        socket.set_nonblocking(true).unwrap();
+        assert!(socket.recv(&mut [0; 8]).is_err(), "there are more than {probes}");
+    }
+}
