@@ -239,7 +239,8 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         let value = Register::Feature { key, merge, value, by: actor };
         return Some((RegisterKey::Feature(feature, room, about), value));
     }
-    let write = match event.body()? {
+    // Most events are messages, whose decoding would copy the text.
+    let write = match (event.kind != Msg::KIND).then(|| event.body())?? {
         Body::Msg(_) => return None,
         Body::Direct(body) => {
             let (low, high) = (actor.min(body.to), actor.max(body.to));

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::small_map::SmallMap;
 use crate::types::time::{Key, Time};
 use crate::wire::session::Level;
 
@@ -41,7 +42,7 @@ pub(crate) struct PendingAcks {
 /// The waits for one log's events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct LogWaits {
-    waiting: BTreeMap<u64, BTreeMap<SessionId, AckWaiter>>,
+    waiting: BTreeMap<u64, SmallMap<SessionId, AckWaiter>>,
     /// The sequence number up to which waits for the local disk alone were answered.
     stored: u64,
 }
@@ -95,7 +96,7 @@ impl PendingAcks {
         }
         let mut ended = Vec::with_capacity(safe.len());
         for (seq, waiters) in safe {
-            let waiters: Vec<AckWaiter> = waiters.into_values().collect();
+            let waiters: Vec<AckWaiter> = waiters.values().copied().collect();
             for waiter in &waiters {
                 self.ended(EventId { log, seq }, waiter);
             }
@@ -130,7 +131,7 @@ impl PendingAcks {
         let waits = self.logs.get_mut(&event.log);
         let waiters = waits.and_then(|waits| waits.waiting.get_mut(&event.seq));
         let mut answers = Vec::new();
-        for waiter in waiters.into_iter().flat_map(BTreeMap::values_mut) {
+        for waiter in waiters.into_iter().flat_map(SmallMap::values_mut) {
             if waiter.late || waiter.answer_at == Some(Level::Stored) {
                 if waiter.answer_at.is_some() {
                     answers.push(*waiter);
@@ -179,7 +180,7 @@ impl PendingAcks {
 
     pub(crate) fn assert_invariants(&self) {
         let each = self.logs.values().flat_map(|log| log.waiting.values());
-        assert_eq!(each.map(BTreeMap::len).sum::<usize>(), self.count, "waits are counted");
+        assert_eq!(each.map(SmallMap::len).sum::<usize>(), self.count, "waits are counted");
         let known = self.of.values().map(BTreeSet::len).sum::<usize>();
         assert_eq!(known, self.count, "each session's waits are known");
         assert!(self.deadlines.len() <= self.count, "deadlines of waits alone");
