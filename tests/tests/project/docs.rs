@@ -97,7 +97,7 @@ fn scripts_print_help_without_building() {
     let path = format!("{}:{}", clone.0.display(), std::env::var("PATH").expect("a path"));
     let files = fs::read_dir(clone.0.join("scripts")).expect("scripts").flatten();
     let mode = |file: &fs::DirEntry| file.metadata().expect("a file").permissions().mode();
-    for script in files.filter(|file| mode(file) & 0o111 != 0) {
+    for script in files.filter(|file| file.path().is_file() && mode(file) & 0o111 != 0) {
         let usage = format!("usage: scripts/{}", script.file_name().display());
         for help in ["--help", "-h"] {
             let mut command = Command::new(script.path());
