@@ -5,6 +5,7 @@
 //! readers. A commit is one atomic journal record and one `fdatasync`.
 //!
 //! - `encoding`, `tables`, `view`, `writes`: reading and writing the keyspaces
+//! - `backpressure`: bounding the memtables while the database compacts
 //! - `decode_row`: decoding an arbitrary row
 //! - `recent_ids`: skipping lookups for new messages
 //! - `roster_file`: the roster, which is outside the database
@@ -15,6 +16,7 @@
 
 pub(crate) mod repair;
 pub(crate) mod purge;
+mod backpressure;
 mod change_log;
 pub mod roster_file;
 mod startup;

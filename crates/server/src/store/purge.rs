@@ -270,6 +270,7 @@ fn copy_changes(tables: &Tables, copy: &Tables) -> Result<usize, PurgeError> {
     let changed: ChangedRows = tables.changes.take().ok_or(PurgeError::Overtaken)?;
     let changed = Vec::from_iter(changed);
     for rows in changed.chunks(BATCH_ROWS) {
+        copy.make_room().map_err(write_error)?;
         let mut batch = copy.db.batch();
         for (table, key) in rows {
             match tables.keyspace(*table).get(key).map_err(store_error)? {

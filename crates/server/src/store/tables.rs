@@ -69,21 +69,21 @@ impl Tables {
         manifest::check(folder)?;
         let db = open_database(folder)?;
         let parts = STAGGER_STEPS + u64::try_from(turn).unwrap_or(0) % STAGGER_STEPS;
-        // Full memtables are written out: they bound the memory, together about 30 MiB under load.
-        let open = |name, memtable_mib: u64| {
+        let open = |name, table| {
             let compaction = Leveled::default()
                 .with_table_target_size(TABLE_BYTES)
                 .with_l0_threshold(FIRST_LEVEL_TABLES);
             let options = || {
                 KeyspaceCreateOptions::default()
-                    .max_memtable_size(memtable_mib * MIB * parts / STAGGER_STEPS)
+                    .max_memtable_size(memtable_bytes(table) * parts / STAGGER_STEPS)
                     .compaction_strategy(Arc::new(compaction))
             };
             db.keyspace(name, options).map_err(store_error)
         };
-        let (log, tl, mid) = (open("log", 8)?, open("tl", 4)?, open("mid", 4)?);
-        let (reg, lost, meta) = (open("reg", 2)?, open("lost", 1)?, open("meta", 2)?);
-        let annotations = open("annotations", 2)?;
+        let (log, tl) = (open("log", Table::Log)?, open("tl", Table::Timelines)?);
+        let (mid, reg) = (open("mid", Table::Messages)?, open("reg", Table::Registers)?);
+        let (lost, meta) = (open("lost", Table::Lost)?, open("meta", Table::Meta)?);
+        let annotations = open("annotations", Table::Annotations)?;
         let changes = ChangeLog::default();
         let tables = Self { db, log, tl, mid, reg, lost, meta, annotations, changes };
         tables.check_format()?;
@@ -123,6 +123,17 @@ impl Tables {
                 format.map_or_else(|_| "unknown".into(), |format| format.to_string())
             ))),
         }
+    }
+}
+
+/// The size at which a memtable is full, before staggering. These sizes bound the memory, together
+/// about 30 MiB under load.
+pub(super) const fn memtable_bytes(table: Table) -> u64 {
+    match table {
+        Table::Log => 8 * MIB,
+        Table::Timelines | Table::Messages => 4 * MIB,
+        Table::Registers | Table::Meta | Table::Annotations => 2 * MIB,
+        Table::Lost => MIB,
     }
 }
 

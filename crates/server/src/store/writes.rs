@@ -265,6 +265,7 @@ impl<'a> RecordedBatch<'a> {
 
     /// The rows are reported afterwards, so that the purge reads their new values.
     fn commit(self, erased_ms: Option<u64>) -> fjall::Result<()> {
+        self.tables.make_room()?;
         self.batch.durability(Some(PersistMode::SyncData)).commit()?;
         self.tables.changes.record(self.rows.unwrap_or_default(), erased_ms);
         Ok(())
