@@ -37,6 +37,8 @@ pub struct Servers {
     pub disks: Vec<Disk>,
     /// Whether disks discard writes, to save memory.
     pub discards_writes: bool,
+    /// The server whose disk completes no writes.
+    pub stalled_disk: Option<usize>,
     /// Whether frames between servers are held back.
     pub is_partitioned: bool,
     /// The minor version that the servers announce.
@@ -53,6 +55,7 @@ pub struct Servers {
     links: BTreeMap<LinkId, [usize; 2]>,
     last_link: u64,
     frames: Vec<(usize, LinkId, Arc<Frame>)>,
+    stalled_writes: Vec<(usize, Output)>,
 }
 
 impl Servers {
@@ -66,6 +69,7 @@ impl Servers {
             disks: vec![disk.clone(); configs.len()],
             configs,
             discards_writes: false,
+            stalled_disk: None,
             is_partitioned: false,
             minor: SERVER_MINOR,
             now,
@@ -75,6 +79,7 @@ impl Servers {
             links: BTreeMap::new(),
             last_link: 0,
             frames: Vec::new(),
+            stalled_writes: Vec::new(),
         }
     }
 
@@ -183,6 +188,9 @@ impl Servers {
 
     /// Processes outputs until nothing is in flight.
     pub fn settle(&mut self) {
+        for (n, write) in std::mem::take(&mut self.stalled_writes) {
+            self.perform(n, write);
+        }
         loop {
             (0..self.replicas.len()).for_each(|n| self.flush(n));
             if self.is_partitioned || self.frames.is_empty() {
@@ -214,6 +222,9 @@ impl Servers {
                     let Some([a, b]) = self.links.get(&link).copied() else { continue };
                     self.frames.push((if a == n { b } else { a }, link, frame.clone()));
                 }
+            }
+            Output::Persist(..) if self.stalled_disk == Some(n) => {
+                self.stalled_writes.push((n, output));
             }
             Output::Persist(token, batch) => {
                 let committed = match self.discards_writes {

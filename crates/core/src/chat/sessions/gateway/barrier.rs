@@ -2,7 +2,8 @@
 //! has delivered what they had accepted by then.
 //!
 //! A barrier and its confirmation are [notices](super::notices), each of which follows its sender's
-//! whole log and earlier notices. All sessions that start waiting in a tick share one barrier.
+//! whole log and earlier notices. This server confirms its own barriers too, because its disk may be
+//! the slowest. All sessions that start waiting in a tick share one barrier.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -59,26 +60,31 @@ impl GatewayContext<'_> {
         self.node.links.values().filter(|peer| peer.minor >= GATEWAYS_FROM).map(|peer| peer.origin)
     }
 
-    /// Holds a session's attach and requests at the next barrier, unless no server is linked.
+    /// Holds a session's attach and requests at the next barrier, unless there is nothing to wait for.
     pub(super) fn await_peers(&mut self, id: SessionId) -> Progress {
-        let has_peers = self.peers().next().is_some();
-        let Some(gateway) = self.session(id).filter(|_| has_peers) else { return Progress::Done };
+        let is_writing = !self.node.broadcast.durable().covers(self.end_of_log());
+        let must_wait = is_writing || self.peers().next().is_some();
+        let Some(gateway) = self.session(id).filter(|_| must_wait) else { return Progress::Done };
         gateway.is_waiting = true;
         self.chat.gateways.barriers.waiting.push(id);
         Progress::Waiting
     }
 
-    /// Sends a barrier if any session waits for one.
-    pub(super) fn start_barrier(&mut self) {
+    /// Sends a barrier if any session waits for one, and returns whether it did.
+    pub(super) fn start_barrier(&mut self) -> bool {
         if self.chat.gateways.barriers.waiting.is_empty() {
-            return;
+            return false;
         }
-        let (silent, deadline) = (self.peers().collect(), self.now.time + WAIT_MAX);
+        let me = self.node.config.me.origin;
+        let (silent, deadline) = (self.peers().chain([me]).collect(), self.now.time + WAIT_MAX);
         let barriers = &mut self.chat.gateways.barriers;
         barriers.last += 1;
         let (number, sessions) = (barriers.last, std::mem::take(&mut barriers.waiting));
         barriers.sent.push_back(Barrier { number, deadline, silent, sessions });
-        self.broadcast(AccountId::new(0), &[self.end_of_log()], &Notice::Barrier(number));
+        let (nobody, after) = (AccountId::new(0), vec![self.end_of_log()]);
+        self.broadcast(nobody, &after, &Notice::Barrier(number));
+        self.enqueue(me, nobody, after, Notice::Confirmed(number));
+        true
     }
 
     /// Resumes the sessions of the oldest barrier if it is complete, and returns whether it was.

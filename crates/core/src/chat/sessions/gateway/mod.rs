@@ -81,11 +81,13 @@ impl<'a> GatewayContext<'a> {
             self.end_disconnected_visitors();
             self.apply_ready_notices();
             self.announce_presence();
-            if !self.resume_synchronized() && !self.chat.gateways.homes.has_disconnected() {
+            let has_work = self.resume_synchronized()
+                || self.chat.gateways.homes.has_disconnected()
+                || self.start_barrier();
+            if !has_work {
                 break;
             }
         }
-        self.start_barrier();
     }
 
     fn clock_ms(&self) -> u64 {

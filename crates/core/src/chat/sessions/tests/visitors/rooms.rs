@@ -145,3 +145,21 @@ fn empty_room_passes_to_the_next_user_who_joins() {
     cluster.join(cat, "tea");
     assert_eq!(founder(&cluster), "cat");
 }
+
+#[test]
+fn synchronize_waits_for_a_transfer_on_a_slow_local_disk() {
+    for is_linked in [true, false] {
+        let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
+        cluster.quit(ann, "");
+        let bob = cluster.visitor(2, "bob");
+        cluster.servers.stalled_disk = Some(2);
+        cluster.join(bob, "tea");
+        if !is_linked {
+            cluster.servers.unlink(2);
+        }
+        assert!(!cluster.synchronizes(bob));
+        cluster.servers.stalled_disk = None;
+        assert!(cluster.is_done(bob));
+        assert_eq!(founder(&cluster), "bob");
+    }
+}
