@@ -21,6 +21,8 @@ use crate::Trouble;
 const REMEMBERED: usize = 256;
 /// How long to wait for messages in flight after sending stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// How often a client then checks whether it has everything.
+const DRAIN_POLL: Duration = Duration::from_millis(500);
 /// If an open-loop sender is later than this, latency counts from the scheduled send time. The
 /// runtime's timers are only accurate to a millisecond or two.
 const LATE: Duration = Duration::from_millis(5);
@@ -355,6 +357,8 @@ impl LoadClient {
         let plan = &self.shared.plan;
         let end = start + plan.warmup + plan.seconds;
         let senders = plan.senders();
+        // Polling in thousands of clients would take CPU time from the measurement.
+        self.until(end).await?;
         while Instant::now() < end + DRAIN_TIMEOUT {
             let all_said = self.shared.finished.load(Ordering::Acquire) >= senders;
             let has_all = self.received.iter().all(|(room, received)| {
@@ -364,7 +368,7 @@ impl LoadClient {
             if all_said && has_all && self.pending.is_empty() {
                 break;
             }
-            self.until(Instant::now() + Duration::from_millis(20)).await?;
+            self.until(Instant::now() + DRAIN_POLL).await?;
         }
         Ok(())
     }
