@@ -41,15 +41,13 @@ use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
+use crate::runtime::threads;
 use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
 use crate::search::{IndexSettings, SearchIndex};
 use crate::store::{self, FjallStore};
 use crate::system::file_owner::as_owner_of;
 use crate::system::random::{self, NoRandomness};
 
-/// Threads for connections and the replica. Two let encryption and the replica run in parallel.
-/// More would only hurt a small server's cache locality.
-const THREADS: usize = 2;
 /// On shutdown, how long peers and clients have to receive the close.
 const CLOSE_LIMIT: Duration = Duration::from_millis(300);
 /// On shutdown, how long busy threads have to finish.
@@ -127,8 +125,10 @@ pub fn run(config: Config) -> Result<(), RunError> {
     if authority::was_removed(&config) {
         return retire(&config);
     }
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().worker_threads(THREADS).enable_all().build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(threads::count(&config))
+        .enable_all()
+        .build()?;
     let mut last_resources = None;
     let done = runtime.block_on(async {
         let signals = Signals::install()?;

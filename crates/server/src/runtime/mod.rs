@@ -7,4 +7,5 @@ pub(crate) mod reload;
 pub(crate) mod restart;
 pub(crate) mod salvage;
 pub(crate) mod signals;
+pub(crate) mod threads;
 pub mod watchdog;
