@@ -15,7 +15,7 @@ use crate::transport::send_queue::EncodedFrame;
 use crate::transport::session_queue::Deliveries;
 
 /// A bundle is full at this size, at which the hand-over cost per item is small.
-const FULL_BYTES: usize = 4 * 1024;
+const FULL_BYTES: usize = 16 * 1024;
 
 /// Items for one set of sessions.
 #[derive(Debug, Default)]

@@ -10,13 +10,13 @@ use bytes::{Bytes, BytesMut};
 use chatty_net::FrameWriter;
 use tokio::sync::Notify;
 
-/// A write takes frames up to this many bytes: beyond 8 KiB little is gained, and what is taken can
-/// no longer be dropped.
+/// A write takes frames up to this many bytes. More gains little, and what is taken can no longer
+/// be dropped.
 const WRITE_BYTES: usize = 64 * 1024;
 /// Frames of this many bytes or more are handed over as they are, smaller ones copied together.
 const SHARED_BYTES: usize = 1024;
 /// Held frames are written once they add up to this many bytes.
-const HOLD_BYTES: usize = 8 * 1024;
+const HOLD_BYTES: usize = 32 * 1024;
 
 /// One or more encoded frames, and their cost for backpressure.
 #[derive(Clone, Debug)]
