@@ -13,6 +13,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 pub const STREAM: &str = "CHAT";
+/// A new cluster occasionally leaves a request for a consumer unanswered.
+const SUBSCRIBE_RETRIES: usize = 3;
 
 /// A client on `servers[home]`, which may fall back to the others.
 pub async fn connect(servers: &[String], home: usize) -> Result<Client> {
@@ -44,6 +46,16 @@ pub async fn drop_stream(client: &Client) {
 
 /// The member's subscription: an ordered push consumer on its room's subject.
 pub async fn subscribe(client: &Client, room: usize) -> Result<push::Ordered> {
+    for _ in 0..SUBSCRIBE_RETRIES {
+        match try_subscribe(client, room).await {
+            Ok(messages) => return Ok(messages),
+            Err(error) => eprintln!("retrying a subscription: {error:#}"),
+        }
+    }
+    try_subscribe(client, room).await
+}
+
+async fn try_subscribe(client: &Client, room: usize) -> Result<push::Ordered> {
     let js = jetstream::new(client.clone());
     let stream = js.get_stream(STREAM).await.context("get stream")?;
     let consumer = stream
