@@ -17,15 +17,9 @@ const SEEN_MAX: usize = 65_536;
 pub(super) struct DeliveredSet {
     /// Each entry, its source and its ID. Newest last.
     order: VecDeque<(EventId, u128, u128)>,
-    /// Accounts and origins are both random, so they can share a map.
-    sources: SmallMap<u128, SourceIds>,
-}
-
-/// A summary of the IDs from one source. They nearly always increase, so a new one needs no search.
-#[derive(Clone, Debug, Default)]
-struct SourceIds {
-    count: usize,
-    greatest: u128,
+    /// The sorted IDs of each source. They nearly always increase, so only the ends change. Accounts
+    /// and origins are both random, so they can share a map.
+    sources: SmallMap<u128, VecDeque<u128>>,
 }
 
 impl DeliveredSet {
@@ -37,21 +31,22 @@ impl DeliveredSet {
             Some(identity) => (identity.account.bits(), identity.mid.bits()),
             None => (line.origin.bits(), event.seq.into()),
         };
-        let seen = self.sources.get_or_default(source);
-        if id <= seen.greatest && self.order.iter().rev().any(|it| (it.1, it.2) == (source, id)) {
-            return false;
-        }
-        seen.greatest = seen.greatest.max(id);
-        seen.count += 1;
+        let ids = self.sources.get_or_default(source);
+        let found = if ids.back() < Some(&id) { Err(ids.len()) } else { ids.binary_search(&id) };
+        let Err(at) = found else { return false };
+        ids.insert(at, id);
         self.order.push_back((event, source, id));
         while self.order.len() > remembered
-            && let Some(&(event, source, _)) = self.order.front()
+            && let Some(&(event, source, id)) = self.order.front()
             && (cursor.covers(event) || self.order.len() > SEEN_MAX)
         {
             self.order.pop_front();
-            let seen = self.sources.get_or_default(source);
-            seen.count -= 1;
-            if seen.count == 0 {
+            let ids = self.sources.get_or_default(source);
+            let found = if ids.front() == Some(&id) { Ok(0) } else { ids.binary_search(&id) };
+            if let Ok(at) = found {
+                ids.remove(at);
+            }
+            if ids.is_empty() {
                 self.sources.remove(&source);
             }
         }
@@ -113,7 +108,15 @@ mod tests {
             seen.insert(&line_of(seq + 1, &left), 4, &Vector::new());
         }
         assert_eq!(seen.order.len(), SEEN_MAX);
-        assert_eq!(Vec::from_iter(seen.sources.values().map(|it| it.count)), [SEEN_MAX / 2; 2]);
+        assert_eq!(Vec::from_iter(seen.sources.values().map(VecDeque::len)), [SEEN_MAX / 2; 2]);
+    }
+
+    #[test]
+    fn longest_refetch_delivers_exactly_the_gap() {
+        let (mut seen, gap) = (DeliveredSet::default(), 20_000..30_000);
+        let mut insert = |seq| seen.insert(&line(seq), 4, &Vector::new());
+        assert!((1..=50_000).filter(|seq| !gap.contains(seq)).all(&mut insert));
+        assert!((1..=50_000).all(|seq| insert(seq) == gap.contains(&seq)));
     }
 
     #[test]
