@@ -1,4 +1,4 @@
-import{D as I,E as $,H as G,I as X,J as Y,a as y,b as F,f as d,g as P,h as _,i as O,k as e,o as v,p as U,q as R,r as S,s as D,t as E,u as M,v as H,w as W,x as K,y as j}from"./index-ba1a6c7c.js";var V=`/* The dialogs that are loaded on demand. Webhooks and API tokens also use the styles of invitations. */
+import{D as I,E as $,H as G,I as X,J as Y,a as y,b as F,f as d,g as P,h as _,i as O,k as e,o as v,p as U,q as R,r as S,s as D,t as E,u as M,v as H,w as W,x as K,y as j}from"./index-e833486b.js";var V=`/* The dialogs that are loaded on demand. Webhooks and API tokens also use the styles of invitations. */
 .credentials h2 { max-width: 100%; }
 .credentials p { overflow-wrap: anywhere; }
 .credentials .copy input { font-family: var(--mono); }
