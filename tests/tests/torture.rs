@@ -211,6 +211,14 @@ mod long {
     }
 
     #[test]
+    fn power_cut_during_a_saturated_link_keeps_guarantees() {
+        let lines =
+            rounds("saturated", &["--servers", "5", "--seed", "1798365747", "--round", "32"]);
+        assert_eq!(lines.len(), 1, "{lines:?}");
+        assert!(lines[0].contains("power + narrow: 131 kbit/s"), "{lines:?}");
+    }
+
+    #[test]
     fn aborted_run_leaves_only_files_that_next_run_removes() {
         let folder = folder("ended");
         for signal in [Signal::SIGINT, Signal::SIGKILL] {

@@ -147,11 +147,12 @@ impl Fault {
             // A limited link may carry less than is sent. A drain, which waits for every disk, then
             // never ends, and a server that cannot hear the original mistakes its copy for a
             // restart. A server that receives nothing writes nothing, so no disk failure shows.
+            // It also loses links, as in a partition, so it cannot compare its clock with a majority.
             // There is only one relay.
             _ if matches!(
                 (first, second),
                 (Self::RollingRestart, Self::Narrow)
-                    | (Self::Narrow, Self::Copy | Self::DeadDisk)
+                    | (Self::Narrow, Self::Copy | Self::Clock | Self::DeadDisk)
                     | (Self::Far, Self::Reorder)
             ) =>
             {
@@ -290,6 +291,14 @@ impl RoundContext<'_> {
 pub trait FaultInjection {
     /// Describes the fault and its victims.
     fn describe(&self) -> String;
+
+    /// Sets up what the fault needs, before any fault of the round is injected.
+    ///
+    /// # Errors
+    /// What went wrong.
+    fn prepare(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+        Ok(())
+    }
 
     /// Injects the fault.
     ///

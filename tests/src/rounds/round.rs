@@ -168,6 +168,7 @@ fn inject_faults(
     crowd: &ClientPool,
     proofs: &mut Vec<String>,
 ) -> Result<(Time, Time), String> {
+    act.iter_mut().try_for_each(|fault| fault.prepare(scene))?;
     for strike in &mut *act {
         scene.note(strike.describe());
         strike.inject(scene)?;

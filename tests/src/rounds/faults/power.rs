@@ -51,11 +51,15 @@ impl FaultInjection for Power {
         format!("no power for {} ms, anywhere", self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn prepare(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         for server in 0..scene.stage.servers.len() {
             self.disks.push(give_disk(scene, server)?);
         }
         scene.note("each has a disk of its own");
+        Ok(())
+    }
+
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
         // New messages now go to these disks, and most were written only a moment ago.
         let wanted = scene.recorder.answers() + ANSWERS;
         until("messages are answered", CONVERGE_MAX, || {
