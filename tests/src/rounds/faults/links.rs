@@ -55,7 +55,7 @@ impl DropRules {
 
 /// Waits until server `of` no longer considers its link to `upon` up. Returns false if it does not
 /// respond, because another fault has taken it down.
-fn wait_until_suspected(
+pub(super) fn wait_until_suspected(
     scene: &RoundContext<'_>,
     of: Server,
     upon: Server,

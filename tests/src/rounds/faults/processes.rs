@@ -4,10 +4,10 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use chatty_core::id::Origin;
-use chatty_core::session::LinkState;
 use chatty_simulations::history::{OpKind, Server};
 use nix::sys::signal::Signal;
 
+use super::links::wait_until_suspected;
 use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
 use crate::rounds::report::table::{Cell, Row};
 use crate::wait::until;
@@ -198,18 +198,12 @@ impl FaultInjection for Stop {
 
     fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
         if self.duration > DETECTED_AFTER {
-            let name = scene.stage.name(self.victim).to_owned();
-            let is_missed = |server| {
-                let status = scene.stage.status(server)?;
-                let mut links = status.links.into_iter();
-                let link = links.find(|link| link.server.as_str() == name);
-                Ok::<_, String>(link.is_some_and(|link| link.state != LinkState::Up))
-            };
-            // Servers that another fault has taken down do not respond.
-            let others = (0..scene.stage.servers.len()).filter(|server| *server != self.victim);
-            self.missed = others.filter_map(|server| is_missed(server).ok()).any(|missed| missed);
+            // A peer that stalls extends its deadlines, so the pause's duration proves nothing.
+            for peer in (0..scene.stage.servers.len()).filter(|peer| *peer != self.victim) {
+                self.missed |= wait_until_suspected(scene, peer, self.victim)?;
+            }
             if !self.missed {
-                return Err(format!("{name} stands still and nobody misses it"));
+                return Err(format!("no server responds while s{} is paused", self.victim + 1));
             }
         }
         let before = Stat { state: 'T', cpu_ticks: self.cpu_ticks };
