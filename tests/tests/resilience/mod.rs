@@ -9,7 +9,10 @@ mod faults;
 mod incomplete_history;
 mod overload;
 mod powercut;
-mod reconnect_storm;
 mod rounds;
 mod switched_off;
 mod watchdog;
+
+mod long {
+    mod reconnect_storm;
+}
