@@ -91,7 +91,15 @@ impl RecentEntries {
     }
 
     pub(crate) fn push(&mut self, line: Line, audience: Audience, from: Option<Key>) {
-        self.lines.push_back(CachedEntry { line, audience, from, aliases: Vec::new() });
+        let mut aliases = Vec::new();
+        // A message that moves has an entry for each position, and each needs all of its keys.
+        if let Some(from) = from
+            && let Some(previous) = self.lines.iter().rfind(|entry| entry.line.key() == from)
+        {
+            aliases.extend(previous.from.iter().chain(&previous.aliases));
+            self.alias(from, line.key());
+        }
+        self.lines.push_back(CachedEntry { line, audience, from, aliases });
         if audience == Audience::Updates {
             self.updates_end = self.end();
         }
@@ -134,11 +142,15 @@ impl RecentEntries {
         Some(updates.map(|update| (update.message, update.annotations)).collect())
     }
 
-    /// Records a duplicate of a message under a larger key. The search starts at the newest entry,
-    /// because senders retry recent messages.
-    pub(crate) fn alias(&mut self, of: Key, alias: Key) {
-        if let Some(kept) = self.lines.iter_mut().rev().find(|kept| kept.line.key() == of) {
-            kept.aliases.push(alias);
+    /// Records another key of a message, also at the positions that it moved from. The search starts
+    /// at the newest entry, because senders retry recent messages.
+    pub(crate) fn alias(&mut self, mut of: Key, alias: Key) {
+        for entry in self.lines.iter_mut().rev() {
+            if entry.line.key() == of {
+                entry.aliases.push(alias);
+                let Some(from) = entry.from else { return };
+                of = from;
+            }
         }
     }
 
@@ -342,6 +354,22 @@ mod tests {
         assert_eq!(covered(&of(2, 9)), [true, false], "where it stood before");
         assert_eq!(covered(&of(3, 6)), [false, false]);
         assert_eq!(covered(&of(3, 7)), [true, false], "another key");
+    }
+
+    #[test]
+    fn any_copy_covers_every_position_of_a_moved_message() {
+        let copy = |origin| Line { origin: Origin::new(origin), ..line(1) };
+        let mut recent = RecentEntries::new(3, Vector::new());
+        recent.push(copy(3), Audience::Room, None);
+        recent.alias(copy(3).key(), copy(4).key());
+        recent.push(copy(2), Audience::Room, Some(copy(3).key()));
+        recent.push(copy(1), Audience::Room, Some(copy(2).key()));
+        recent.alias(copy(1).key(), copy(5).key());
+        let replayed = [1, 2, 3, 4, 5, 6].map(|origin| {
+            let cursor = Vector::from_iter([(Log::of(Origin::new(origin)), 1)]);
+            recent.lines.iter().filter(|entry| !entry.is_covered(&cursor)).count()
+        });
+        assert_eq!(replayed, [0, 0, 0, 0, 0, 3]);
     }
 
     #[test]

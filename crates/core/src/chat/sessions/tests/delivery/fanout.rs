@@ -158,6 +158,21 @@ fn reattach_delivers_exactly_what_was_missed() {
 }
 
 #[test]
+fn moved_message_is_not_replayed_to_client_that_has_its_earlier_copy() {
+    for limits in [Limits::default(), Limits { recent_lines: 1, ..Limits::default() }] {
+        let (mut world, ann, welcome) = lobby(limits);
+        let own = Log::of(world.replica.node.config.me.origin);
+        let own_upto = world.replica.durable().upto(own);
+        // Server 2 resumed after a pause and accepted a message that server 7 already had.
+        told_by_s2(&mut world, 1, &[(500, 1, "one")]);
+        told_of(&mut world, 7, 1, &[(100, 1, "one"), (600, 2, "two")]);
+        assert_eq!(world.heard(ann), ["zoe: one", "moved zoe: one", "zoe: two"]);
+        let cursor = Vector::from_iter([(own, own_upto), (Log::of(Origin::at(WALL_MS, 7)), 1)]);
+        assert_eq!(again(&mut world, &welcome, cursor), ["welcome ann", "zoe: two"]);
+    }
+}
+
+#[test]
 fn missing_more_than_scan_limit_reports_gap() {
     let limits = Limits { recent_lines: 1, since_scan: 3, ..Limits::default() };
     let (mut world, ann, welcome) = lobby(limits);
