@@ -151,6 +151,7 @@ const deeds = {
   async allows_push(who, subscription) {
     const profile = await profile_of(who);
     await profile.addInitScript(stub_push_manager, subscription);
+    await profile.addInitScript(lock_while_showing);
     await profile.grantPermissions(["notifications"]);
   },
   /** Delivers a decrypted push to the user's service worker. */
@@ -165,12 +166,14 @@ const deeds = {
     await session.send("ServiceWorker.enable");
     const { registrationId, scopeURL } = await Promise.race([registered, late()]);
     const { origin } = new URL(scopeURL);
+    await worker_of(who).evaluate(lock_while_showing);
     await session.send("ServiceWorker.deliverPushMessage", { origin, registrationId, data });
   },
   notifications: (who) =>
-    worker_of(who).evaluate(async () =>
-      (await registration.getNotifications()).map(({ title, body, renotify }) => ({ title, body, renotify })),
-    ),
+    worker_of(who).evaluate(async () => {
+      const shown = await navigator.locks.request("showing", () => registration.getNotifications());
+      return shown.map(({ title, body, renotify }) => ({ title, body, renotify }));
+    }),
   /** Clicks the user's notification. Returns the address of the window that this would open, if any. */
   clicks_notification: (who) => worker_of(who).evaluate(click_notification),
   /** Returns the browser's process ids. */
@@ -198,6 +201,19 @@ function stub_push_manager({ endpoint, ...keys }) {
     if (!userVisibleOnly) throw new Error("browsers refuse invisible pushes");
     localStorage.subscribed = "yes";
     return subscription;
+  };
+}
+
+/**
+ * Runs in a page or a service worker. Chromium forgets a notification if the notifications are listed while it is being
+ * shown, so `notifications` waits for this lock. It is shared, so that it doesn't order the app's own calls.
+ */
+function lock_while_showing() {
+  if (!("ServiceWorkerRegistration" in self) || self.show_unlocked) return;
+  const { prototype } = ServiceWorkerRegistration;
+  self.show_unlocked = prototype.showNotification;
+  prototype.showNotification = function (...args) {
+    return navigator.locks.request("showing", { mode: "shared" }, () => self.show_unlocked.apply(this, args));
   };
 }
 
