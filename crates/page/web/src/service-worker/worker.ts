@@ -121,8 +121,16 @@ async function serve_on_demand(event: FetchEvent): Promise<Response> {
   return answer;
 }
 
+/**
+ * Pushes are shown one at a time. Each one lists the notifications to find its predecessor, and Chromium forgets a
+ * notification that is being shown during a listing.
+ */
+let last_push: Promise<void> = Promise.resolve();
+
 self.addEventListener("push", (event) => {
-  event.waitUntil(show_push(event.data));
+  const show = () => show_push(event.data);
+  last_push = last_push.then(show, show);
+  event.waitUntil(last_push);
 });
 
 self.addEventListener("pushsubscriptionchange", (event) => {

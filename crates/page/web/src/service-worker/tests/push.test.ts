@@ -100,6 +100,22 @@ test("every push shows something, but only a conversation's newest message alert
   ]);
 });
 
+test("pushes that arrive together are shown one at a time", async () => {
+  await Promise.all([push("second", 2), push("first", 1)]);
+  expect(alerts()).toEqual([
+    ["second", true],
+    ["second", false],
+  ]);
+});
+
+test("a push that can't be shown doesn't block the next one", async () => {
+  const show = vi.spyOn(registration, "showNotification").mockRejectedValue(new Error("not allowed"));
+  await expect(push("first", 1)).rejects.toThrow("not allowed");
+  show.mockRestore();
+  await push("second", 2);
+  expect(alerts()).toEqual([["second", true]]);
+});
+
 test("a push is silent while the user looks at the app", async () => {
   [open, isFocused] = [[PAGE], true];
   await push("soup", 1);
