@@ -120,7 +120,7 @@ build_programs() {
 run_beside_chatty() { # PROGRAM [ARGUMENT…]
   build_programs
   need_rust
-  (cd "$root" && cargo build --quiet --profile "$profile" --locked -p chatty-tests --bin "$1") 1>&2 ||
+  (cd "$root" && cargo build --quiet --profile "$profile" --locked -p chatty-tools --bin "$1") 1>&2 ||
     die "the build failed: the lines above say why"
   exec "$programs/$1" "${@:2}"
 }

@@ -11,7 +11,7 @@ prepare() { # [CARGO OPTION…]
   need jq jq 'summarises the results' || exit 1
   build_programs
   need_rust
-  cargo build --quiet --release --locked --manifest-path "$root/tests/load/Cargo.toml" --target-dir "$target/load" "$@"
+  cargo build --quiet --release --locked --manifest-path "$root/tools/load/Cargo.toml" --target-dir "$target/load" "$@"
   ulimit -n "$(ulimit -Hn)"
   work=$(mktemp -d "$target/${0##*/}.XXXXXX")
   trap 'stop_servers; rm -rf "$work"' EXIT

@@ -4,7 +4,7 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-Records a release, or a sample of a data format, in tests/released. The tests in tests/tests/project/compatibility.rs
+Records a release, or a sample of a data format, in tests/released. The tests in tests/system/project/compatibility.rs
 check today's programs against these recordings.
 
 usage: tests/released.sh --release COMMIT /FOLDER

@@ -1,0 +1,132 @@
+//! A server whose clock is wrong.
+
+use std::time::Duration;
+
+use chatty_core::id::{Log, Origin};
+use chatty_core::session::{ServerState, Status};
+use chatty_core::time::Time;
+use chatty_simulations::history::{History, OpKind, Server};
+use chatty_tests::FakeClock;
+
+use super::accepted_by;
+use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
+
+/// Whether a server rejects writes. While it catches up, it accepts no clients at all.
+fn rejects_writes(status: &Status) -> bool {
+    matches!(status.state, ServerState::Fenced | ServerState::CatchingUp)
+}
+
+/// A run with this many events has clients, since only the first event is its own.
+const ACTIVE_EVENTS: u64 = 5;
+const OFFSETS: [i64; 4] = [10, 3600, 86_400, 365 * 86_400];
+
+/// See [`Fault::FakeClock`](crate::rounds::fault::Fault::FakeClock).
+pub struct Skew {
+    victim: Server,
+    seconds: i64,
+    when: SkewStart,
+    duration: Duration,
+    clock: Option<FakeClock>,
+    fenced: Option<(Origin, Time)>,
+    corrected: Option<Time>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SkewStart {
+    /// It starts with the wrong clock.
+    AtStartup,
+    /// Its clock is changed while clients are using it.
+    WhileRunning,
+}
+
+impl Skew {
+    pub fn draw(dice: &mut FaultRng) -> Self {
+        let seconds = OFFSETS[dice.number(0, OFFSETS.len() as u64) as usize];
+        let seconds = if dice.one_in(2) { -seconds } else { seconds };
+        let when = if dice.one_in(3) { SkewStart::AtStartup } else { SkewStart::WhileRunning };
+        let (victim, lasts) = (dice.victim(), dice.millis(1000, 3000));
+        Self { victim, seconds, when, duration: lasts, clock: None, fenced: None, corrected: None }
+    }
+
+    /// Restarts the server with the fake clock, or with the host's if there is none.
+    fn restart(&self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        scene.recorder.note(OpKind::Down(self.victim));
+        let server = scene.stage.server(self.victim)?;
+        server.stop()?;
+        let rules = self.clock.as_ref().map(FakeClock::environment);
+        server.start(rules.as_slice().as_flattened())?;
+        scene.stage.wait_linked(self.victim)?;
+        scene.recorder.note(OpKind::Up(self.victim));
+        Ok(())
+    }
+
+    fn clock(&self) -> Result<&FakeClock, String> {
+        self.clock.as_ref().ok_or_else(|| "it has the machine's clock".into())
+    }
+}
+
+impl FaultInjection for Skew {
+    fn describe(&self) -> String {
+        let when = match self.when {
+            SkewStart::AtStartup => "from its start",
+            SkewStart::WhileRunning => "as it runs",
+        };
+        let (victim, ms) = (self.victim + 1, self.duration.as_millis());
+        format!("the clock of s{victim} {:+} s, {when}, for {ms} ms", self.seconds)
+    }
+
+    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        let file = scene.stage.dir().join("clock");
+        let first = if self.when == SkewStart::AtStartup { self.seconds } else { 0 };
+        self.clock = Some(FakeClock::new(file, first)?);
+        self.restart(scene)?;
+        if self.when == SkewStart::WhileRunning {
+            // Wait for its clients to return, so that the clock changes while they write.
+            scene.stage.wait_status(self.victim, "takes messages", |now| {
+                now.state == ServerState::Ready
+                    && now.vector.upto(Log::of(now.origin)) >= ACTIVE_EVENTS
+            })?;
+        }
+        self.clock()?.set_offset(self.seconds)?;
+        scene.note(format!("the clock of s{} is {:+} s off", self.victim + 1, self.seconds));
+        Ok(())
+    }
+
+    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+        let server = scene.stage.server(self.victim)?;
+        server.wait_for_log("that the clock is off", |line| line.contains("clock is off"))?;
+        let status = scene.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
+        self.fenced = Some((status.origin, scene.recorder.now()));
+        scene.note("it takes no writes");
+        Ok(())
+    }
+
+    fn duration(&self) -> Duration {
+        self.duration
+    }
+
+    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+        let status = scene.stage.status(self.victim)?;
+        if !rejects_writes(&status) {
+            return Err(format!("its clock is off, and it is {}", status.state));
+        }
+        self.corrected = Some(scene.recorder.now());
+        self.clock()?.set_offset(0)?;
+        scene.note("the clock is mended");
+        let ready = ServerState::Ready;
+        scene.stage.wait_status(self.victim, "takes writes again", |now| now.state == ready)?;
+        self.clock = None;
+        self.restart(scene)?;
+        Ok(format!("s{} took no writes until its clock was mended", self.victim + 1))
+    }
+
+    fn check_history(&self, history: &History) -> Vec<String> {
+        let (Some((run, from)), Some(until)) = (self.fenced, self.corrected) else {
+            return Vec::new();
+        };
+        match accepted_by(history, run, from, until) {
+            0 => Vec::new(),
+            taken => vec![format!("s{} took {taken} writes with a wrong clock", self.victim + 1)],
+        }
+    }
+}
