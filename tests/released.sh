@@ -10,20 +10,22 @@ check today's programs against these recordings.
 usage: tests/released.sh --release COMMIT /FOLDER
        tests/released.sh --format N /FOLDER
 
-/FOLDER holds the programs chatty and chatty-server. They play a scene from this script on three servers,
+/FOLDER holds the programs chatty and chatty-server. They play a scenario from this script on three servers,
 which produces two files:
 
-  SCENE.tar.xz   the servers' data folders, the users' accounts, a backup, and any outbox
-  SCENE.jsonl    queries, with the objects that they printed or the reason why they were refused
+  SCENARIO.tar.gz   the servers' data folders, the users' accounts, a backup, and any outbox
+  SCENARIO.jsonl    queries, with the objects that they printed or the reason why they were refused
 
---release writes to tests/released/COMMIT: the stripped programs as programs.tar.xz, the scene `data`, and
-the scene `format-N` of each format that the commit knows. Add it to `Release` in tests/src/released.rs.
+--release writes to tests/released/COMMIT: the stripped programs as programs.tar.xz, the scenarios `data` and
+`roster`, the scenario `format-N` of each format that the commit knows, and the HTTP API as openapi.json and
+http.jsonl. Add it to `Release` in tests/src/released.rs.
 
---format writes only the scene `format-N`, to tests/released. For a new format, add a function
-scene_format_N to this script and a variant to `ReleaseFixture` in tests/src/released.rs.
+--format writes only the scenario `format-N`, to tests/released. For a new format, add a function
+scenario_format_N to this script and a variant to `ReleaseFixture` in tests/src/released.rs.
 
 --release also updates tests/released/obeys.txt: the newest released server version, and its features.
-Run this on the architecture that the tests run on. It takes a minute and uses the ports 7900 to 7902.
+Run this on the architecture that the tests run on. It needs curl, jq and xz, takes a few minutes, and
+uses the ports 7900 to 7902.
 TEXT
 }
 
@@ -37,16 +39,17 @@ if [[ $# != 3 || ! $1 =~ ^--(release|format)$ || $3 != /* || ! -x $3/chatty || !
 fi
 
 tests=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
-kept=$tests/released
+recordings=$tests/released
 work=$(mktemp -d)
-trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
+trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; stop_background || true; rm -rf "$work"' EXIT
 pids=()
 mkdir "$work/programs"
+export CARGO_TARGET_DIR=$work CHATTY_PROFILE=programs # for scripts/cluster
 mkfifo "$work/lines"
 strip -o "$work/programs/chatty" "$3/chatty"
 strip -o "$work/programs/chatty-server" "$3/chatty-server"
 
-# ── scene helpers ────────────────────────────────────────────────────────────────────────────────
+# ── scenario helpers ────────────────────────────────────────────────────────────────────────────────
 
 server() { "$work/programs/chatty-server" "$@" >&2; }
 at=() # the server to query, if it matters
@@ -62,8 +65,10 @@ stop() { # NUMBER
   wait "${pids[$1]}"
   unset "pids[$1]"
 }
+# Stops the servers that `new` and `join` have left running.
+stop_background() { [[ ! -d $work/roster/cluster ]] || "$tests/../scripts/cluster" down --dir "$work/roster/cluster" >&2; }
 # Waits until all servers have the same events.
-agree() {
+wait_converged() {
   local all
   for _ in {1..100}; do
     all=$(as reader status --strict 2>/dev/null) &&
@@ -72,41 +77,41 @@ agree() {
   done
   as reader verify >/dev/null
 }
-asked() { # NICK COMMAND…
+query_keys() { # NICK COMMAND…
   local words
   words=$(printf ',"%s"' "${@:2}")
-  printf '"who":"%s","asks":[%s]' "$1" "${words:1}"
+  printf '"user":"%s","arguments":[%s]' "$1" "${words:1}"
 }
 # Runs a query and records its output, without the presence fields.
-told() { # NICK COMMAND…
+query() { # NICK COMMAND…
   local objects
   objects=$(as "$@" | sed -E 's/,"here":(true|false)(,"seen":"[^"]*")?//' | paste -sd,)
-  printf '{%s,"told":[%s]}\n' "$(asked "$@")" "$objects"
+  printf '{%s,"output":[%s]}\n' "$(query_keys "$@")" "$objects"
 }
 # Runs a command that must be rejected with this text, and records the rejection.
 refused() { # WORDS NICK COMMAND…
-  local said
-  if said=$(as "${@:2}" 2>&1) || [[ $said != *"$1"* ]]; then
-    printf '%s: not refused with "%s": %s\n' "${*:2}" "$1" "$said" >&2
+  local error
+  if error=$(as "${@:2}" 2>&1) || [[ $error != *"$1"* ]]; then
+    printf '%s: not refused with "%s": %s\n' "${*:2}" "$1" "$error" >&2
     return 1
   fi
-  printf '{%s,"told":[],"refused":"%s"}\n' "$(asked "${@:2}")" "$1"
+  printf '{%s,"output":[],"refused":"%s"}\n' "$(query_keys "${@:2}")" "$1"
 }
 # Starts a `send` process for Ann that stores her messages in an outbox.
-begin_talk() {
+start_sender() {
   exec {input}<>"$work/lines" # opened for writing too, so it never reaches end of file
   "$work/programs/chatty" --cluster cluster --nick ann --json send lobby --stdin \
-    --state ann.outbox <&"$input" >"$work/said" &
-  talker=$!
+    --state ann.outbox <&"$input" >"$work/receipts" &
+  sender=$!
 }
-says() { # LINE EXPECTED-OUTPUT
+send_line() { # LINE EXPECTED-OUTPUT
   printf '%s\n' "$1" >&"$input"
-  until grep -q "$2" "$work/said"; do sleep 0.05; done
+  until grep -q "$2" "$work/receipts"; do sleep 0.05; done
 }
-cut_short() {
+kill_sender() {
   sleep 0.5 # let the outbox reach the disk
-  kill -KILL "$talker"
-  wait "$talker" || true
+  kill -KILL "$sender"
+  wait "$sender" || true
   exec {input}>&-
 }
 
@@ -121,7 +126,7 @@ on() { # COMPUTER NICK COMMAND…
     "$work/programs/chatty" --cluster cluster --nick "$2" "${at[@]}" --json "${@:3}"
 }
 # Types into Ann's full-screen client, because no command changes settings or stores read markers.
-types() { # TEXT-TO-WAIT-FOR LINE-TO-TYPE …
+type_lines() { # TEXT-TO-WAIT-FOR LINE-TO-TYPE …
   local chatty="'$work/programs/chatty' --cluster cluster --nick ann"
   exec {input}<>"$work/lines"
   TERM=xterm SHELL=/bin/sh script -qefc "stty cols 80 rows 24; exec $chatty" /dev/null \
@@ -137,7 +142,7 @@ types() { # TEXT-TO-WAIT-FOR LINE-TO-TYPE …
   exec {input}>&-
 }
 # Stops the servers. One is killed, so that its data is only in its journal.
-end_all() {
+stop_all() {
   stop 1
   stop 2
   kill -KILL "${pids[3]}"
@@ -146,12 +151,12 @@ end_all() {
 }
 back_up() { server backup --config cluster/servers/s1/server.toml --out "$PWD/backup"; }
 
-# ── scenes ───────────────────────────────────────────────────────────────────────────────────────
+# ── scenarios ───────────────────────────────────────────────────────────────────────────────────────
 
-# A scene starts with three empty, running servers. It writes its queries to $work/told.jsonl and ends the servers.
+# A scenario starts with three empty, running servers. It writes its queries to $work/queries.jsonl and ends the servers.
 
 # Everything that the first release could do.
-scene_data() {
+scenario_data() {
   {
     as ann join lobby
     as ann topic lobby 'Tea at five ☕'
@@ -172,45 +177,45 @@ scene_data() {
     stop 2
     as ann send lobby 'while s2 is away'
     start 2
-    agree
+    wait_converged
     as bob --server s2 send lobby 's2 is back'
     as bob join tips
     as bob keep tips --messages 3
     for i in {1..3}; do as bob send tips "tip $i"; done
   } >/dev/null
-  agree
+  wait_converged
 
   # Messages that the servers accept after the sender has exited, so the outbox has no acknowledgement.
-  begin_talk
-  says 'heard' '"line":1,.*"replicated"'
+  start_sender
+  send_line 'heard' '"line":1,.*"replicated"'
   kill -STOP "${pids[@]}"
-  says 'under way 1' '"upto":2}'
-  says 'under way 2' '"upto":3}'
-  cut_short
+  send_line 'under way 1' '"upto":2}'
+  send_line 'under way 2' '"upto":3}'
+  kill_sender
   kill -CONT "${pids[@]}"
   until as bob history lobby | grep -q 'under way 2'; do sleep 0.05; done
-  agree
+  wait_converged
 
   back_up
   {
-    told ann history lobby --last 1000
-    told ann history @bob --last 1000
-    told bob history tips --last 1000
-    told ann who lobby
-    told ann topic lobby
-    told ann rooms
-  } >"$work/told.jsonl"
+    query ann history lobby --last 1000
+    query ann history @bob --last 1000
+    query bob history tips --last 1000
+    query ann who lobby
+    query ann topic lobby
+    query ann rooms
+  } >"$work/queries.jsonl"
 
-  end_all
+  stop_all
   # Messages that no server has received.
-  begin_talk
-  says 'nobody listens 1' '"upto":1}'
-  says 'nobody listens 2' '"upto":2}'
-  cut_short
+  start_sender
+  send_line 'nobody listens 1' '"upto":1}'
+  send_line 'nobody listens 2' '"upto":2}'
+  kill_sender
 }
 
 # One of each kind of state that format 3 added.
-scene_format_3() {
+scenario_format_3() {
   at=(--server s1) # one server sees every command, so it is never behind
   {
     "$work/programs/chatty-server" owner --dir cluster | as ann own
@@ -247,29 +252,29 @@ scene_format_3() {
 
     # Ann reads one of two messages that mention her.
     as bob send tips '@ann there is cake'
-    agree
-    types lobby '#tips' cake '#lobby' cups '/highlight samovar' calls /quit
+    wait_converged
+    type_lines lobby '#tips' cake '#lobby' cups '/highlight samovar' notifies /quit
     as bob send tips '@ann there is tea, too'
-    agree
+    wait_converged
     # Read markers are saved when a server stops.
     stop 2
     start 2
   } >/dev/null
-  agree
+  wait_converged
   back_up
   {
-    told ann pins lobby
-    told ann history lobby --last 1000
-    told ann history tips --last 1000
-    told ann who lobby
-    told ann rooms
-    told ann devices
-    told ann people
-    told ann people --rooms
-    told ann history shed
-    told bob who loft
-    told bob who den
-    told bob rooms
+    query ann pins lobby
+    query ann history lobby --last 1000
+    query ann history tips --last 1000
+    query ann who lobby
+    query ann rooms
+    query ann devices
+    query ann people
+    query ann people --rooms
+    query ann history shed
+    query bob who loft
+    query bob who den
+    query bob rooms
     refused 'ann banned you from lobby' carl join lobby
     refused 'you can only read in lobby' dora send lobby hello
     refused 'your account is suspended: spam' eve send lobby hello
@@ -278,12 +283,12 @@ scene_format_3() {
     refused 'you may not go to attic' dora join attic
     refused 'only the founder and ops write in attic' carl send attic hello
     refused 'ask for a new one' dora accept "$link"
-    told carl accept "$link"
-  } >"$work/told.jsonl"
-  end_all
+    query carl accept "$link"
+  } >"$work/queries.jsonl"
+  stop_all
 }
 
-scene_format_4() {
+scenario_format_4() {
   at=(--server s1) # one server sees every command, so it is never behind
   {
     "$work/programs/chatty-server" owner --dir cluster | as ann own
@@ -320,59 +325,170 @@ scene_format_4() {
     as ann webhook create bridge --name kettle
     as ann room bridge --key hardtack --limit 9 --topic-lock --ban-mask 'ev*' --voice bob
   } >/dev/null
-  agree
+  wait_converged
   back_up
   {
-    told ann chat-name
-    told laptop history bridge
-    told laptop devices
-    told ann history lobby
-    told ann history lobby --thread "$root"
-    told ann search tea
-    told ann history general
-    told laptop search cake
-    told ann identity list
-    told ann token list
-    told ann webhook list bridge
-    told ann room bridge
+    query ann chat-name
+    query laptop history bridge
+    query laptop devices
+    query ann history lobby
+    query ann history lobby --thread "$root"
+    query ann search tea
+    query ann history general
+    query laptop search cake
+    query ann identity list
+    query ann token list
+    query ann webhook list bridge
+    query ann room bridge
     refused 'no user is named' ann dm dora hello
     refused 'was revoked' carl accept "$swept"
     refused 'was revoked' carl accept "$revoked"
     refused 'with a link from ann' bob rooms
-  } >"$work/told.jsonl"
-  end_all
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+# A small cluster with a roster. Its users have passwords, so that their names never expire.
+scenario_roster() {
+  at=(--server s1)
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    as bob join tips
+    token=$(as ann token create 'tea bot' | jq -r .token)
+    webhook=$(as ann webhook create lobby --name kettle | grep -o '/hooks/[^"]*' | sed -n 1p)
+    event_id=$(http GET '/api/v1/events?duration=0' | jq -r .response.body | sed -n 's/^id: //p' | tail -1)
+
+    root=$(mid_of ann lobby 'tee at five?')
+    as ann edit lobby "$root" 'tea at five?'
+    as bob react lobby "$root" 👍
+    reply=$(as bob send lobby 'count me in' --reply-to "$root" | jq -r .mid)
+    as ann delete-message lobby "$(mid_of bob lobby 'tea is dull')"
+    file=$(printf 'two pots\n' | as ann upload lobby - 'the order' --name order.txt | jq -r .mid)
+    as bob dm ann 'between us'
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann history lobby
+    query ann history @bob
+    query bob search tea
+    query bob who lobby
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+# ── the HTTP API ─────────────────────────────────────────────────────────────────────────────────
+
+varying= # the keys whose values differ each time
+# Sends a request to s1, and prints it with its response.
+http() { # METHOD PATH [BODY [HEADER]]
+  local headers=("Authorization: Bearer $token" "${@:4}") options=(-X "$1") header
+  [[ ${3-} != '{'* ]] || headers+=('Content-Type: application/json')
+  [[ -z ${3-} ]] || options+=(--data-binary "$3")
+  for header in "${headers[@]}"; do options+=(-H "$header"); done
+  : >"$work/body"
+  curl -sS --noproxy '*' "${options[@]}" -o "$work/body" -w '{"status":%{http_code},"headers":%{header_json}}' \
+    "http://127.0.0.1:7900$2" >"$work/head"
+  jq -c --arg method "$1" --arg path "$2" --arg body "${3-}" --rawfile received "$work/body" --arg varying "$varying" '
+    (.headers | with_entries(select(.key | test("^(allow|content-(type|range|disposition))$")) | .value |= first)) as $headers
+    | {$method, $path, headers: $ARGS.positional, $body, varying: ($varying | split(" ")),
+       response: {status, $headers, body: $received}}' --args "${headers[@]}" <"$work/head"
+}
+
+# Uses every route, on the data of the scenario `roster`. The tests repeat these requests in order.
+http_requests() {
+  local api=/api/v1 path next
+  local messages=$api/rooms/lobby/messages
+  for path in me rooms dms rooms/lobby/members rooms/%40bob/messages 'search?q=tea&room=lobby&from=ann'; do
+    http GET "$api/$path"
+  done
+  next=$(http GET "$messages?limit=2" | jq -r '.response.body | fromjson.next | @uri')
+  for path in '' '?limit=2' "?before=$next" "?after=$next" "/$root" "/$root/replies" "/$file/file"; do
+    http GET "$messages$path"
+  done
+  http GET "$messages/$file/file" '' 'Range: bytes=4-7'
+  http GET "$api/events?duration=0" '' "Last-Event-ID: $event_id"
+
+  varying=reason
+  token=wrong http GET "$api/me"
+  http GET "$api/nothing"
+  http GET "$api/rooms/nowhere/messages"
+  http GET "$messages?limit=many"
+  http GET "$messages/$root/file"
+  http DELETE "$api/openapi.json"
+  http POST "$messages" hello 'Content-Type: text/plain'
+  http PATCH "$messages/$reply" '{"text":"not mine"}'
+
+  varying='reason mid key time edited level replicas'
+  http PUT "$api/rooms/tips/membership"
+  http DELETE "$api/rooms/tips/membership"
+  for _ in 1 2; do http POST "$messages" "{\"text\":\"once\",\"reply_to\":\"$root\"}" 'Idempotency-Key: one'; done
+  http POST "$messages" '{"text":"another"}' 'Idempotency-Key: one'
+  http PATCH "$messages/$root" '{"text":"tea at six?"}'
+  http PUT "$messages/$reply/reactions/%F0%9F%8D%B5"
+  http GET "$messages/$reply"
+  http DELETE "$messages/$reply/reactions/%F0%9F%8D%B5"
+  http DELETE "$messages/$file"
+  http POST "$api/rooms/lobby/files?name=menu.txt&caption=menu" scones 'Content-Type: text/plain'
+  http POST "$webhook" '{"text":"boiling"}'
+  http GET "$messages"
 }
 
 # ── recording ────────────────────────────────────────────────────────────────────────────────────
 
-pack() { # FOLDER ARCHIVE
-  tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C "$1" -c . |
-    xz --x86 --lzma2=preset=9e,nice=273 >"$2"
+pack() { # FOLDER
+  tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C "$1" -c .
 }
 
-has_scene() { declare -F "scene_${1/-/_}" >/dev/null; }
+# Creates three stopped servers with `new` and `join`, and a client.toml that names them.
+create_with_roster() {
+  local i first=cluster/servers/s1 url
+  server new 127.0.0.1:7900 --dir "$first"
+  url=$("$work/programs/chatty-server" url --dir "$first")
+  {
+    grep '^cluster =' "$first/data/identity.toml"
+    printf 'authority = "%s"\n' "${url#*#}"
+    printf '\n[[servers]]\nname = "s%s"\naddr = "127.0.0.1:%s"\n' 1 7900 2 7901 3 7902
+  } >cluster/client.toml
+  for i in 2 3; do
+    "$work/programs/chatty-server" invite --dir "$first" |
+      server join --address "127.0.0.1:$((7899 + i))" --dir "cluster/servers/s$i"
+  done
+  stop_background
+}
 
-record() { # SCENE FOLDER
+start_all() {
   local i
+  for i in 1 2 3; do start "$i"; done
+  wait_converged
+}
+
+has_scenario() { declare -F "scenario_${1/-/_}" >/dev/null; }
+
+record() { # SCENARIO FOLDER
   mkdir -p "$work/$1" "$2"
   cd "$work/$1"
   export XDG_STATE_HOME=$PWD/state
   at=()
-  server init --dir cluster --servers 3 --base-port 7900
-  for i in 1 2 3; do start "$i"; done
-  agree
-  "scene_${1/-/_}"
-  rm -f cluster/servers/*/data/control.sock
-  pack . "$2/$1.tar.xz"
-  mv "$work/told.jsonl" "$2/$1.jsonl"
+  if [[ $1 == roster ]]; then create_with_roster; else server init --dir cluster --servers 3 --base-port 7900; fi
+  start_all
+  "scenario_${1/-/_}"
+  rm -f cluster/servers/*/data/control.sock cluster/servers/*/log
+  # The quick tests must not need xz.
+  pack . | gzip -9n >"$2/$1.tar.gz"
+  mv "$work/queries.jsonl" "$2/$1.jsonl"
 }
 
 if [[ $1 == --format ]]; then
-  if ! has_scene "format-$2"; then
-    echo "there is no scene for format $2: add a function scene_format_$2 to $0" >&2
+  if ! has_scenario "format-$2"; then
+    echo "there is no scenario for format $2: add a function scenario_format_$2 to $0" >&2
     exit 2
   fi
-  record "format-$2" "$kept"
+  record "format-$2" "$recordings"
   exit
 fi
 
@@ -380,16 +496,20 @@ release=$2
 core_source() { git -C "$tests" show "$release:crates/core/src/$1"; }
 version=$(core_source wire/frame.rs | sed -n 's/^pub const SERVER_MINOR: u16 = \(.*\);$/\1/p')
 
-record data "$kept/$release"
+record data "$recordings/$release"
 for ((format = 1; format <= version; format++)); do
-  if has_scene "format-$format"; then record "format-$format" "$kept/$release"; fi
+  if has_scenario "format-$format"; then record "format-$format" "$recordings/$release"; fi
 done
-pack "$work/programs" "$kept/$release/programs.tar.xz"
+record roster "$recordings/$release"
+start_all
+http GET /api/v1/openapi.json | jq -c '.response.body | fromjson' >"$recordings/$release/openapi.json"
+http_requests >"$recordings/$release/http.jsonl"
+stop_all
+pack "$work/programs" | xz --x86 --lzma2=preset=9e,nice=273 >"$recordings/$release/programs.tar.xz"
 
-if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$kept/obeys.txt"))); then
+if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$recordings/obeys.txt"))); then
   {
     echo "SERVER_MINOR = $version"
-    { core_source chat/register_kinds.rs 2>/dev/null || core_source chat/features/mod.rs; } |
-      sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
-  } >"$kept/obeys.txt"
+    core_source chat/register_kinds.rs | sed -n 's/^    \([A-Z_]* = [0-9]* since [0-9]*\).*,$/\1/p'
+  } >"$recordings/obeys.txt"
 fi

@@ -43,7 +43,7 @@ in_the_root! {
 }
 
 /// An async function's answer. It may be waited for in a task of its own.
-pub(crate) fn gives<T>(_: impl Future<Output = T> + Send) {}
+pub(crate) fn resolves_to<T>(_: impl Future<Output = T> + Send) {}
 
 // Which cluster.
 
@@ -70,8 +70,8 @@ const _: fn(&Path, &str) -> Result<Cluster, ClusterError> = Cluster::parse_file;
 const _: fn(&str) -> Result<Cluster, ClusterError> = Cluster::parse_url;
 const _: fn(&Cluster, &str) -> Result<String, ClusterError> = Cluster::address_of;
 const _: fn(&str) -> Option<Fingerprint> = |digits| digits.parse().ok();
-can! { Cluster: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
-can! { Fingerprint: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
+implements! { Cluster: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
+implements! { Fingerprint: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
 
 // The account.
 
@@ -101,13 +101,13 @@ const _: fn(&Cluster, &str) -> Result<IdentityFile, IdentityError> = IdentityFil
 const _: fn(&IdentityFile) -> &Path = IdentityFile::path;
 const _: fn(&IdentityFile) -> Result<Option<Kept>, IdentityError> = IdentityFile::load;
 const _: fn(&IdentityFile) = |file| {
-    gives::<Result<Found, IdentityError>>(file.find(Duration::ZERO));
+    resolves_to::<Result<Found, IdentityError>>(file.find(Duration::ZERO));
 };
 const _: fn(&IdentityFile, &Kept) -> Result<(), IdentityError> = IdentityFile::save;
 const _: fn(&IdentityFile, &IdentityFile) = IdentityFile::copy_to;
 const _: fn(&IdentityFile) -> bool = IdentityFile::exists;
 const _: fn() -> String = default_nick;
-can! { Kept, IdentityFile: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
+implements! { Kept, IdentityFile: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
 
 // The outbox.
 
@@ -175,8 +175,8 @@ const _: fn(ClusterError) -> ConnectError = ConnectError::from;
 const _: fn(IdentityError) -> ConnectError = ConnectError::from;
 const _: fn(OutboxError) -> ConnectError = ConnectError::from;
 const _: fn(&Cluster, Options) = |cluster, options| {
-    gives::<Result<(Chat, Events), ConnectError>>(Chat::connect(cluster, options.clone()));
-    gives::<Result<(Chat, Events), ConnectError>>(Chat::start(cluster, options));
+    resolves_to::<Result<(Chat, Events), ConnectError>>(Chat::connect(cluster, options.clone()));
+    resolves_to::<Result<(Chat, Events), ConnectError>>(Chat::start(cluster, options));
 };
 const _: fn(&Chat) -> &[Left] = Chat::left;
 const _: fn(&Chat) -> bool = Chat::keeps;
@@ -184,36 +184,36 @@ const _: fn(&Chat) -> String = Chat::troubles;
 const _: fn(&Chat) -> State = Chat::state;
 type Asking = fn(&Chat, Target, Option<Key>, &[(RoomId, Key)]);
 const _: Asking = |chat, to, before, shown| {
-    gives::<Result<(), ConnectError>>(chat.attached());
-    gives::<Result<RoomOpened, Failure>>(chat.join("lobby", 10));
-    gives::<Result<RoomOpened, Failure>>(chat.watch("lobby", 10));
-    gives::<Result<(), Failure>>(chat.leave("lobby"));
-    gives::<Result<MessageState, Failure>>(chat.send("lobby", "hello"));
-    gives::<Result<MessageState, Failure>>(chat.dm("ann", "hello"));
-    gives::<Result<MessageState, Failure>>(chat.say(to.clone(), "hello", Level::Stored));
-    gives::<Result<Ticket, Failure>>(chat.submit(to.clone(), "hello", Level::Replicated));
-    gives::<Result<History, Failure>>(chat.history(to.clone(), 1_u64 << 40));
-    gives::<Result<Page, Failure>>(chat.page(to, before, 100));
-    gives::<Result<Vec<RoomInfo>, Failure>>(chat.rooms());
-    gives::<Result<Vec<Participant>, Failure>>(chat.who("lobby"));
-    gives::<Result<String, Failure>>(chat.topic("lobby", Some("tea")));
-    gives::<Result<String, Failure>>(chat.room_name("lobby"));
-    gives::<Result<(), Failure>>(chat.kick("lobby", "ann", "a reason"));
-    gives::<Result<(), Failure>>(chat.role("lobby", "ann", Rank::Op));
-    gives::<Result<(), Failure>>(chat.keep("lobby", Retention::default()));
-    gives::<Result<Named, Failure>>(chat.nick("ann"));
-    gives::<Result<Status, Failure>>(chat.status());
-    gives::<Result<(), Failure>>(chat.mark(shown));
-    gives::<()>(chat.leave_cluster());
+    resolves_to::<Result<(), ConnectError>>(chat.attached());
+    resolves_to::<Result<RoomOpened, Failure>>(chat.join("lobby", 10));
+    resolves_to::<Result<RoomOpened, Failure>>(chat.watch("lobby", 10));
+    resolves_to::<Result<(), Failure>>(chat.leave("lobby"));
+    resolves_to::<Result<MessageState, Failure>>(chat.send("lobby", "hello"));
+    resolves_to::<Result<MessageState, Failure>>(chat.dm("ann", "hello"));
+    resolves_to::<Result<MessageState, Failure>>(chat.say(to.clone(), "hello", Level::Stored));
+    resolves_to::<Result<Ticket, Failure>>(chat.submit(to.clone(), "hello", Level::Replicated));
+    resolves_to::<Result<History, Failure>>(chat.history(to.clone(), 1_u64 << 40));
+    resolves_to::<Result<Page, Failure>>(chat.page(to, before, 100));
+    resolves_to::<Result<Vec<RoomInfo>, Failure>>(chat.rooms());
+    resolves_to::<Result<Vec<Participant>, Failure>>(chat.who("lobby"));
+    resolves_to::<Result<String, Failure>>(chat.topic("lobby", Some("tea")));
+    resolves_to::<Result<String, Failure>>(chat.room_name("lobby"));
+    resolves_to::<Result<(), Failure>>(chat.kick("lobby", "ann", "a reason"));
+    resolves_to::<Result<(), Failure>>(chat.role("lobby", "ann", Rank::Op));
+    resolves_to::<Result<(), Failure>>(chat.keep("lobby", Retention::default()));
+    resolves_to::<Result<Named, Failure>>(chat.nick("ann"));
+    resolves_to::<Result<Status, Failure>>(chat.status());
+    resolves_to::<Result<(), Failure>>(chat.mark(shown));
+    resolves_to::<()>(chat.leave_cluster());
 };
-const _: fn(&mut Events) = |events| gives::<Option<Event>>(events.next());
+const _: fn(&mut Events) = |events| resolves_to::<Option<Event>>(events.next());
 const _: fn(&mut Events) -> Option<Event> = Events::next_ready;
 const _: fn() -> Result<u64, ConnectError> = seed;
-can! { Chat: Clone + std::fmt::Debug + Send + Sync + 'static }
-can! { Events: std::fmt::Debug + Send + Sync + 'static }
-can! { Options, State, IdentityAt, OutboxAt, Start: Clone + std::fmt::Debug + Default + Eq }
-can! { Left, History: Clone + std::fmt::Debug + Eq }
-can! {
+implements! { Chat: Clone + std::fmt::Debug + Send + Sync + 'static }
+implements! { Events: std::fmt::Debug + Send + Sync + 'static }
+implements! { Options, State, IdentityAt, OutboxAt, Start: Clone + std::fmt::Debug + Default + Eq }
+implements! { Left, History: Clone + std::fmt::Debug + Eq }
+implements! {
     ClusterError, IdentityError, OutboxError, ConnectError: std::error::Error + Send + Sync + 'static
 }
 
@@ -273,7 +273,7 @@ variants! {
 }
 const _: fn(&Line, bool, Option<&str>, AccountId) -> Option<Message> = Message::of;
 const _: fn(ClientEvent, &Client) -> Option<Event> = Event::of;
-can! { Event, Message, Happening, What: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
+implements! { Event, Message, Happening, What: Clone + std::fmt::Debug + Eq + Send + Sync + 'static }
 
 // One client on the network, for those who drive it themselves.
 
@@ -289,17 +289,17 @@ const _: fn(Sockets, Trust, Config, u64) -> Driver = Driver::new;
 const _: fn(Driver, OutboxFile) -> Driver = Driver::keeping;
 const _: fn(&Driver) -> &Client = Driver::client;
 const _: fn(&mut Driver, Command) = Driver::command;
-const _: fn(&mut Driver) = |driver| gives::<ClientEvent>(driver.next());
+const _: fn(&mut Driver) = |driver| resolves_to::<ClientEvent>(driver.next());
 const _: fn(&mut Driver) -> Option<ClientEvent> = Driver::next_ready;
-const _: fn(Driver) = |driver| gives::<()>(driver.settle(Duration::ZERO));
-can! { Sockets: Clone + Send + 'static }
+const _: fn(Driver) = |driver| resolves_to::<()>(driver.settle(Duration::ZERO));
+implements! { Sockets: Clone + Send + 'static }
 
 // Questions without an account, and texts of other people.
 
 const _: fn(&Cluster, &str) = |cluster, addr| {
-    gives::<Result<Status, String>>(ask::status(cluster, addr, Duration::ZERO));
+    resolves_to::<Result<Status, String>>(ask::status(cluster, addr, Duration::ZERO));
     let progress = |_events: u64| {};
-    gives::<Result<Verified, String>>(ask::verify(cluster, addr, Duration::ZERO, progress));
+    resolves_to::<Result<Verified, String>>(ask::verify(cluster, addr, Duration::ZERO, progress));
 };
 const _: fn(&str) -> String = safe::one_line;
 const _: fn(&String) -> serde_json::Result<String> = safe::json;

@@ -41,12 +41,12 @@ macro_rules! variants {
     )*};
 }
 
-/// What all values of these types can do.
-macro_rules! can {
+/// Traits that these types implement.
+macro_rules! implements {
     ($($name:ty),*: $($bounds:tt)*) => {
         const _: fn() = || {
-            fn can<T: $($bounds)*>() {}
-            $(can::<$name>();)*
+            fn implements<T: $($bounds)*>() {}
+            $(implements::<$name>();)*
         };
     };
 }
@@ -60,6 +60,9 @@ mod bc1c0b14 {
     mod core_types;
     mod face;
 }
+
+#[path = "6059e71f/mod.rs"]
+mod v0_2;
 
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
 async fn bot(cluster: &str, account: PathBuf) -> Result<(), Box<dyn std::error::Error>> {

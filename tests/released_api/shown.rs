@@ -14,7 +14,7 @@ mod names {
             const _: fn($name) -> [u8; 16] = $name::to_bytes;
             const _: fn([u8; 16]) -> $name = $name::from_bytes;
             const _: fn(&str) -> Option<$name> = |text| text.parse().ok();
-            can! { $name: Copy + std::fmt::Debug + std::fmt::Display + Default + Ord + std::hash::Hash }
+            implements! { $name: Copy + std::fmt::Debug + std::fmt::Display + Default + Ord + std::hash::Hash }
         )*};
     }
 
@@ -36,9 +36,9 @@ mod names {
     const _: fn(u64) -> RequestId = RequestId;
     const _: fn(RequestId) -> u64 = |RequestId(number)| number;
     const _: fn(u64) -> Generation = |number| number;
-    can! { Log: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
-    can! { EventId, RequestId: Copy + std::fmt::Debug + Ord + std::hash::Hash }
-    can! { Slot: Clone + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
+    implements! { Log: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
+    implements! { EventId, RequestId: Copy + std::fmt::Debug + Ord + std::hash::Hash }
+    implements! { Slot: Clone + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
 }
 
 /// Moments, places in a timeline, and how much of each log is covered.
@@ -64,8 +64,8 @@ mod places {
     const _: [Key; 2] = [Key::MIN, Key::MAX];
     const _: fn(Key) -> EventId = Key::event;
     const _: fn(&str) -> Result<Key, String> = str::parse;
-    can! { Time, Hlc: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
-    can! { Key: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
+    implements! { Time, Hlc: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
+    implements! { Key: Copy + std::fmt::Debug + std::fmt::Display + Ord + std::hash::Hash }
 
     const _: fn() -> Vector = Vector::new;
     const _: fn(&Vector, Log) -> u64 = Vector::upto;
@@ -78,7 +78,7 @@ mod places {
     const _: fn(&Vector) -> usize = Vector::len;
     const _: fn(&Vector) -> bool = Vector::is_empty;
     const _: fn(&Vector, &Vector) -> u64 = Vector::ahead_of;
-    can! { Vector: Clone + std::fmt::Debug + Default + Eq + std::hash::Hash }
+    implements! { Vector: Clone + std::fmt::Debug + Default + Eq + std::hash::Hash }
 }
 
 /// What is kept for ever.
@@ -171,10 +171,10 @@ mod events {
     const _: fn(&Body) -> u16 = Body::kind;
     const _: fn(&Body) -> Vec<u8> = Body::encode;
     const _: fn(u16, &[u8]) -> Option<Body> = Body::decode;
-    can! { Event, Body: Clone + std::fmt::Debug + Eq + std::hash::Hash }
-    can! { Identity: Copy + std::fmt::Debug + Ord + std::hash::Hash }
-    can! { Retention, Rank: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
-    can! { Rank: std::fmt::Display }
+    implements! { Event, Body: Clone + std::fmt::Debug + Eq + std::hash::Hash }
+    implements! { Identity: Copy + std::fmt::Debug + Ord + std::hash::Hash }
+    implements! { Retention, Rank: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
+    implements! { Rank: std::fmt::Display }
 }
 
 /// What servers answer.
@@ -311,17 +311,17 @@ mod answers {
     }
     const _: fn(&Line) -> Key = Line::key;
     const _: fn(&Line) -> Option<Identity> = Line::identity;
-    can! {
+    implements! {
         RoomOpened, OpenedRoom, RoomClosed, ClosedWhy, Line, Page, RoomList, RoomInfo, Participants,
         Participant, Named, TopicIs, Status, LinkStatus, RoomDigest, Verified, Target:
         Clone + std::fmt::Debug + Eq + std::hash::Hash
     }
-    can! { ServerAddr: Clone + std::fmt::Debug + Ord + std::hash::Hash }
-    can! { Direct, Mode, CloseMode: Copy + std::fmt::Debug + Eq + std::hash::Hash }
-    can! { Level, Code, Standing: Copy + std::fmt::Debug + Ord + std::hash::Hash }
-    can! { ServerState, LinkState: Copy + std::fmt::Debug + std::fmt::Display + Eq + std::hash::Hash }
-    can! { Standing: std::fmt::Display }
-    can! { Level, Direct, Standing: Default }
+    implements! { ServerAddr: Clone + std::fmt::Debug + Ord + std::hash::Hash }
+    implements! { Direct, Mode, CloseMode: Copy + std::fmt::Debug + Eq + std::hash::Hash }
+    implements! { Level, Code, Standing: Copy + std::fmt::Debug + Ord + std::hash::Hash }
+    implements! { ServerState, LinkState: Copy + std::fmt::Debug + std::fmt::Display + Eq + std::hash::Hash }
+    implements! { Standing: std::fmt::Display }
+    implements! { Level, Direct, Standing: Default }
 }
 
 /// What one client is asked and tells.
@@ -488,12 +488,12 @@ mod client {
     const _: fn(&Client) -> bool = Client::is_ended;
     const _: fn(&Client) -> Option<Time> = Client::next_deadline;
 
-    can! { Config, Timing, Roam, Journal: Clone + std::fmt::Debug + Default + Eq }
-    can! {
+    implements! { Config, Timing, Roam, Journal: Clone + std::fmt::Debug + Default + Eq }
+    implements! {
         Attached, MessageState, Waiting, Command, Ask, Answer, ClientEvent, LostWhy, Failure, Note:
         Clone + std::fmt::Debug + Eq
     }
-    can! { Ticket: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
-    can! { LostWhy: std::fmt::Display }
-    can! { Failure: std::error::Error + Send + Sync + 'static }
+    implements! { Ticket: Copy + std::fmt::Debug + Default + Ord + std::hash::Hash }
+    implements! { LostWhy: std::fmt::Display }
+    implements! { Failure: std::error::Error + Send + Sync + 'static }
 }

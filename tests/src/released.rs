@@ -4,9 +4,13 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use chatty_core::types::file::PieceHashes;
 use serde_json::Value;
 
+use crate::client::TestUser;
 use crate::cluster::{TestCluster, repository};
+use crate::files::files_below;
+use crate::roster;
 use crate::server::Server;
 
 /// The first port used in the recorded data.
@@ -20,18 +24,29 @@ pub enum Release {
     First,
     /// Commit bc1c0b14: data format 3.
     Second,
+    /// Commit 6059e71f, version 0.2.0: data format 4.
+    Third,
 }
 
 impl Release {
     /// All releases, oldest first.
-    pub const ALL: [Self; 2] = [Self::First, Self::Second];
+    pub const ALL: [Self; 3] = [Self::First, Self::Second, Self::Third];
+    /// The releases of version 0.1.0.
+    pub const V0_1: [Self; 2] = [Self::First, Self::Second];
 
     /// The commit, which is also the name of its folder in `tests/released`.
     pub const fn commit(self) -> &'static str {
         match self {
             Self::First => "2919afb",
             Self::Second => "bc1c0b14",
+            Self::Third => "6059e71f",
         }
+    }
+
+    /// The text of a file in its folder.
+    #[track_caller]
+    pub fn read(self, file: &str) -> String {
+        std::fs::read_to_string(recording(self.commit()).join(file)).expect("it is recorded")
     }
 
     /// What its programs wrote in the `data` scenario.
@@ -39,6 +54,7 @@ impl Release {
         match self {
             Self::First => ReleaseFixture::Release,
             Self::Second => ReleaseFixture::SecondRelease,
+            Self::Third => ReleaseFixture::ThirdRelease,
         }
     }
 
@@ -68,6 +84,14 @@ pub enum ReleaseFixture {
     SecondReleaseFormat3,
     /// What format 4 added, written when that format was introduced.
     Format4,
+    /// The same as [`Self::Release`], written by 0.2.0.
+    ThirdRelease,
+    /// What format 3 added, written by 0.2.0.
+    ThirdReleaseFormat3,
+    /// What format 4 added, written by 0.2.0.
+    ThirdReleaseFormat4,
+    /// A small cluster that 0.2.0 made with `new` and `join`, and its backup.
+    ThirdReleaseRoster,
 }
 
 impl ReleaseFixture {
@@ -79,6 +103,10 @@ impl ReleaseFixture {
             Self::Format3 => "format-3",
             Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
             Self::Format4 => "format-4",
+            Self::ThirdRelease => "6059e71f/data",
+            Self::ThirdReleaseFormat3 => "6059e71f/format-3",
+            Self::ThirdReleaseFormat4 => "6059e71f/format-4",
+            Self::ThirdReleaseRoster => "6059e71f/roster",
         }
     }
 }
@@ -87,7 +115,7 @@ impl ReleaseFixture {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecordedQuery {
     /// The nick.
-    pub who: String,
+    pub user: String,
     /// The command's arguments.
     pub arguments: Vec<String>,
     /// The objects that it printed, with all their keys.
@@ -101,34 +129,65 @@ impl RecordedQuery {
     ///
     /// # Panics
     /// If the listing is malformed.
-    pub fn of(left: ReleaseFixture) -> Vec<Self> {
-        let listing =
-            std::fs::read_to_string(kept(&format!("{}.jsonl", left.stem()))).expect("a listing");
-        let words = |value: &Value| value.as_str().expect("a word").to_owned();
+    pub fn of(sample: ReleaseFixture) -> Vec<Self> {
+        let listing = std::fs::read_to_string(recording(&format!("{}.jsonl", sample.stem())))
+            .expect("a listing");
+        let string = |value: &Value| value.as_str().expect("a string").to_owned();
         let read = |line| {
             let line: Value = serde_json::from_str(line).expect("JSON");
             let list = |name: &str| line[name].as_array().expect("a list").clone();
-            let asks = list("asks").iter().map(words).collect();
-            let refused = line.get("refused").map(words);
-            Self { who: words(&line["who"]), arguments: asks, output: list("told"), refused }
+            let arguments = list("arguments").iter().map(string).collect();
+            let refused = line.get("refused").map(string);
+            Self { user: string(&line["user"]), arguments, output: list("output"), refused }
         };
         listing.lines().map(read).collect()
     }
+
+    /// Repeats the command, and compares the result with the recorded one.
+    #[track_caller]
+    pub fn assert_same_for(&self, user: &TestUser) {
+        let arguments: Vec<&str> = self.arguments.iter().map(String::as_str).collect();
+        if let Some(reason) = &self.refused {
+            let error = user.refused(&arguments);
+            // An invitation's expiry hides its revocation, so a separate test turns the clocks back.
+            let has_expired = reason == "was revoked" && error.contains("invitation has expired");
+            assert!(error.contains(reason) || has_expired, "{user:?}\n  {self:?}\n  now {error}");
+            return;
+        }
+        let output = user.ok(&arguments);
+        let is_same = output.len() == self.output.len()
+            && output.iter().zip(&self.output).all(|(now, then)| has_recorded_keys(now, then));
+        assert!(is_same, "{user:?}\n  {self:?}\n  now {output:?}");
+    }
 }
 
-fn kept(file: &str) -> PathBuf {
+/// Newer versions may add keys, but not change them.
+fn has_recorded_keys(object: &Value, recorded: &Value) -> bool {
+    let recorded = recorded.as_object().expect("an object");
+    recorded.iter().all(|(key, value)| object.get(key) == Some(value))
+}
+
+/// Gives an edited roster file the checksum of its first line.
+fn with_new_checksum(roster: &str) -> String {
+    let json = roster.lines().next().expect("a roster");
+    let blake3 = PieceHashes::of(json.as_bytes()).file_hash();
+    format!("{json}\n{}\n", blake3.map(|byte| format!("{byte:02x}")).concat())
+}
+
+fn recording(file: &str) -> PathBuf {
     repository().join("tests/released").join(file)
 }
 
 #[track_caller]
 fn unpack(archive: &str, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder");
-    let script = "set -eu; source \"$1\"; need xz xz-utils 'unpacks the released version'
+    let script = "set -eu; source \"$1\"
+        [[ $2 != *.xz ]] || need xz xz-utils 'unpacks the released version'
         tar --no-same-owner -xf \"$2\" -C \"$3\"";
     let done = Command::new("bash")
         .args(["-c", script, "unpack"])
         .arg(repository().join("scripts/lib.sh"))
-        .arg(kept(archive))
+        .arg(recording(archive))
         .arg(to)
         .stdin(Stdio::null())
         .output()
@@ -143,27 +202,59 @@ pub fn released_programs(folder: &Path) -> Option<PathBuf> {
 
 impl TestCluster {
     /// Three stopped servers of an earlier version, with their users' accounts. They get this
-    /// test's ports and fresh certificates, since the old ones were valid for only 90 days.
+    /// test's ports. Certificates from an offline authority expire, so they are renewed.
     #[track_caller]
-    pub fn from_fixture(left: ReleaseFixture) -> Self {
+    pub fn from_fixture(sample: ReleaseFixture) -> Self {
         let cluster = Self::down(SERVERS.into());
-        unpack(&format!("{}.tar.xz", left.stem()), cluster.folder());
+        let archives = ["gz", "xz"].map(|packer| format!("{}.tar.{packer}", sample.stem()));
+        let archive = archives.iter().find(|archive| recording(archive).exists());
+        unpack(archive.expect("it is recorded"), cluster.folder());
+        cluster.replace_recorded_ports();
         let dir = cluster.dir();
-        let configurations =
-            cluster.names().into_iter().map(|s| format!("servers/{s}/server.toml"));
-        let others = ["client.toml", "authority/cluster.toml"].map(str::to_owned);
-        for file in configurations.chain(others).map(|file| dir.join(file)) {
-            let mut text = std::fs::read_to_string(&file).expect("it is kept");
+        if dir.join("authority").exists() {
+            let done = cluster.run_server_command(&[
+                "renew",
+                "--dir",
+                dir.to_str().expect("a readable path"),
+            ]);
+            assert!(done.status.success(), "{done:?}");
+        }
+        cluster
+    }
+
+    /// Edits the text files, including the roster. `set-address` would need running servers, which
+    /// would change the data before the test has read it.
+    fn replace_recorded_ports(&self) {
+        let is_in_database = |file: &Path| file.ancestors().any(|it| it.ends_with("data/db"));
+        for file in files_below(self.folder()).iter().filter(|file| !is_in_database(file)) {
+            let Ok(mut text) = std::fs::read_to_string(file) else { continue };
             for server in 0..SERVERS {
                 let address = |base: u16| format!("127.0.0.1:{}", base + server);
-                text = text.replace(&address(BASE_PORT), &address(cluster.base_port()));
+                text = text.replace(&address(BASE_PORT), &address(self.base_port()));
             }
-            std::fs::write(&file, text).expect("the folder is ours");
+            if file.ends_with("roster.1") || file.ends_with("roster.2") {
+                text = with_new_checksum(&text);
+            }
+            std::fs::write(file, text).expect("the folder is ours");
         }
-        let done =
-            cluster.run_server_command(&["renew", "--dir", dir.to_str().expect("a readable path")]);
-        assert!(done.status.success(), "{done:?}");
-        cluster
+    }
+
+    /// Repeats all of a sample's recorded queries against a running server, and compares the results.
+    #[track_caller]
+    pub fn assert_recorded_queries(&self, sample: ReleaseFixture, server: &str) {
+        for query in RecordedQuery::of(sample) {
+            query.assert_same_for(&self.person(&query.user).on(server));
+        }
+    }
+
+    /// Creates and starts this cluster with `new` and `join` of the programs in this folder.
+    #[track_caller]
+    pub fn start_with_roster_of(&self, programs: &Path) {
+        let names = self.names();
+        let servers: Vec<Server> = names.iter().map(|it| self.server(it).with(programs)).collect();
+        let addresses: Vec<String> = names.iter().map(|name| self.address(name)).collect();
+        roster::create(&self.dir(), &servers, &addresses).expect("a new cluster");
+        self.wait_linked();
     }
 
     /// Creates this cluster and runs its servers with the programs in this folder.

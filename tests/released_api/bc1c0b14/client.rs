@@ -30,76 +30,89 @@ use chatty_core::types::secret::Secret;
 use chatty_net::Trust;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::library::gives;
+use crate::library::resolves_to;
 
 const _: fn(&Cluster, Options, &str, Secret) = |cluster, options, name, password| {
-    gives::<Result<(Chat, Events), ConnectError>>(Chat::log_in(cluster, options, name, password))
+    resolves_to::<Result<(Chat, Events), ConnectError>>(Chat::log_in(
+        cluster, options, name, password,
+    ))
 };
 const _: fn(&Chat, &str, Secret) =
-    |this, name, password| gives::<Result<(), Failure>>(Chat::register(this, name, password));
+    |this, name, password| resolves_to::<Result<(), Failure>>(Chat::register(this, name, password));
 const _: fn(&Chat, Secret, Secret) =
-    |this, old, new| gives::<Result<(), Failure>>(Chat::change_password(this, old, new));
-const _: fn(&Chat) = |this| gives::<Result<Vec<Device>, Failure>>(Chat::devices(this));
+    |this, old, new| resolves_to::<Result<(), Failure>>(Chat::change_password(this, old, new));
+const _: fn(&Chat) = |this| resolves_to::<Result<Vec<Device>, Failure>>(Chat::devices(this));
 const _: fn(&Chat, DeviceId) =
-    |this, device| gives::<Result<(), Failure>>(Chat::take_back(this, device));
+    |this, device| resolves_to::<Result<(), Failure>>(Chat::take_back(this, device));
 const _: fn(&Chat, &str) =
-    |this, nick| gives::<Result<Participant, Failure>>(Chat::person(this, nick));
+    |this, nick| resolves_to::<Result<Participant, Failure>>(Chat::person(this, nick));
 const _: fn(&Chat, &str, &str, Option<Duration>, &str) = |this, room, nick, time, reason| {
-    gives::<Result<(), Failure>>(Chat::ban(this, room, nick, time, reason))
+    resolves_to::<Result<(), Failure>>(Chat::ban(this, room, nick, time, reason))
 };
 const _: fn(&Chat, &str, &str) =
-    |this, room, nick| gives::<Result<(), Failure>>(Chat::unban(this, room, nick));
+    |this, room, nick| resolves_to::<Result<(), Failure>>(Chat::unban(this, room, nick));
 const _: fn(&Chat, &str, &str, Switch) =
-    |this, room, nick, to| gives::<Result<(), Failure>>(Chat::quiet(this, room, nick, to));
+    |this, room, nick, to| resolves_to::<Result<(), Failure>>(Chat::quiet(this, room, nick, to));
 const _: fn(&Chat, &str, Option<Door>, Option<Listing>, Option<Writers>) =
     |this, room, door, listing, writers| {
-        gives::<Result<(), Failure>>(Chat::set_room(this, room, door, listing, writers))
+        resolves_to::<Result<(), Failure>>(Chat::set_room(this, room, door, listing, writers))
     };
 const _: fn(&Chat, &str, &str) =
-    |this, room, nick| gives::<Result<(), Failure>>(Chat::let_in(this, room, nick));
+    |this, room, nick| resolves_to::<Result<(), Failure>>(Chat::let_in(this, room, nick));
 const _: fn(&Chat, &str, &str) =
-    |this, room, nick| gives::<Result<(), Failure>>(Chat::make_founder(this, room, nick));
+    |this, room, nick| resolves_to::<Result<(), Failure>>(Chat::make_founder(this, room, nick));
 const _: fn(&Chat, Option<&str>, &[String]) =
-    |this, name, people| gives::<Result<String, Failure>>(Chat::group(this, name, people));
+    |this, name, people| resolves_to::<Result<String, Failure>>(Chat::group(this, name, people));
 const _: fn(&Chat, &str, &str) = |this, room, topic| {
-    gives::<Result<Option<(String, u64)>, Failure>>(Chat::topic_set(this, room, topic))
+    resolves_to::<Result<Option<(String, u64)>, Failure>>(Chat::topic_set(this, room, topic))
 };
-const _: fn(&Chat, &str) = |this, room| gives::<Result<RoomId, Failure>>(Chat::room_id(this, room));
-const _: fn(&Chat, &str) = |this, room| gives::<Result<(), Failure>>(Chat::make_room(this, room));
-const _: fn(&Chat, &str, &str) =
-    |this, room, name| gives::<Result<(), Failure>>(Chat::rename_room(this, room, name));
-const _: fn(&Chat, &str) = |this, room| gives::<Result<(), Failure>>(Chat::delete_room(this, room));
 const _: fn(&Chat, &str) =
-    |this, room| gives::<Result<Option<String>, Failure>>(Chat::find_room(this, room));
-const _: fn(&Chat, Secret) = |this, secret| gives::<Result<(), Failure>>(Chat::own(this, secret));
+    |this, room| resolves_to::<Result<RoomId, Failure>>(Chat::room_id(this, room));
+const _: fn(&Chat, &str) =
+    |this, room| resolves_to::<Result<(), Failure>>(Chat::make_room(this, room));
+const _: fn(&Chat, &str, &str) =
+    |this, room, name| resolves_to::<Result<(), Failure>>(Chat::rename_room(this, room, name));
+const _: fn(&Chat, &str) =
+    |this, room| resolves_to::<Result<(), Failure>>(Chat::delete_room(this, room));
+const _: fn(&Chat, &str) =
+    |this, room| resolves_to::<Result<Option<String>, Failure>>(Chat::find_room(this, room));
+const _: fn(&Chat, Secret) =
+    |this, secret| resolves_to::<Result<(), Failure>>(Chat::own(this, secret));
 const _: fn(&Chat, Option<&str>, u64, u32) = |this, room, until_ms, people| {
-    gives::<Result<InvitationIs, Failure>>(Chat::invite(this, room, until_ms, people))
+    resolves_to::<Result<InvitationIs, Failure>>(Chat::invite(this, room, until_ms, people))
 };
 const _: fn(&Chat, Secret) =
-    |this, secret| gives::<Result<Option<RoomOpened>, Failure>>(Chat::accept(this, secret));
-const _: fn(&Chat) = |this| gives::<Result<Vec<Resident>, Failure>>(Chat::people_of_cluster(this));
-const _: fn(&Chat) = |this| gives::<Result<Vec<Place>, Failure>>(Chat::rooms_of_cluster(this));
+    |this, secret| resolves_to::<Result<Option<RoomOpened>, Failure>>(Chat::accept(this, secret));
+const _: fn(&Chat) =
+    |this| resolves_to::<Result<Vec<Resident>, Failure>>(Chat::people_of_cluster(this));
+const _: fn(&Chat) =
+    |this| resolves_to::<Result<Vec<Place>, Failure>>(Chat::rooms_of_cluster(this));
 const _: fn(&Chat, &str, Term, &str) = |this, nick, term, reason| {
-    gives::<Result<(), Failure>>(Chat::suspend(this, nick, term, reason))
+    resolves_to::<Result<(), Failure>>(Chat::suspend(this, nick, term, reason))
 };
-const _: fn(&Chat, &str) = |this, nick| gives::<Result<(), Failure>>(Chat::free_name(this, nick));
-const _: fn(&Chat, Option<&str>, &str, Rank) =
-    |this, room, nick, rank| gives::<Result<(), Failure>>(Chat::appoint(this, room, nick, rank));
-const _: fn(&Chat, &str) = |this, name| gives::<Option<Place>>(Chat::room_of_cluster(this, name));
 const _: fn(&Chat, &str) =
-    |this, room| gives::<Result<Vec<Message>, Failure>>(Chat::pins(this, room));
+    |this, nick| resolves_to::<Result<(), Failure>>(Chat::free_name(this, nick));
+const _: fn(&Chat, Option<&str>, &str, Rank) = |this, room, nick, rank| {
+    resolves_to::<Result<(), Failure>>(Chat::appoint(this, room, nick, rank))
+};
+const _: fn(&Chat, &str) =
+    |this, name| resolves_to::<Option<Place>>(Chat::room_of_cluster(this, name));
+const _: fn(&Chat, &str) =
+    |this, room| resolves_to::<Result<Vec<Message>, Failure>>(Chat::pins(this, room));
 const _: fn(&Chat, &str, Mid) =
-    |this, room, line| gives::<Result<(), Failure>>(Chat::pin(this, room, line));
+    |this, room, line| resolves_to::<Result<(), Failure>>(Chat::pin(this, room, line));
 const _: fn(&Chat, &str, Mid) =
-    |this, room, line| gives::<Result<(), Failure>>(Chat::unpin(this, room, line));
+    |this, room, line| resolves_to::<Result<(), Failure>>(Chat::unpin(this, room, line));
 const _: fn(&Cluster, Options, Secret) = |cluster, options, secret| {
-    gives::<Result<(Chat, Events), ConnectError>>(Chat::start_invited(cluster, options, secret))
+    resolves_to::<Result<(Chat, Events), ConnectError>>(Chat::start_invited(
+        cluster, options, secret,
+    ))
 };
 const _: fn(&Cluster, Options) = |cluster, options| {
-    gives::<Result<(Chat, Events), ConnectError>>(Chat::start_unattended(cluster, options))
+    resolves_to::<Result<(Chat, Events), ConnectError>>(Chat::start_unattended(cluster, options))
 };
-const _: fn(&Chat) = |this| gives::<()>(Chat::lost(this));
-const _: fn(&Chat) = |this| gives::<Result<u64, ConnectError>>(Chat::clock_ms(this));
+const _: fn(&Chat) = |this| resolves_to::<()>(Chat::lost(this));
+const _: fn(&Chat) = |this| resolves_to::<Result<u64, ConnectError>>(Chat::clock_ms(this));
 const _: fn(&Chat, Ticket, &Failure) -> Option<Why> = Chat::why;
 
 const _: fn(&State) -> Vec<String> = State::reasons;
@@ -172,14 +185,14 @@ variants! {
         Tell(told: u8),
     }
 }
-can! { IdleStep: Clone + Debug + Eq + Send + Sync }
+implements! { IdleStep: Clone + Debug + Eq + Send + Sync }
 const _: fn(&mut Client) -> Option<Step<ClientEvent>> = Machine::poll;
 const _: fn(Idle, Sockets, Trust) -> Driver<Idle> = Driver::of;
 const _: fn(&Driver<Idle>) -> &Idle = Driver::machine;
 const _: fn(&mut Driver<Idle>) = |driver| driver.with(|_: &mut Idle, _: Time| {});
-const _: fn(&mut Driver<Idle>) = |driver| gives::<u8>(driver.next());
+const _: fn(&mut Driver<Idle>) = |driver| resolves_to::<u8>(driver.next());
 const _: fn(&mut Driver<Idle>) -> Option<u8> = Driver::next_ready;
-const _: fn(Driver<Idle>) = |driver| gives::<()>(driver.settle(Duration::ZERO));
+const _: fn(Driver<Idle>) = |driver| resolves_to::<()>(driver.settle(Duration::ZERO));
 
 // Requests and notifications of features.
 

@@ -29,7 +29,7 @@ variants! {
     }
 }
 const _: Effect = <Login as Feature>::EFFECT;
-can! { Effect: Copy + Debug + Eq + Send + Sync }
+implements! { Effect: Copy + Debug + Eq + Send + Sync }
 
 variants! {
     Kind {
@@ -37,14 +37,14 @@ variants! {
         Registered,
     }
 }
-can! { Kind: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Kind: Copy + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Kind) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Kind> = |json| serde_json::from_str(json);
 
 fields! {
     Place { room: RoomId, name: String, members: u32, ops: u32 }
 }
-can! { Place: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Place: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Place) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Place> = |json| serde_json::from_str(json);
 
@@ -59,7 +59,7 @@ fields! {
         suspended: Option<String>,
     }
 }
-can! { Resident: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Resident: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Resident) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Resident> = |json| serde_json::from_str(json);
 
@@ -70,14 +70,14 @@ variants! {
         Unknown,
     }
 }
-can! { Seen: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Seen: Copy + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Seen) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Seen> = |json| serde_json::from_str(json);
 
 fields! {
     Device { id: DeviceId, name: String, since_ms: u64, whose: Whose }
 }
-can! { Device: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Device: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Device) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Device> = |json| serde_json::from_str(json);
 
@@ -87,7 +87,7 @@ variants! {
         Other,
     }
 }
-can! { Whose: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Whose: Copy + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Whose) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Whose> = |json| serde_json::from_str(json);
 
@@ -97,7 +97,7 @@ variants! {
         Invited,
     }
 }
-can! { Door: Copy + Debug + Default + Eq + Hash + Send + Sync }
+implements! { Door: Copy + Debug + Default + Eq + Hash + Send + Sync }
 const _: fn(&Door) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Door> = |json| serde_json::from_str(json);
 
@@ -107,7 +107,7 @@ variants! {
         Hidden,
     }
 }
-can! { Listing: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Listing: Copy + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Listing) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Listing> = |json| serde_json::from_str(json);
 
@@ -119,28 +119,28 @@ variants! {
         Ops,
     }
 }
-can! { Writers: Copy + Debug + Default + Eq + Hash + Send + Sync }
+implements! { Writers: Copy + Debug + Default + Eq + Hash + Send + Sync }
 const _: fn(&Writers) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Writers> = |json| serde_json::from_str(json);
 
 fields! {
     InvitationIs { secret: Secret, links: Vec<Secret> }
 }
-can! { InvitationIs: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { InvitationIs: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&InvitationIs) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<InvitationIs> = |json| serde_json::from_str(json);
 
 fields! {
     Login { name: String, password: Secret, device: String }
 }
-can! { Login: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Login: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Login) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Login> = |json| serde_json::from_str(json);
 
 fields! {
     Person { account: AccountId, nick: String, rank: Rank, state: State }
 }
-can! { Person: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Person: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Person) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Person> = |json| serde_json::from_str(json);
 
@@ -150,7 +150,7 @@ variants! {
         Off,
     }
 }
-can! { Switch: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Switch: Copy + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Switch) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Switch> = |json| serde_json::from_str(json);
 
@@ -161,7 +161,7 @@ variants! {
         ForGood,
     }
 }
-can! { Term: Copy + Debug + Eq + Send + Sync }
+implements! { Term: Copy + Debug + Eq + Send + Sync }
 const _: fn(&Term) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Term> = |json| serde_json::from_str(json);
 
@@ -178,7 +178,7 @@ const _: fn(&mut Client) -> Option<Output> = Client::poll_output;
 const _: fn(&mut Client, Time, Input) = Client::handle;
 const _: fn(&mut Client, Time) = Client::handle_timeout;
 
-can! { Refusals: Clone + Debug + Default + Eq + Send + Sync }
+implements! { Refusals: Clone + Debug + Default + Eq + Send + Sync }
 const _: fn(&Refusals, Ticket, &Failure) -> Option<Why> = Refusals::why;
 const _: fn(&mut Refusals, Ticket, Why) = Refusals::note;
 
@@ -192,13 +192,13 @@ const _: fn(&Identity) -> bool = Identity::is_of_change;
 fields! {
     Besides { mentions: Vec<AccountId>, access: Vec<EventId>, manner: Manner }
 }
-can! { Besides: Clone + Debug + Default + Eq + Hash + Send + Sync }
+implements! { Besides: Clone + Debug + Default + Eq + Hash + Send + Sync }
 const _: fn(&Besides) -> Vec<u8> = Besides::encode;
 
 fields! {
     Change { nick: String, feature: u16, about: u128, merge: Merge, value: Vec<u8> }
 }
-can! { Change: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Change: Clone + Debug + Eq + Hash + Send + Sync }
 const _: fn(&Change) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Change> = |json| serde_json::from_str(json);
 const _: u16 = Change::KIND;
@@ -210,7 +210,7 @@ variants! {
         First,
     }
 }
-can! { Merge: Copy + Debug + Ord + Hash + Send + Sync }
+implements! { Merge: Copy + Debug + Ord + Hash + Send + Sync }
 const _: fn(&Merge) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Merge> = |json| serde_json::from_str(json);
 
@@ -218,7 +218,7 @@ const _: fn(u64, u128) -> AccountId = AccountId::of_guest;
 const _: fn(AccountId) -> bool = AccountId::is_of_guest;
 const _: fn(AccountId) -> u64 = AccountId::made_ms;
 
-can! { DeviceId: Copy + Debug + Display + Default + Ord + Hash + Send + Sync + FromStr }
+implements! { DeviceId: Copy + Debug + Display + Default + Ord + Hash + Send + Sync + FromStr }
 const _: fn(&DeviceId) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<DeviceId> = |json| serde_json::from_str(json);
 const _: fn(u128) -> DeviceId = DeviceId::new;
@@ -240,14 +240,14 @@ variants! {
         Notice,
     }
 }
-can! { Manner: Copy + Debug + Default + Eq + Hash + Send + Sync }
+implements! { Manner: Copy + Debug + Default + Eq + Hash + Send + Sync }
 const _: fn(&Manner) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Manner> = |json| serde_json::from_str(json);
 const _: fn(Manner) -> &'static str = Manner::mark;
 const _: fn(&str) -> (Manner, &str) = Manner::of;
 const _: fn(Manner, &str) -> Option<&str> = Manner::unmarked;
 
-can! { Secret: Clone + Debug + Default + Eq + Hash + Send + Sync }
+implements! { Secret: Clone + Debug + Default + Eq + Hash + Send + Sync }
 const _: fn(&Secret) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Secret> = |json| serde_json::from_str(json);
 const _: fn(&'static str) -> Secret = Secret::new;
@@ -267,7 +267,7 @@ variants! {
         Block(value: String),
     }
 }
-can! { Span: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { Span: Clone + Debug + Eq + Hash + Send + Sync }
 
 const _: fn(&Target) -> Option<&str> = Target::room_name;
 
@@ -304,8 +304,8 @@ const _: &[Why] = &[
     Why::NotHere,
     Why::Other,
 ];
-can! { Why: From<u16> + From<Code> + Into<u16> + Into<Code> }
-can! { Why: Copy + Debug + Ord + Hash + Send + Sync }
+implements! { Why: From<u16> + From<Code> + Into<u16> + Into<Code> }
+implements! { Why: Copy + Debug + Ord + Hash + Send + Sync }
 const _: fn(&Why) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<Why> = |json| serde_json::from_str(json);
 const _: &[Why] = Why::ALL;
@@ -321,6 +321,6 @@ variants! {
         Gone { since_ms: u64 },
     }
 }
-can! { State: Clone + Debug + Ord + Hash + Send + Sync }
+implements! { State: Clone + Debug + Ord + Hash + Send + Sync }
 const _: fn(&State) -> serde_json::Result<String> = serde_json::to_string;
 const _: fn(&str) -> serde_json::Result<State> = |json| serde_json::from_str(json);

@@ -17,11 +17,11 @@ use chatty_view::{
     ServerSeen, Standing, State, Who,
 };
 
-use crate::library::gives;
+use crate::library::resolves_to;
 
-can! { Face: Send }
+implements! { Face: Send }
 const _: fn(&Cluster, Options) =
-    |cluster, options| gives::<Result<Face, ConnectError>>(Face::start(cluster, options));
+    |cluster, options| resolves_to::<Result<Face, ConnectError>>(Face::start(cluster, options));
 const _: fn(&mut Face, Act) = Face::act;
 const _: fn(&mut Face, String) = Face::answer;
 const _: fn(&mut Face, Sees) = Face::sees;
@@ -33,9 +33,9 @@ const _: fn(&Face, &str) -> Vec<String> = Face::complete;
 const _: fn(&Face) -> (usize, usize) = Face::outstanding;
 const _: fn(&Face) -> bool = Face::is_all_said;
 const _: fn(&Face) -> (usize, usize) = Face::unanswered;
-const _: fn(&mut Face) = |this| gives::<News>(Face::next(this));
+const _: fn(&mut Face) = |this| resolves_to::<News>(Face::next(this));
 const _: fn(&mut Face) -> Option<News> = Face::next_ready;
-const _: fn(Face) = |this| gives::<()>(Face::settle(this));
+const _: fn(Face) = |this| resolves_to::<()>(Face::settle(this));
 
 variants! {
     News {
@@ -44,7 +44,7 @@ variants! {
         Ended(value: Option<String>),
     }
 }
-can! { News: Clone + Debug + PartialEq + Send + Sync }
+implements! { News: Clone + Debug + PartialEq + Send + Sync }
 
 variants! {
     Affair {
@@ -63,7 +63,7 @@ variants! {
         Rooms,
     }
 }
-can! { Affair: Clone + Debug + Eq + Send + Sync }
+implements! { Affair: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     Act {
@@ -84,7 +84,7 @@ variants! {
         Quit,
     }
 }
-can! { Act: Clone + Debug + Eq + Send + Sync }
+implements! { Act: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     Conv {
@@ -92,12 +92,12 @@ variants! {
         Person(value: AccountId),
     }
 }
-can! { Conv: Copy + Debug + Ord + Hash + Send + Sync }
+implements! { Conv: Copy + Debug + Ord + Hash + Send + Sync }
 
 fields! {
     Crowd { count: u32, here: u32, people: Vec<Person> }
 }
-can! { Crowd: Clone + Debug + Default + Eq + Send + Sync }
+implements! { Crowd: Clone + Debug + Default + Eq + Send + Sync }
 
 fields! {
     Entry {
@@ -111,7 +111,7 @@ fields! {
         has_draft: bool,
     }
 }
-can! { Entry: Clone + Debug + Eq + Send + Sync }
+implements! { Entry: Clone + Debug + Eq + Send + Sync }
 
 fields! {
     Front {
@@ -132,7 +132,7 @@ fields! {
         is_typed_ahead: bool,
     }
 }
-can! { Front: Clone + Debug + Eq + Send + Sync }
+implements! { Front: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     Kind {
@@ -144,7 +144,7 @@ variants! {
         Trouble,
     }
 }
-can! { Kind: Copy + Debug + Eq + Hash + Send + Sync }
+implements! { Kind: Copy + Debug + Eq + Hash + Send + Sync }
 
 fields! {
     Line {
@@ -158,15 +158,15 @@ fields! {
         first_unread: bool,
     }
 }
-can! { Line: Clone + Debug + Eq + Send + Sync }
+implements! { Line: Clone + Debug + Eq + Send + Sync }
 
 const _: fn(u64) -> LineId = LineId;
-can! { LineId: Copy + Debug + Ord + Hash + Send + Sync }
+implements! { LineId: Copy + Debug + Ord + Hash + Send + Sync }
 
 fields! {
     Look { lines: usize, upto: Option<LineId> }
 }
-can! { Look: Copy + Debug + Eq + Send + Sync }
+implements! { Look: Copy + Debug + Eq + Send + Sync }
 
 variants! {
     Older {
@@ -176,7 +176,7 @@ variants! {
         Nothing,
     }
 }
-can! { Older: Copy + Debug + Eq + Send + Sync }
+implements! { Older: Copy + Debug + Eq + Send + Sync }
 
 fields! {
     Screen {
@@ -188,12 +188,12 @@ fields! {
         clock_ms: u64,
     }
 }
-can! { Screen: Clone + Debug + Eq + Send + Sync }
+implements! { Screen: Clone + Debug + Eq + Send + Sync }
 
 fields! {
     ServerSeen { name: Slot, is_up: bool, is_mine: bool }
 }
-can! { ServerSeen: Clone + Debug + Eq + Send + Sync }
+implements! { ServerSeen: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     Standing {
@@ -202,7 +202,7 @@ variants! {
         Ended(value: String),
     }
 }
-can! { Standing: Clone + Debug + Eq + Send + Sync }
+implements! { Standing: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     State {
@@ -213,17 +213,17 @@ variants! {
         Doubtful(value: String),
     }
 }
-can! { State: Clone + Debug + Eq + Hash + Send + Sync }
+implements! { State: Clone + Debug + Eq + Hash + Send + Sync }
 
 fields! {
     Who { account: AccountId, nick: String, is_me: bool }
 }
-can! { Who: Clone + Debug + Eq + Send + Sync }
+implements! { Who: Clone + Debug + Eq + Send + Sync }
 
 fields! {
     Call { conv: Conv, name: String, who: String, text: String }
 }
-can! { Call: Clone + Debug + Eq + Send + Sync }
+implements! { Call: Clone + Debug + Eq + Send + Sync }
 
 variants! {
     Sees {
@@ -231,7 +231,7 @@ variants! {
         Nobody,
     }
 }
-can! { Sees: Copy + Debug + Eq + Send + Sync }
+implements! { Sees: Copy + Debug + Eq + Send + Sync }
 
 const _: fn(chatty_view::Span) -> Span = |same| same;
 const _: fn(LineId) -> u64 = |LineId(number)| number;

@@ -6,9 +6,13 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use chatty_tests::{
-    RecordedQuery, Release, ReleaseFixture, StreamSender, Terminal, TestCluster, programs, text,
+    FakeClock, RecordedQuery, Release, ReleaseFixture, StreamSender, Terminal, TestCluster,
+    TestUser, programs, roster, system, text,
 };
 use serde_json::Value;
+
+mod browser_storage;
+mod http_api;
 
 const ROOM: &str = "lobby";
 
@@ -16,55 +20,17 @@ fn path(path: &Path) -> &str {
     path.to_str().expect("a readable path")
 }
 
-/// Returns whether the output matches the recorded output. Newer versions may add keys but not
-/// change them.
-fn is_as_then(now: &Value, then: &Value) -> bool {
-    let then = then.as_object().expect("an object");
-    then.iter().all(|(key, value)| now.get(key) == Some(value))
-}
-
-/// Repeats all recorded queries against a server and compares the results.
-#[track_caller]
-fn assert_told_as_then(cluster: &TestCluster, left: ReleaseFixture, server: &str) {
-    assert_client_is_told_as_then(cluster, left, server, programs());
-}
-
-/// Does the same using the `chatty` binary in the directory `client`.
-#[track_caller]
-fn assert_client_is_told_as_then(
-    cluster: &TestCluster,
-    left: ReleaseFixture,
-    server: &str,
-    client: &Path,
-) {
-    for RecordedQuery { who, arguments: asks, output: told, refused } in RecordedQuery::of(left) {
-        let words: Vec<&str> = asks.iter().map(String::as_str).collect();
-        let person = cluster.person(&who).on(server).with_programs(client);
-        if let Some(why) = refused {
-            let now = person.refused(&words);
-            assert!(
-                now.contains(&why),
-                "{left:?}: {who} asks {server}: {asks:?}\n  {why}?\n  {now}"
-            );
-            continue;
-        }
-        let now = person.ok(&words);
-        let same = now.len() == told.len() && now.iter().zip(&told).all(|(n, t)| is_as_then(n, t));
-        assert!(same, "{left:?}: {who} asks {server}: {asks:?}\n  then {told:?}\n  now  {now:?}");
-    }
-}
-
 /// Returns the room's messages at the time the released version was stopped.
-fn texts_then(release: Release) -> Vec<String> {
-    let of_room = |told: &RecordedQuery| {
-        told.arguments.get(..2).is_some_and(|asks| asks == ["history", ROOM])
+fn recorded_texts(release: Release) -> Vec<String> {
+    let of_room = |query: &RecordedQuery| {
+        query.arguments.get(..2).is_some_and(|start| start == ["history", ROOM])
     };
-    let told = RecordedQuery::of(release.data())
+    let output = RecordedQuery::of(release.data())
         .into_iter()
         .find(of_room)
         .expect("the room is in the listing")
         .output;
-    told.iter().map(|message| text(message).to_owned()).collect()
+    output.iter().map(|message| text(message).to_owned()).collect()
 }
 
 #[test]
@@ -74,7 +40,7 @@ fn released_data_and_accounts_open_unchanged() {
         // Start each server alone so that its answers come from its own disk.
         for server in cluster.names() {
             cluster.ok(&["start", &server]);
-            assert_told_as_then(&cluster, release.data(), &server);
+            cluster.assert_recorded_queries(release.data(), &server);
             cluster.ok(&["stop", &server]);
         }
 
@@ -102,17 +68,97 @@ fn format_3_data_from_second_release_opens_complete() {
 }
 
 #[test]
+fn format_3_data_from_third_release_opens_complete() {
+    assert_every_disk_of_format_3_opens(ReleaseFixture::ThirdReleaseFormat3);
+}
+
+#[test]
 fn format_4_data_opens_complete() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::Format4);
+    assert_every_disk_of_format_4_opens(ReleaseFixture::Format4);
+}
+
+#[test]
+fn format_4_data_from_third_release_opens_complete() {
+    assert_every_disk_of_format_4_opens(ReleaseFixture::ThirdReleaseFormat4);
+}
+
+#[test]
+fn recorded_invitations_stay_revoked_until_they_expire() {
+    for sample in [ReleaseFixture::Format4, ReleaseFixture::ThirdReleaseFormat4] {
+        let cluster = TestCluster::from_fixture(sample);
+        // The servers' clocks start a minute after the recording.
+        let recorded = cluster.folder().join("backup").metadata().and_then(|it| it.modified());
+        let age = recorded.expect("a backup").elapsed().unwrap_or_default().as_secs();
+        let clock = FakeClock::new(cluster.folder().join("clock"), 60 - age.cast_signed());
+        let environment = clock.expect("a clock").environment();
+        let _servers = ["s1", "s2", "s3"].map(|name| cluster.server(name).started(&environment));
+        cluster.wait_linked();
+
+        let mut queries = RecordedQuery::of(sample);
+        queries.retain(|query| query.arguments[0] == "accept");
+        assert_eq!(queries.len(), 2);
+        for RecordedQuery { user, arguments, .. } in queries {
+            for server in cluster.names() {
+                let error = cluster.person(&user).on(&server).refused(&["accept", &arguments[1]]);
+                assert!(error.contains("was revoked"), "{sample:?}: {error}");
+            }
+        }
+    }
+}
+
+#[test]
+fn released_roster_opens_and_can_replace_a_server() {
+    let sample = ReleaseFixture::ThirdReleaseRoster;
+    let cluster = TestCluster::from_fixture(sample);
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
-        assert_told_as_then(&cluster, ReleaseFixture::Format4, &server);
-        let ann = cluster.person("ann").on(&server);
-        let order = ann.ok(&["history", "bridge"]).pop().expect("the message with a file");
-        assert_eq!(ann.download("bridge", order["mid"].as_str().expect("an ID")), b"two pots\n");
+        cluster.assert_recorded_queries(sample, &server);
         cluster.ok(&["stop", &server]);
     }
-    assert_backup_restores(ReleaseFixture::Format4);
+
+    cluster.start_all();
+    cluster.wipe("s3");
+    cluster.wait_converged();
+    cluster.assert_recorded_queries(sample, "s3");
+    assert_has_file(&cluster.person("ann").on("s3"), ROOM);
+}
+
+#[test]
+fn released_backup_with_roster_recovers_with_new_keys() {
+    let sample = ReleaseFixture::ThirdReleaseRoster;
+    let cluster = TestCluster::from_fixture(sample);
+    std::fs::remove_dir_all(cluster.dir()).expect("a cluster to lose");
+    let (backup, address) = (cluster.folder().join("backup"), cluster.address("s1"));
+    let server = cluster.server("s1");
+
+    let recover = ["recover", "--new-keys", "--from", path(&backup), "--address", &address];
+    system::succeed(&mut server.command(&recover)).expect("it recovers");
+
+    roster::write_client_file(&cluster.dir(), &[server], &[address]).expect("it runs");
+    for nick in ["ann", "bob"] {
+        let login = cluster.person(nick).run_with_input(&["login", nick], b"correct horse\n");
+        assert!(login.status.success(), "{login:?}");
+    }
+    cluster.assert_recorded_queries(sample, "s1");
+    assert_has_file(&cluster.person("ann"), ROOM);
+}
+
+/// Downloads the recorded file, which is the room's last message.
+#[track_caller]
+fn assert_has_file(user: &TestUser, room: &str) {
+    let message = user.ok(&["history", room]).pop().expect("the message with a file");
+    assert_eq!(user.download(room, message["mid"].as_str().expect("an ID")), b"two pots\n");
+}
+
+fn assert_every_disk_of_format_4_opens(sample: ReleaseFixture) {
+    let cluster = TestCluster::from_fixture(sample);
+    for server in cluster.names() {
+        cluster.ok(&["start", &server]);
+        cluster.assert_recorded_queries(sample, &server);
+        assert_has_file(&cluster.person("ann").on(&server), "bridge");
+        cluster.ok(&["stop", &server]);
+    }
+    assert_backup_restores(sample);
 }
 
 fn assert_every_disk_of_format_3_opens(sample: ReleaseFixture) {
@@ -121,7 +167,7 @@ fn assert_every_disk_of_format_3_opens(sample: ReleaseFixture) {
         // updated.
         let cluster = TestCluster::from_fixture(sample);
         cluster.ok(&["start", server]);
-        assert_told_as_then(&cluster, sample, server);
+        cluster.assert_recorded_queries(sample, server);
 
         let ann = cluster.person("ann").on(server);
         let laptop = cluster.folder().join("laptop.id");
@@ -147,14 +193,15 @@ fn released_outbox_is_sent_once() {
         cluster.start_all();
         let file = cluster.folder().join("ann.outbox");
 
-        let told = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
+        let output = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
 
         // Two were stored before the sender was killed, and two never reached a server.
-        let left = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
-        let resent: BTreeSet<_> = told.iter().filter(|o| o["type"] == "resent").map(text).collect();
-        assert_eq!(resent, BTreeSet::from(left), "{told:?}");
+        let unsent = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
+        let resent: BTreeSet<_> =
+            output.iter().filter(|o| o["type"] == "resent").map(text).collect();
+        assert_eq!(resent, BTreeSet::from(unsent), "{output:?}");
         let wanted =
-            [texts_then(release), left[2..].iter().map(|line| (*line).to_owned()).collect()]
+            [recorded_texts(release), unsent[2..].iter().map(|line| (*line).to_owned()).collect()]
                 .concat();
         let history = cluster.converged_history(ROOM);
         assert_eq!(history.iter().map(text).collect::<Vec<_>>(), wanted);
@@ -168,6 +215,8 @@ fn released_backup_restores_cluster_after_total_loss() {
         ReleaseFixture::Release,
         ReleaseFixture::SecondRelease,
         ReleaseFixture::SecondReleaseFormat3,
+        ReleaseFixture::ThirdRelease,
+        ReleaseFixture::ThirdReleaseFormat3,
     ] {
         assert_backup_restores(sample);
     }
@@ -180,8 +229,8 @@ fn assert_backup_restores(sample: ReleaseFixture) {
     }
     let (dir, backup) = (cluster.dir(), cluster.folder().join("backup"));
     let from = ["--from", path(&backup), "--dir", path(&dir)];
-    let said = cluster.run_server_command_on("s1", "restore", &from).expect("restored");
-    assert!(said.contains("from a backup of s1"), "{said}");
+    let output = cluster.run_server_command_on("s1", "restore", &from).expect("restored");
+    assert!(output.contains("from a backup of s1"), "{output}");
     for server in ["s2", "s3"] {
         let done = cluster.run_server_command(&["reissue", "--dir", path(&dir), server]);
         assert!(done.status.success(), "{done:?}");
@@ -190,7 +239,7 @@ fn assert_backup_restores(sample: ReleaseFixture) {
     cluster.start_all();
     cluster.wait_converged();
     for server in cluster.names() {
-        assert_told_as_then(&cluster, sample, &server);
+        cluster.assert_recorded_queries(sample, &server);
     }
 }
 
@@ -200,16 +249,21 @@ fn current_and_released_clients_and_servers_interoperate() {
         (Release::First, ReleaseFixture::Release),
         (Release::Second, ReleaseFixture::SecondRelease),
         (Release::Second, ReleaseFixture::SecondReleaseFormat3),
+        (Release::Third, ReleaseFixture::ThirdReleaseFormat3),
+        (Release::Third, ReleaseFixture::ThirdReleaseFormat4),
+        (Release::Third, ReleaseFixture::ThirdReleaseRoster),
     ];
     for (release, sample) in samples {
         let cluster = TestCluster::from_fixture(sample);
         let Some(released) = release.programs(cluster.folder()) else { return };
         let servers = cluster.run_all_of(&released);
-        assert_told_as_then(&cluster, sample, "s1");
+        cluster.assert_recorded_queries(sample, "s1");
 
         drop(servers);
         cluster.start_all();
-        assert_client_is_told_as_then(&cluster, sample, "s2", &released);
+        for query in RecordedQuery::of(sample) {
+            query.assert_same_for(&cluster.person(&query.user).on("s2").with_programs(&released));
+        }
     }
 }
 
@@ -218,52 +272,57 @@ fn program_of(cluster: &TestCluster, server: &str) -> PathBuf {
     std::fs::read_link(format!("/proc/{}/exe", cluster.pid(server))).expect("it runs")
 }
 
-/// Users of both versions send messages for `talk` before a rolling upgrade, during it, and for
-/// `talk` afterwards. No message may be lost or duplicated.
-fn replaced_one_by_one(release: Release, talk: Duration) {
+/// Users of both versions send messages for `load_time` before a rolling upgrade, during it, and for
+/// `load_time` afterwards. No message may be lost or duplicated.
+fn assert_rolling_upgrade(release: Release, load_time: Duration) {
     let cluster = TestCluster::down(3);
     let Some(released) = release.programs(cluster.folder()) else { return };
-    let _servers = cluster.start_all_of(&released);
+    let _servers = if Release::V0_1.contains(&release) {
+        cluster.start_all_of(&released)
+    } else {
+        cluster.start_with_roster_of(&released);
+        Vec::new()
+    };
     let today = programs().canonicalize().expect("they are built");
 
     // One sender and one reader per version.
     let versions = [("released", &released), ("new", &today)];
-    let person = |what: &str, (version, programs): (&str, &PathBuf)| {
+    let user = |what: &str, (version, programs): (&str, &PathBuf)| {
         cluster.person(&format!("{version}-{what}")).with_programs(programs)
     };
-    let tails = versions.map(|version| person("reader", version).tail(ROOM));
-    let mut flows = versions.map(|version| person("writer", version).flow(ROOM));
+    let tails = versions.map(|version| user("reader", version).tail(ROOM));
+    let mut senders = versions.map(|version| user("writer", version).flow(ROOM));
     let mut sent = BTreeSet::new();
-    let mut say = |flows: &mut [StreamSender; 2]| {
+    let mut send = |senders: &mut [StreamSender; 2]| {
         let line = format!("line {}", sent.len());
-        let number = flows[sent.len() % 2].send_line(&line);
+        let number = senders[sent.len() % 2].send_line(&line);
         sent.insert(line);
         number
     };
-    let first = say(&mut flows);
-    flows[0].replicated(first);
-    let mut say_while = |goes_on: &dyn Fn() -> bool| {
-        while goes_on() {
-            say(&mut flows);
+    let first = send(&mut senders);
+    senders[0].replicated(first);
+    let mut send_while = |condition: &dyn Fn() -> bool| {
+        while condition() {
+            send(&mut senders);
             std::thread::sleep(Duration::from_millis(10));
         }
     };
 
     let began = Instant::now();
-    say_while(&|| began.elapsed() < talk);
+    send_while(&|| began.elapsed() < load_time);
     std::thread::scope(|scope| {
         let replaced = scope.spawn(|| cluster.ok(&["rolling-restart"]));
-        say_while(&|| !replaced.is_finished());
+        send_while(&|| !replaced.is_finished());
         replaced.join().expect("all are replaced");
     });
     let replaced = Instant::now();
-    say_while(&|| replaced.elapsed() < talk);
+    send_while(&|| replaced.elapsed() < load_time);
     for server in cluster.names() {
         assert_eq!(program_of(&cluster, &server), today.join("chatty-server"), "{server}");
     }
-    say(&mut flows);
-    for flow in &mut flows {
-        assert!(flow.finish().success(), "a line was not acknowledged: {}", flow.stderr());
+    send(&mut senders);
+    for sender in &mut senders {
+        assert!(sender.finish().success(), "a line was not acknowledged: {}", sender.stderr());
     }
 
     let each_once = |what: &str, messages: &[Value]| {
@@ -280,12 +339,17 @@ fn replaced_one_by_one(release: Release, talk: Duration) {
 
 #[test]
 fn rolling_upgrade_under_load_causes_no_loss_or_duplicates() {
-    replaced_one_by_one(Release::Second, Duration::ZERO);
+    assert_rolling_upgrade(Release::Third, Duration::ZERO);
+}
+
+#[test]
+fn rolling_upgrade_from_second_release_under_load() {
+    assert_rolling_upgrade(Release::Second, Duration::ZERO);
 }
 
 #[test]
 fn rolling_upgrade_from_first_release_under_load() {
-    replaced_one_by_one(Release::First, Duration::ZERO);
+    assert_rolling_upgrade(Release::First, Duration::ZERO);
 }
 
 mod long {
@@ -293,11 +357,16 @@ mod long {
 
     #[test]
     fn rolling_upgrade_during_two_minutes_of_load() {
-        replaced_one_by_one(Release::Second, Duration::from_secs(60));
+        assert_rolling_upgrade(Release::Third, Duration::from_secs(60));
+    }
+
+    #[test]
+    fn rolling_upgrade_from_second_release_during_two_minutes_of_load() {
+        assert_rolling_upgrade(Release::Second, Duration::from_secs(60));
     }
 
     #[test]
     fn rolling_upgrade_from_first_release_during_two_minutes_of_load() {
-        replaced_one_by_one(Release::First, Duration::from_secs(60));
+        assert_rolling_upgrade(Release::First, Duration::from_secs(60));
     }
 }

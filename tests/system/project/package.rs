@@ -102,8 +102,8 @@ fn conflicts_with_debians_chatty(deb: &Path) {
 
     let unpacked = root.unpack(deb);
 
-    let said = String::from_utf8_lossy(&unpacked.stderr);
-    assert!(!unpacked.status.success() && said.contains("conflicts with chatty"), "{said}");
+    let errors = String::from_utf8_lossy(&unpacked.stderr);
+    assert!(!unpacked.status.success() && errors.contains("conflicts with chatty"), "{errors}");
     assert_eq!(fs::read(root.path("usr/bin/chatty")).expect("it is still there"), b"old");
 }
 
@@ -114,7 +114,7 @@ mod long {
     fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
         let made = run_script("package", &[]);
         let files = String::from_utf8_lossy(&made.stdout);
-        let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("it is told");
+        let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("its path is printed");
         let (archive, deb) = (file(".tar.gz"), file(".deb"));
 
         let unpack = ["tar", "--extract", "--strip-components=1", "--file", archive, "--directory"];
