@@ -9,7 +9,7 @@ fi
 target=${CARGO_TARGET_DIR:-$root/target}
 # `dist` builds faster programs, more slowly: for packages and benchmarks.
 profile=${CHATTY_PROFILE:-release}
-programs=$target/$profile
+programs=$target/${profile/#dev/debug}
 # Set if the caller has already built the programs in that folder, which skips the check for changed sources.
 built=${CHATTY_BUILT-}
 
@@ -93,8 +93,8 @@ use_programs() {
 
 are_programs_new() {
   local stamp=$programs/.chatty-built
-  [[ -x $programs/chatty && -x $programs/chatty-server && -e $stamp ]] &&
-    [[ $built == "$programs" || -z $(find -H "$root/Cargo.toml" "$root/Cargo.lock" "$root/crates" \
+  [[ -x $programs/chatty && -x $programs/chatty-server ]] &&
+    [[ $built == "$programs" || -e $stamp && -z $(find -H "$root/Cargo.toml" "$root/Cargo.lock" "$root/crates" \
       -path "$root/crates/page/web" -prune -o -newer "$stamp" -print -quit) ]]
 }
 

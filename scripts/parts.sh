@@ -1,9 +1,9 @@
-# Shared by scripts/test and scripts/release-check. Runs parts, each of which is a function of the same name, and
-# reports their results and durations. Source this file after lib.sh.
+# Shared by scripts/test, scripts/check and scripts/release-check. Runs parts, each of which is a function of the same
+# name, and reports their results and durations. Source this file after lib.sh.
 # shellcheck shell=bash
 
 not_run=77 # a part returns this when the machine cannot run it
-wanted=() allow_missing='' failed=() left_out=() took=() nextest=''
+wanted=() allow_missing='' failed=() left_out=() took=()
 
 # Selects the parts named in the arguments, or by default every part in `all`.
 choose_parts() { # [--allow-missing] [PART…]
@@ -123,13 +123,8 @@ need_released() {
 }
 
 # Succeeds if cargo-nextest is installed or can be installed.
-has_nextest() {
-  if [[ -z $nextest ]]; then
-    nextest=yes
-    if ! cargo nextest --version >/dev/null 2>&1; then
-      say "installing cargo-nextest (runs the tests)"
-      cargo install cargo-nextest --locked --quiet || nextest=no
-    fi
-  fi
-  [[ $nextest == yes ]]
+need_nextest() {
+  cargo nextest --version >/dev/null 2>&1 && return
+  say "installing cargo-nextest (runs the tests)"
+  cargo install cargo-nextest --locked --quiet
 }

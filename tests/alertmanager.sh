@@ -3,7 +3,7 @@
 # a package that is only unpacked runs in a mount namespace that has its own files there.
 set -euo pipefail
 program=$(command -v prometheus-alertmanager) || {
-  echo 'prometheus-alertmanager is missing; scripts/test provides it' >&2
+  echo 'prometheus-alertmanager is missing; scripts/check provides it' >&2
   exit 1
 }
 run=("$program" --cluster.listen-address= "$@")

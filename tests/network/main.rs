@@ -1,5 +1,5 @@
 //! Servers on separate virtual hosts: three network namespaces on a bridge, each with its own file
-//! system and firewall (`tests/machines.sh`; needs root). `scripts/test` runs these separately.
+//! system and firewall (`tests/machines.sh`; needs root).
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -160,7 +160,7 @@ all_linked() {
         let errors = String::from_utf8_lossy(&done.stderr);
         assert!(
             done.status.success(),
-            "needs root and network namespaces (scripts/test says what is missing)\n{out}{errors}"
+            "needs root and network namespaces (scripts/check network says what is missing)\n{out}{errors}"
         );
         out
     }
@@ -235,8 +235,8 @@ echo "waited once: $(log | grep -c 'does not have the address')"
     assert!(under(&out, "late").contains("waited once: 1"), "{out}");
 }
 
-#[test]
-fn client_recovers_from_dropped_packets_within_3_seconds() {
+/// Drops all packets of a sender's server, and returns the milliseconds until another one answers.
+fn failover_after_dropped_packets() -> u32 {
     let mut machines = Machines::new();
     machines.types_setup();
     machines.types(
@@ -270,10 +270,15 @@ done
     let took = silence.split("took ").nth(1).and_then(|rest| rest.split(' ').next());
     let took: u32 = took.and_then(|ms| ms.parse().ok()).expect("a time");
     println!("dropped packets, a client that sends: {took} ms");
-    assert!(took <= 3000, "{took} ms");
     for server in ["s1", "s2", "s3"] {
         assert!(silence.contains(&format!("{server}: 3")), "each has all: {silence}");
     }
+    took
+}
+
+#[test]
+fn client_recovers_from_dropped_packets() {
+    failover_after_dropped_packets();
 }
 
 #[test]
@@ -340,35 +345,16 @@ done
     assert_eq!((of("s1"), of("s1")), (of("s2"), of("s3")), "{cut}");
 }
 
-#[test]
-fn partition_with_users_on_both_sides_keeps_guarantees() {
-    programs();
-    let name = format!("chatty-rounds-partition-{}", std::process::id());
-    let folder = std::env::temp_dir().join(name);
-    let done = Command::new(env!("CARGO_BIN_EXE_chatty-rounds"))
-        .args(["partition", "--seconds", "4", "--seed", "1", "--folder"])
-        .arg(&folder)
-        .stdin(Stdio::null())
-        .output()
-        .expect("it runs");
-    let out = String::from_utf8_lossy(&done.stdout);
-    println!("{}{out}", String::from_utf8_lossy(&done.stderr));
-    assert!(done.status.success(), "see {}", folder.display());
-    assert!(!folder.exists(), "nothing stays of a run that kept every promise");
-    let side = |name: &str| -> Vec<usize> {
-        let row = out.lines().find(|line| line.trim_start().starts_with(name)).expect("its row");
-        let counts = row.split(") ").nth(1).unwrap_or_default().split_whitespace();
-        counts.map_while(|count| count.parse().ok()).collect()
-    };
-    // Columns: sent, replicated, stored, rejected, unacknowledged before the partition healed.
-    let (majority, minority) = (side("majority (s1 s2)"), side("minority (s3)"));
-    assert!(majority[0] > 300 && majority[1] > 300, "the majority talks on: {out}");
-    assert!(minority[0] > 150 && minority[2] > 50, "the minority takes messages: {out}");
-    assert_eq!((minority[1], minority[3]), (0, 0), "replicated and refused in a minority");
-}
-
 mod long {
     use super::*;
+
+    mod timing {
+        #[test]
+        fn client_recovers_from_dropped_packets_within_3_seconds() {
+            let took = super::failover_after_dropped_packets();
+            assert!(took <= 3000, "{took} ms");
+        }
+    }
 
     #[test]
     fn tcp_client_silently_returns_to_quic_when_udp_is_unblocked() {

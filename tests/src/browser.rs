@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::cluster::repository;
 use crate::wait::{LONG, eventually};
 
-/// `scripts/test` sets this where Chromium cannot be installed.
+/// `scripts/check` sets this where Chromium cannot be installed.
 const NONE: &str = "CHATTY_NO_BROWSER";
 
 /// A browser with a separate profile for each user. Dropping it closes it.
@@ -35,7 +35,7 @@ impl Browser {
         is_there
     }
 
-    /// Starts a browser. Returns `None` if there is none, which `scripts/test` has already
+    /// Starts a browser. Returns `None` if there is none, which `scripts/check` has already
     /// reported.
     ///
     /// # Panics
@@ -50,7 +50,7 @@ impl Browser {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
-            .expect("node is there: scripts/test gets it");
+            .expect("node is there: scripts/check gets it");
         let answers = BufReader::new(driver.stdout.take().expect("a pipe"));
         Some(Self { driver, answers: RefCell::new(answers), frozen: RefCell::default() })
     }
@@ -129,7 +129,7 @@ impl Browser {
         let mut answer = String::new();
         self.answers.borrow_mut().read_line(&mut answer).expect("text");
         let mut answer: Value = serde_json::from_str(&answer)
-            .expect("an answer: what the driver needs is installed by scripts/test");
+            .expect("an answer: what the driver needs is installed by scripts/check");
         assert!(answer["failed"].is_null(), "{deed}: {}", answer["failed"]);
         answer["done"].take()
     }

@@ -1,6 +1,6 @@
 //! A cluster of real servers for one test.
 
-mod processes;
+pub(crate) mod processes;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use crate::client::{TestUser, parse_lines};
 use crate::ports::Ports;
+use crate::roster;
 use crate::server::Server;
 use crate::wait::{LONG, eventually};
 
@@ -74,12 +75,36 @@ pub struct TestCluster {
 }
 
 impl TestCluster {
-    /// A cluster that is up and linked.
+    /// A running cluster with a roster, as `new` and `join` make it.
     ///
     /// # Panics
     /// If it does not come up.
     #[track_caller]
     pub fn up(servers: usize) -> Self {
+        let cluster = Self::down(servers);
+        let names = cluster.names();
+        let members: Vec<_> = names.iter().map(|name| cluster.server(name)).collect();
+        let addresses: Vec<_> = names.iter().map(|name| cluster.address(name)).collect();
+        roster::create(&cluster.dir(), &members, &addresses).expect("a new cluster");
+        cluster.wait_linked();
+        cluster
+    }
+
+    /// The same cluster with all its servers stopped, so that a test can configure them.
+    #[track_caller]
+    pub fn stopped(servers: usize) -> Self {
+        let cluster = Self::up(servers);
+        cluster.ok(&["down"]);
+        for name in cluster.names() {
+            std::fs::remove_file(cluster.server(&name).home().join("log")).expect("a log");
+        }
+        cluster
+    }
+
+    /// A running cluster with a fixed server list and an offline authority, as `init` and `up` make
+    /// it. Use it only for what is different there.
+    #[track_caller]
+    pub fn with_fixed_list(servers: usize) -> Self {
         let cluster = Self::down(servers);
         cluster.start_all();
         cluster
@@ -97,14 +122,49 @@ impl TestCluster {
         Self { folder, ports: Ports::take(), servers, killed: Mutex::default() }
     }
 
-    /// Creates the cluster if necessary, starts every stopped server and waits until all are
-    /// linked, like `scripts/cluster up` after the build.
+    /// Starts every stopped server and waits until all are linked. If there is no cluster yet, it
+    /// creates one with a fixed list, like `scripts/cluster up`.
     #[track_caller]
     pub fn start_all(&self) {
-        self.make("up", "--port");
+        let dir = self.dir();
+        if dir.join("authority").exists() || !dir.join("client.toml").exists() {
+            self.make("up", "--port");
+            return;
+        }
+        let names = self.names();
+        self.ok(&Vec::from_iter(["start"].into_iter().chain(names.iter().map(String::as_str))));
+        self.wait_linked();
     }
 
-    /// Creates the cluster without starting it, and returns the command's output.
+    /// Stops a server, deletes its data, and replaces it with `join --replace`.
+    ///
+    /// # Panics
+    /// If no majority of the others is running.
+    #[track_caller]
+    pub fn wipe(&self, server: &str) {
+        self.ok(&["stop", server]);
+        let member = self.names().into_iter().find(|name| name != server).expect("another server");
+        roster::replace(&self.server(server), &self.address(server), &self.server(&member))
+            .expect("it joins again");
+    }
+
+    /// Creates a new owner link.
+    #[track_caller]
+    pub fn owner_link(&self) -> String {
+        let dir = self.dir();
+        let arguments = ["owner", "--dir", dir.to_str().expect("a readable path")];
+        succeeded("chatty-server", &arguments, &self.run_server_command(&arguments)).trim().into()
+    }
+
+    /// Makes this user the owner.
+    #[track_caller]
+    pub fn owner(&self, nick: &str) -> TestUser {
+        let owner = self.person(nick);
+        owner.ok(&["own", &self.owner_link()]);
+        owner
+    }
+
+    /// Creates a cluster with a fixed list without starting it, and returns the command's output.
     #[track_caller]
     pub fn init(&self) -> Output {
         self.make("init", "--base-port")
@@ -139,15 +199,21 @@ impl TestCluster {
         self.ports.base()
     }
 
-    /// The address of a server's web app.
+    /// The URL of a server's web app.
+    #[track_caller]
+    pub fn web_address(&self, server: &str) -> String {
+        format!("http://{}", self.address(server))
+    }
+
+    /// A server's IP address and port.
     ///
     /// # Panics
     /// If there is no such server.
     #[track_caller]
-    pub fn web_address(&self, server: &str) -> String {
+    pub fn address(&self, server: &str) -> String {
         let nth = (0..).zip(self.names()).find(|(_, name)| name == server);
         let (nth, _) = nth.expect("a server of this cluster");
-        format!("http://127.0.0.1:{}", self.base_port() + nth)
+        format!("127.0.0.1:{}", self.base_port() + nth)
     }
 
     /// `s1`, `s2`, …
@@ -180,14 +246,13 @@ impl TestCluster {
     }
 
     /// Starts a cluster whose servers all have these `server.toml` settings. Each is given as the
-    /// commented line that `init` writes and its replacement.
+    /// commented line that `new` writes and its replacement.
     ///
     /// # Panics
     /// If such a line is missing.
     #[track_caller]
     pub fn up_with(servers: usize, keys: &[(&str, &str)]) -> Self {
-        let cluster = Self::down(servers);
-        cluster.init();
+        let cluster = Self::stopped(servers);
         for name in cluster.names() {
             for (usual, wanted) in keys {
                 cluster.server(&name).edit_config(usual, wanted).expect("it is explained there");

@@ -22,8 +22,7 @@ impl TestCluster {
     /// If a key's line is missing.
     #[track_caller]
     pub fn up_with_irc_and(servers: usize, irc: &str, keys: &[(&str, &str)]) -> Self {
-        let cluster = Self::down(servers);
-        cluster.init();
+        let cluster = Self::stopped(servers);
         for name in cluster.names() {
             let address = cluster.irc_address(&name);
             let section = format!("\n[irc]\nlisten = \"{address}\"\n{irc}\n[limits]\n");

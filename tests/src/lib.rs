@@ -1,4 +1,4 @@
-//! The end-to-end test harness. It drives chatty as its users do, with `chatty-server up` and
+//! The end-to-end test harness. It drives chatty as its users do, with `chatty-server` and
 //! `scripts/cluster` for servers and the `chatty` program for clients, each in its own process.
 //!
 //! A [`TestCluster`] has its own folder and ports and leaves nothing running. A [`Server`] is
@@ -21,6 +21,7 @@ mod marker;
 mod ports;
 mod recording;
 mod released;
+pub mod roster;
 mod server;
 pub mod system;
 mod terminal;
@@ -34,7 +35,7 @@ pub use cluster::{TestCluster, processes_of, programs, repository, run_script};
 pub use docs::{CodeBlock, code_blocks};
 pub use fake_clock::FakeClock;
 pub use files::files_below;
-pub use http::http_get;
+pub use http::{HttpConnection, HttpResponse, http_get, http_request};
 pub use irc::{IrcClient, IrcLine};
 pub use load::Load;
 pub use marker::{Encoding, Marker};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::cluster::programs;
+use crate::cluster::{processes, programs};
 use crate::system::{pid_of, with_path};
 use crate::wait::{LONG, until};
 
@@ -18,7 +18,7 @@ const STOP_MAX: Duration = Duration::from_secs(15);
 
 /// A server. Its process ends when this is dropped or when the test process exits.
 ///
-/// A server started by `chatty-server up` or `scripts/cluster` is not a child process and outlives
+/// A server started by `new`, `join`, `up` or `scripts/cluster` is not a child process and outlives
 /// the test process. For those, this type has only the folder, and
 /// [`TestCluster`](crate::TestCluster) finds the process by its command line.
 #[derive(Debug)]
@@ -85,6 +85,23 @@ impl Server {
     /// Its configuration.
     pub fn config(&self) -> PathBuf {
         self.home.join("server.toml")
+    }
+
+    /// A `chatty-server` command for its folder, inside its wrapper.
+    pub fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(self.wrapper.get_program());
+        command.args(self.wrapper.get_args()).arg(self.programs.join("chatty-server"));
+        command.args(arguments).arg("--dir").arg(&self.home);
+        command
+    }
+
+    /// Stops the process that a command such as `join` has left running in the background.
+    pub fn stop_background(&self) {
+        let running = processes::servers(|file| file == self.config());
+        for pid in &running {
+            let _ = kill(*pid, Signal::SIGTERM);
+        }
+        processes::wait_for_exit(&running);
     }
 
     /// Replaces text in its configuration.

@@ -97,7 +97,7 @@ impl Terminal {
             tmux.env_remove(name);
         }
         let done = wrap_command(tmux, client).stdin(Stdio::null()).output();
-        let done = done.expect("tmux is there: scripts/test gets it");
+        let done = done.expect("tmux is there: scripts/check gets it");
         let told = String::from_utf8_lossy(&done.stdout);
         let (group, socket) = told.trim_end().split_once(' ').unwrap_or_else(|| panic!("{done:?}"));
         let group = Pid::from_raw(group.parse().expect("a process's number"));

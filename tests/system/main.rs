@@ -1,5 +1,5 @@
-//! Tests that run real servers and clients on loopback. They are one program, so that they are
-//! compiled and linked once. `Cargo.toml` lists the few that are separate programs.
+//! Real servers and clients on loopback, with browsers, terminals and other tools. `scripts/check
+//! system` installs those and runs the tests.
 
 mod chat;
 mod operations;

@@ -1,5 +1,5 @@
 //! Measures the web app's latency on a cluster of its own:
-//! `cargo run --release -p chatty-tools --example page`. Run `scripts/test tests` first to install
+//! `cargo run --release -p chatty-tools --example page`. Run `scripts/check system` first to install
 //! the browser driver.
 //!
 //! Prints medians of 20 tries. Exits with code 1 if the next message takes more than 300 ms after

@@ -29,6 +29,11 @@ fn acknowledged_messages_survive_power_loss() {
 }
 
 #[test]
+fn first_start_survives_power_loss() {
+    keeps_everything(Scenario::FirstStart, 40);
+}
+
+#[test]
 fn replicated_files_survive_power_loss() {
     keeps_everything(Scenario::Files, 20);
 }
@@ -132,9 +137,11 @@ mod long {
     #[test]
     fn missing_fsync_is_detected() {
         // Omit the sync of a commit, of new directory entries, and of a client's outbox.
-        for (scene, forgotten) in
-            [(Scenario::Talk, ".jnl"), (Scenario::Talk, "keyspaces"), (Scenario::Outbox, "outbox")]
-        {
+        for (scene, forgotten) in [
+            (Scenario::Talk, ".jnl"),
+            (Scenario::FirstStart, "keyspaces"),
+            (Scenario::Outbox, "outbox"),
+        ] {
             let outcome = explored(scene, 60, Some(forgotten));
             assert!(!outcome.failures.is_empty(), "{}: {forgotten} needs no sync", scene.name());
         }

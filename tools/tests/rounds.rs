@@ -1,6 +1,5 @@
 //! A short round of each fault, using the program that runs the long ones. Killing one server is
-//! tested at every commit (`faults.rs` kills all and wipes one), and the others before a release.
-//! `namespaces.rs` has the round that needs root.
+//! tested at every commit with a partition, and the others before a release.
 
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
@@ -85,8 +84,36 @@ fn existing_directory_is_rejected_and_untouched() {
     std::fs::remove_dir(&folder).expect("it is there, and empty");
 }
 
+/// Partitions three servers for this many seconds. It needs root.
+fn assert_both_sides_chat(seconds: &str) {
+    let done = run(&["partition", "--seconds", seconds, "--seed", "1"]);
+    let out = String::from_utf8_lossy(&done.stdout);
+    let side = |name: &str| -> Vec<usize> {
+        let row = out.lines().find(|line| line.trim_start().starts_with(name)).expect("its row");
+        let counts = row.split(") ").nth(1).unwrap_or_default().split_whitespace();
+        counts.map_while(|count| count.parse().ok()).collect()
+    };
+    // Columns: sent, replicated, stored, rejected, unacknowledged before the partition healed.
+    let (majority, minority) = (side("majority (s1 s2)"), side("minority (s3)"));
+    assert!(majority[0] > 300 && majority[1] > 300, "the majority keeps chatting: {out}");
+    assert!(minority[0] > 150 && minority[2] > 50, "the minority accepts messages: {out}");
+    assert_eq!((minority[1], minority[3]), (0, 0), "replicated and refused in a minority");
+}
+
+#[test]
+fn partition_with_users_on_both_sides_keeps_guarantees() {
+    assert_both_sides_chat("15");
+}
+
 mod long {
     use super::*;
+
+    mod timing {
+        #[test]
+        fn both_sides_chat_within_four_seconds_of_a_partition() {
+            super::assert_both_sides_chat("4");
+        }
+    }
 
     #[test]
     fn kill_all_round_keeps_guarantees() {

@@ -32,7 +32,7 @@ pub fn processes_of(folder: &Path) -> BTreeMap<i32, String> {
 }
 
 /// The servers whose configuration file matches.
-pub(super) fn servers(is_wanted: impl Fn(&Path) -> bool) -> Vec<Pid> {
+pub(crate) fn servers(is_wanted: impl Fn(&Path) -> bool) -> Vec<Pid> {
     let runs = |(_, line): &(i32, String)| configuration(line).is_some_and(&is_wanted);
     command_lines().filter(runs).map(|(pid, _)| Pid::from_raw(pid)).collect()
 }
@@ -60,7 +60,7 @@ pub(super) fn kill_all(pids: &[Pid]) {
 }
 
 /// Waits until these killed processes have released their ports and files.
-pub(super) fn wait_for_exit(pids: &[Pid]) {
+pub(crate) fn wait_for_exit(pids: &[Pid]) {
     // Don't panic on a timeout, because this also runs while a test is failing.
     let until = Instant::now() + SHORT;
     while !pids.iter().all(|pid| has_ended(*pid)) && Instant::now() < until {

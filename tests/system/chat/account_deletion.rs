@@ -15,15 +15,6 @@ fn succeeded(output: Output) -> String {
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
-fn owner(cluster: &TestCluster) -> TestUser {
-    let dir = cluster.dir();
-    let dir = dir.to_str().expect("a readable path");
-    let link = succeeded(cluster.run_server_command(&["owner", "--dir", dir]));
-    let olga = cluster.person("olga");
-    olga.ok(&["own", &link]);
-    olga
-}
-
 /// The account files, outboxes and drafts stored under a nick, on all computers.
 fn files_of(cluster: &TestCluster, nick: &str) -> Vec<PathBuf> {
     let names = ["id", "outbox", "drafts"].map(|extension| format!("{nick}.{extension}"));
@@ -114,7 +105,7 @@ fn messages_and_personal_data_are_in_no_file_after_a_purge() {
 #[test]
 fn owner_deletes_others_and_transfers_ownership_before_deleting_their_own() {
     let cluster = TestCluster::up(1);
-    let (olga, ann, bob) = (owner(&cluster), cluster.person("ann"), cluster.person("bob"));
+    let (olga, ann, bob) = (cluster.owner("olga"), cluster.person("ann"), cluster.person("bob"));
     let id = ann.say("lobby", "spam")["mid"].clone();
     bob.say("lobby", "hello");
     assert!(bob.refused(&["delete-account", "ann", "--yes"]).contains("only the owner"));

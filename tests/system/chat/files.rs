@@ -218,7 +218,7 @@ fn released_clients_see_a_readable_line() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let file = random_file(cluster.folder(), "deck.bin", 1_200);
-    for release in Release::ALL {
+    for release in Release::V0_1 {
         let Some(programs) = release.programs(cluster.folder()) else { return };
         let room = release.commit();
         let bot = cluster.person(&format!("bot{room}")).with_programs(&programs);

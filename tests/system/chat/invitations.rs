@@ -1,9 +1,6 @@
 //! Listing and revoking invitations, the addresses in links, and the chat's name, on real servers.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
-use chatty_tests::{Release, TestCluster, TestUser};
+use chatty_tests::{Release, TestCluster, TestUser, http_request};
 use serde_json::{Value, json};
 
 /// Runs `chatty-server owner`. Returns its standard output and standard error.
@@ -17,13 +14,6 @@ fn owner_command(cluster: &TestCluster) -> (String, String) {
     (text(&done.stdout), text(&done.stderr))
 }
 
-#[track_caller]
-fn owner(cluster: &TestCluster) -> TestUser {
-    let ann = cluster.person("ann");
-    ann.ok(&["own", &owner_command(cluster).0]);
-    ann
-}
-
 fn link(created: &Value) -> &str {
     created["links"][0].as_str().expect("a link")
 }
@@ -35,21 +25,14 @@ fn secret(link: &str) -> &str {
 /// Fetches the link preview that s1 serves to the web app.
 #[track_caller]
 fn preview(cluster: &TestCluster, link: &str) -> Value {
-    let address = cluster.web_address("s1");
-    let (host, secret) = (address.trim_start_matches("http://"), secret(link));
-    let mut server = TcpStream::connect(host).expect("the server listens");
-    let headers = format!("Host: {host}\r\nAuthorization: Bearer {secret}\r\nConnection: close");
-    write!(server, "GET /invitation.json HTTP/1.1\r\n{headers}\r\n\r\n").expect("it reads");
-    let mut response = String::new();
-    server.read_to_string(&mut response).expect("text");
-    let (_, body) = response.split_once("\r\n\r\n").expect("a body");
-    serde_json::from_str(body).unwrap_or_else(|error| panic!("{error}: {response}"))
+    let url = format!("{}/invitation.json", cluster.web_address("s1"));
+    http_request("GET", &url, &[&format!("Authorization: Bearer {}", secret(link))], b"").json()
 }
 
 #[test]
 fn invitations_are_listed_and_revoked_on_every_server() {
     let cluster = TestCluster::up(3);
-    let ann = owner(&cluster).on("s1");
+    let ann = cluster.owner("ann").on("s1");
     assert_eq!(ann.ok(&["chat-name"]), [json!({"type": "chat-name", "name": null})]);
     assert_eq!(ann.ok(&["chat-name", "The Ship"])[0]["name"], "The Ship");
     let [last, pasted, by_id] = [(); 3].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));
@@ -88,7 +71,7 @@ fn browser_link_address_is_same_on_every_server() {
     let address = cluster.web_address("s1");
     assert!(printed.contains(&format!("\n  {address}/#own/")), "{printed}");
     cluster.start_all();
-    let ann = owner(&cluster);
+    let ann = cluster.owner("ann");
     cluster.wait_converged();
     let created = ann.on("s2").ok(&["invite"]).remove(0);
     assert_eq!(created["links"][1], format!("{address}/#join/{}", secret(link(&created))));
@@ -103,7 +86,7 @@ fn links_from_last_release_are_revoked_after_full_upgrade() {
     let cluster = TestCluster::down(2);
     let Some(released) = Release::Second.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);
-    let ann = owner(&cluster).on("s1");
+    let ann = cluster.owner("ann").on("s1");
     let [pasted, other] = [(); 2].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));
     let upgrade = |server: &str| {
         cluster.ok(&["stop", server]);

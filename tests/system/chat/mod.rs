@@ -2,7 +2,6 @@
 
 mod account_deletion;
 mod accounts;
-mod conversations;
 mod files;
 mod identities;
 mod invitations;

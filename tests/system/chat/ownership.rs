@@ -10,16 +10,6 @@ use serde_json::{Value, json};
 
 const ROOM: &str = "lobby";
 
-/// Creates a new owner link.
-#[track_caller]
-fn owner_link(cluster: &TestCluster) -> String {
-    let dir = cluster.dir();
-    let done =
-        cluster.run_server_command(&["owner", "--dir", dir.to_str().expect("a readable path")]);
-    assert!(done.status.success(), "{done:?}");
-    String::from_utf8_lossy(&done.stdout).trim().to_owned()
-}
-
 /// Runs a command that reads a link or passwords from standard input.
 #[track_caller]
 fn paste(person: &TestUser, command: &str, link: &str) -> Output {
@@ -37,7 +27,7 @@ fn invitation(person: &TestUser, arguments: &[&str]) -> String {
 fn owner_link_works_once_and_second_user_is_told_the_owner() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let link = owner_link(&cluster);
+    let link = cluster.owner_link();
     let done = paste(&ann.on("s1"), "own", &link);
     assert!(done.status.success(), "{done:?}");
 
@@ -85,31 +75,6 @@ fn invitation_admits_up_to_its_use_limit() {
     assert_eq!(members.iter().filter(|one| one["member"] == true).count(), 3, "{members:?}");
 }
 
-#[test]
-fn suspension_reaches_other_server_within_a_second() {
-    let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
-    ann.ok(&["own", &owner_link(&cluster)]);
-    let mut tail = bob.on("s2").tail(ROOM);
-    bob.say(ROOM, "buy my tea");
-    cluster.wait_converged();
-
-    ann.ok(&["suspend", "bob", "spam"]);
-    let suspended = Instant::now();
-    assert!(!tail.wait_end().success());
-    let took = suspended.elapsed();
-    assert!(took < Duration::from_secs(1), "the session lasted {took:?}");
-    assert!(tail.stderr().contains("your account is suspended: spam"), "{}", tail.stderr());
-    cluster.wait_converged();
-    let why = bob.on("s3").refused(&["send", ROOM, "buy more"]);
-    assert!(why.contains("your account is suspended: spam"), "{why}");
-
-    ann.ok(&["suspend", "bob", "--end"]);
-    bob.on("s1").say(ROOM, "sorry");
-    let history = cluster.converged_history(ROOM);
-    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["buy my tea", "sorry"]);
-}
-
 /// Returns the files under `folder` that contain any of `secrets`.
 fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
     let mut files = files_below(folder);
@@ -126,7 +91,7 @@ fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
 fn passwords_and_links_are_never_written_to_disk() {
     let cluster = TestCluster::up(1);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let own = owner_link(&cluster);
+    let own = cluster.owner_link();
     assert!(paste(&ann, "own", &own).status.success());
     let join = invitation(&ann, &[]);
     assert!(paste(&bob, "accept", &join).status.success());
@@ -144,7 +109,7 @@ fn passwords_and_links_are_never_written_to_disk() {
 fn owner_can_appoint_moderator_and_release_abandoned_nick() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     for person in [&bob, &cid] {
         person.ok(&["join", ROOM]);
     }
@@ -165,7 +130,7 @@ fn owner_can_appoint_moderator_and_release_abandoned_nick() {
 fn owner_can_delete_empty_private_room() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
     let why = ann.refused(&["delete", "den"]);
@@ -181,7 +146,7 @@ fn owner_can_delete_empty_private_room() {
 fn owner_can_administer_cluster_in_tui() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
     let face = Terminal::start(&ann);
@@ -204,7 +169,7 @@ fn first_release_guests_keep_nicks_until_owner_releases_them() {
     let cluster = TestCluster::from_fixture(ReleaseFixture::Release);
     cluster.start_all();
     let (ann, dir) = (cluster.person("ann"), cluster.folder().to_owned());
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     ann.ok(&["free", "bob"]);
     cluster.wait_converged();
     let newcomer = |nick: &str| {
@@ -223,7 +188,7 @@ fn invite_only_cluster_admits_owner_and_invitees_by_link() {
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let why = bob.refused(&["join", ROOM]);
     assert!(why.contains("guests are not allowed here"), "{why}");
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     let link = invitation(&ann, &[]);
     assert!(paste(&bob, "accept", &link).status.success());
     bob.say(ROOM, "thank you");
@@ -239,7 +204,7 @@ fn unadmitted_user_is_told_outbox_will_send_later() {
     let why = bob.refused(&["send", ROOM, "hello", "--state", &file]);
     assert!(why.contains("guests are not allowed here") && why.contains("do not repeat"), "{why}");
 
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     assert!(paste(&bob, "accept", &invitation(&ann, &[])).status.success());
     bob.ok(&["send", ROOM, "--stdin", "--state", &file]);
     assert_eq!(bob.history(ROOM), ["hello"]);

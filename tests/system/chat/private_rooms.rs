@@ -5,10 +5,8 @@
 //! `chatty_core` tests every request in the same way.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 
-use chatty_tests::{Terminal, TestCluster, TestUser, released_programs, text};
+use chatty_tests::{Terminal, TestCluster, TestUser, http_request, released_programs, text};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
@@ -70,13 +68,9 @@ fn den() -> (TestCluster, TestUser) {
 /// Returns the first server's HTTP response for `path`.
 #[track_caller]
 fn get(cluster: &TestCluster, path: &str) -> String {
-    let host = format!("127.0.0.1:{}", cluster.base_port());
-    let mut door = TcpStream::connect(&host).expect("the server listens there");
-    write!(door, "GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").expect("sent");
-    let mut answer = String::new();
-    door.read_to_string(&mut answer).expect("a text");
-    assert!(answer.starts_with("HTTP/1.1 200"), "{path}: {answer}");
-    answer
+    let response = http_request("GET", &(cluster.web_address("s1") + path), &[], b"");
+    assert_eq!(response.status, 200, "{path}: {}", response.text());
+    response.head.join("\n") + &response.text()
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn expired_messages_are_deleted_everywhere_and_never_return() {
     assert_eq!(cluster.converged_history(ROOM), kept);
 
     // The result is the same for an empty server, and after killing all servers.
-    cluster.ok(&["wipe", "s3"]);
+    cluster.wipe("s3");
     assert_eq!(cluster.converged_history(ROOM), kept);
     cluster.ok(&["kill", "s1", "s2", "s3"]);
     cluster.start_all();

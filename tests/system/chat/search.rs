@@ -71,7 +71,7 @@ fn searches_give_the_same_answers_before_indexing_after_it_and_after_a_wipe() {
     rebuild_index(&cluster);
     check("s1");
 
-    cluster.ok(&["wipe", "s3"]);
+    cluster.wipe("s3");
     cluster.wait_converged();
     check("s3");
 }

@@ -2,55 +2,31 @@
 
 mod senders;
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
-use chatty_tests::{LONG, TestCluster, TestUser, texts};
+use chatty_tests::{
+    HttpConnection, HttpResponse, LONG, TestCluster, TestUser, http_request, texts,
+};
 use serde_json::{Value, json};
 
-/// A response's status, its head in lowercase, and its body.
-#[derive(Debug)]
-struct Response {
-    status: u16,
-    head: String,
-    body: String,
+trait Outcome {
+    /// The status and the first word of the body, such as `404 no_service`.
+    fn outcome(&self) -> String;
 }
 
-impl Response {
-    /// The status and the first word of the body, such as `404 no_service`.
+impl Outcome for HttpResponse {
     fn outcome(&self) -> String {
-        format!("{} {}", self.status, self.body.split(':').next().unwrap_or_default())
+        format!("{} {}", self.status, self.text().split(':').next().unwrap_or_default())
     }
 }
 
 /// Sends a request with exactly these header lines, and writes the whole body before reading.
 #[track_caller]
-fn request(method: &str, url: &str, headers: &[&str], body: &[u8]) -> Response {
-    let (host, path) = url.trim_start_matches("http://").split_once('/').expect("a URL");
-    let mut server = TcpStream::connect(host).expect("the server listens");
-    server.set_read_timeout(Some(LONG)).expect("a timeout");
-    let headers: String = headers.iter().map(|line| format!("{line}\r\n")).collect();
-    let head =
-        format!("{method} /{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n{headers}\r\n");
-    server.write_all(&[head.as_bytes(), body].concat()).expect("the server reads the request");
-    let mut response = Vec::new();
-    let mut byte = [0];
-    while !response.ends_with(b"\r\n\r\n") {
-        server.read_exact(&mut byte).expect("a response");
-        response.push(byte[0]);
-    }
-    let head = String::from_utf8_lossy(&response).to_lowercase();
-    let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
-    let mut body = String::new();
-    let length = length.and_then(|length| length.parse().ok()).expect("a length");
-    server.take(length).read_to_string(&mut body).expect("text");
-    Response { status: head[9..12].parse().expect("a status"), head, body }
+fn request(method: &str, url: &str, headers: &[&str], body: &[u8]) -> HttpResponse {
+    HttpConnection::send(method, url, headers, body).finish()
 }
 
 #[track_caller]
-fn post(url: &str, headers: &[&str], body: &str) -> Response {
-    let length = format!("Content-Length: {}", body.len());
-    request("POST", url, &[headers, &[&length]].concat(), body.as_bytes())
+fn post(url: &str, headers: &[&str], body: &str) -> HttpResponse {
+    http_request("POST", url, headers, body.as_bytes())
 }
 
 #[track_caller]
@@ -134,7 +110,7 @@ fn a_server_that_missed_the_creation_asks_for_a_retry_and_alone_still_stores() {
     cluster.wait_state("s3", "ready");
     let response = post(&url, &[], r#"{"text":"early"}"#);
     assert_eq!(response.outcome(), "503 service_unavailable");
-    assert!(response.head.contains("retry-after: 1"), "{response:?}");
+    assert_eq!(response.header("retry-after"), Some("1"), "{response:?}");
     assert_eq!(post_text(&format!("{url}0"), "mistyped"), "404 no_service");
 
     cluster.start_all();
@@ -172,7 +148,9 @@ fn bad_requests_are_refused_with_a_reason_and_post_nothing() {
     ];
     for (response, outcome) in refusals {
         assert_eq!(response.outcome(), outcome);
-        assert!(response.body.len() > outcome.len() + 10 && !response.body.contains(secret(url)));
+        assert!(
+            response.text().len() > outcome.len() + 10 && !response.text().contains(secret(url))
+        );
     }
     assert_eq!(ann.history("ops"), [] as [&str; 0]);
 
@@ -187,7 +165,7 @@ fn bad_requests_are_refused_with_a_reason_and_post_nothing() {
         for sender in [(); 8].map(|()| scope.spawn(flood)) {
             let response = sender.join().expect("no panic");
             assert_eq!(response.outcome(), "429 rate_limited");
-            assert!(response.head.contains("retry-after: 1"), "{response:?}");
+            assert_eq!(response.header("retry-after"), Some("1"), "{response:?}");
         }
     });
     ann.ok(&["delete", "ops"]);
@@ -203,7 +181,7 @@ fn a_private_rooms_webhook_reveals_nothing_and_posts_nowhere_else() {
     let eve = cluster.person("eve");
     eve.say("lobby", "hello");
     let payload = json!({"text": "@ann @eve look", "channel": "#lobby", "username": "ann"});
-    assert_eq!(post(url, &[], &payload.to_string()).body, "ok");
+    assert_eq!(post(url, &[], &payload.to_string()).text(), "ok");
     let message = ann.ok(&["history", "ops"]).pop().expect("a message");
     assert_eq!((&message["nick"], &message["bot"]), (&json!("alerts~hook"), &json!(true)));
     assert_eq!(eve.history("lobby"), ["hello"]);

@@ -121,30 +121,3 @@ fn invalid_utf8_line_is_rejected_and_session_continues() {
     let history = cluster.history("s1", "lobby");
     assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["one", "after"]);
 }
-
-#[test]
-fn url_of_other_cluster_fails_immediately() {
-    let cluster = TestCluster::up(3);
-    let base = cluster.base_port();
-    let url = format!(
-        "chatty://127.0.0.1:{base},127.0.0.1:{},127.0.0.1:{}/#{}",
-        base + 1,
-        base + 2,
-        "00".repeat(32)
-    );
-    for arguments in [["rooms"].as_slice(), &["send", "lobby", "hi"], &["tail", "lobby"]] {
-        let asked = Instant::now();
-        let done = Command::new(programs().join("chatty"))
-            .args(["--nick", "ann", "--cluster", &url])
-            .args(arguments)
-            .env("XDG_STATE_HOME", cluster.folder().join("state"))
-            .stdin(Stdio::null())
-            .output()
-            .expect("chatty runs");
-        // Commands would otherwise wait 10, 45 and 30 s for a server.
-        assert!(asked.elapsed() < Duration::from_secs(8), "{arguments:?}: {:?}", asked.elapsed());
-        let why = String::from_utf8_lossy(&done.stderr).into_owned();
-        assert_eq!(done.status.code(), Some(1), "{why}");
-        assert_eq!(why.matches("another cluster").count(), 1, "{why}");
-    }
-}

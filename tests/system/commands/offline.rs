@@ -83,3 +83,18 @@ fn no_account_is_created_if_it_cannot_be_saved() {
     let who = ann.ok(&["who", "lobby"]);
     assert!(who.iter().any(|person| person["nick"] == "ann"), "the name was lost: {who:?}");
 }
+
+#[test]
+fn undeliverable_lines_exit_with_error() {
+    let cluster = TestCluster::up(1);
+    let mut flow = cluster.person("ann").flow("lobby");
+    let line = flow.send_line("one");
+    flow.acknowledged(line);
+    cluster.ok(&["kill", "s1"]);
+    flow.send_line("two");
+
+    let status = flow.finish();
+    assert!(!status.success());
+    assert_eq!(flow.acknowledgements().into_keys().collect::<Vec<_>>(), ["one"]);
+    assert!(!flow.stderr().is_empty(), "it says so");
+}

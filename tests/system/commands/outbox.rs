@@ -188,7 +188,7 @@ fn message_on_lost_disk_is_resent_exactly_once() {
     let cluster = TestCluster::up(3);
     let (mut flow, line, receipt) = says_alone(&cluster);
     cluster.ok(&["kill", "s1"]);
-    cluster.ok(&["wipe", "s1"]);
+    cluster.wipe("s1");
     cluster.start_all();
     let (_, later) = flow.replicated(line);
     assert_eq!(later["mid"], receipt["mid"]);
@@ -207,7 +207,7 @@ fn replicated_message_survives_sudden_disk_loss() {
     for server in ["s1", "s2"] {
         cluster.signal(server, Signal::SIGKILL);
     }
-    cluster.ok(&["wipe", "s1"]);
+    cluster.wipe("s1");
     cluster.start_all();
     cluster.wait_converged();
     assert_eq!(

@@ -150,8 +150,7 @@ fn file_is_uploaded_to_one_server_and_downloaded_from_another() {
 fn token_ends_on_every_server_when_revoked_or_its_account_changes() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let link = cluster.run_server_command(&["owner", "--dir", cluster.dir().to_str().unwrap()]);
-    ann.ok(&["own", String::from_utf8(link.stdout).unwrap().trim()]);
+    ann.ok(&["own", &cluster.owner_link()]);
     let ends = |expected: &str, action: &dyn Fn()| {
         let api = Api::of(&cluster, &bob);
         let mut streams = ["s1", "s2", "s3"].map(|server| api.on(server).events(None));

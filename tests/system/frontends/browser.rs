@@ -1,12 +1,11 @@
 //! The web app on real servers: the scenarios of the terminal tests, and problems specific to
 //! browsers.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 use std::time::Instant;
 
 use chatty_tests::{
-    Browser, LONG, Page, Step, TestCluster, TestUser, eventually, recorded, snapshot_text,
+    Browser, LONG, Page, Step, TestCluster, TestUser, eventually, http_request, recorded,
+    snapshot_text,
 };
 use nix::sys::signal::Signal;
 use serde_json::Value;
@@ -47,28 +46,12 @@ fn registers(cluster: &TestCluster, person: &TestUser) {
     person.ok(&["register", "--password-file", file.to_str().expect("a readable path")]);
 }
 
-/// Creates a new owner link.
-#[track_caller]
-fn owner_link(cluster: &TestCluster) -> String {
-    let dir = cluster.dir();
-    let made =
-        cluster.run_server_command(&["owner", "--dir", dir.to_str().expect("a readable path")]);
-    String::from_utf8_lossy(&made.stdout).trim().to_owned()
-}
-
 /// Fetches the `chatty status` data from the dashboard's endpoint, to avoid spawning a process for
 /// every poll.
 #[track_caller]
 fn live(cluster: &TestCluster) -> Vec<Value> {
-    let page = cluster.web_address("s1");
-    let host = page.trim_start_matches("http://");
-    let mut server = TcpStream::connect(host).expect("it listens there");
-    write!(server, "GET /live.json HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n")
-        .expect("it reads");
-    let mut answer = String::new();
-    server.read_to_string(&mut answer).expect("text");
-    let (_, told) = answer.split_once("\r\n\r\n").expect("a head");
-    serde_json::from_str(told).unwrap_or_else(|why| panic!("{why}: {answer}"))
+    let response = http_request("GET", &(cluster.web_address("s1") + "/live.json"), &[], b"");
+    response.ok().as_array().expect("a list").clone()
 }
 
 /// Waits until no server has any clients.
@@ -362,7 +345,7 @@ fn invite_only_chat_asks_for_link_then_name() {
     assert!(!bob.screen().contains("Choose a nickname"), "{}", bob.screen());
 
     let ann = cluster.person("ann");
-    ann.ok(&["own", &owner_link(&cluster)]);
+    ann.ok(&["own", &cluster.owner_link()]);
     let made = ann.ok(&["invite"]);
     let mut links = made[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let link = links.find(|link| link.starts_with("http")).expect("a link to the page");

@@ -12,7 +12,7 @@ use chatty_tests::{TestCluster, files_below};
 use nix::sys::signal::Signal;
 use serde_json::json;
 
-use support::{File, Http, User, content};
+use support::{File, Http, User, assert_sandboxed, content};
 
 const ROOM: &str = "photos";
 const JPEG: &[u8] = b"\xff\xd8\xff\xe0 a thumbnail";
@@ -37,7 +37,7 @@ fn ranges_and_validators_select_the_right_bytes() {
         let names = ["content-length", "etag", "accept-ranges", "cache-control"];
         let expected = [&length, &tag, "bytes", "private, no-cache"].map(Some);
         assert_eq!((response.status, names.map(|name| response.header(name))), (200, expected));
-        response.assert_sandboxed();
+        assert_sandboxed(&response);
     }
 
     let piece = PIECE_BYTES;
@@ -127,10 +127,11 @@ fn kick_ends_a_download_in_progress() {
     let [ann, bob] = ["ann", "bob"].map(|nick| User::in_room(&cluster, nick, ROOM));
     let file = File::new("film", content(8 * PIECE_BYTES));
     let path = bob.path_of(ann.upload(ROOM, &file).0);
-    let download = Http::to(&cluster, "s1").start(&format!("GET {path}"), &[], b"");
-    assert_eq!(download.status, 200);
+    let mut download = Http::to(&cluster, "s1").start(&format!("GET {path}"), &[], b"");
+    let head = download.read_head().unwrap();
+    assert_eq!(head.status, 200);
     ann.ok(&["kick", ROOM, "bob"]);
-    let received = download.finish().body;
+    let received = download.read_body(head).unwrap().body;
     assert!(received.len() < file.bytes.len() && file.bytes.starts_with(&received));
 }
 
@@ -249,7 +250,7 @@ fn bad_requests_are_refused_with_a_reason_and_store_nothing() {
         for (nth, response) in responses.iter().enumerate() {
             assert_eq!(response.refusal(), refusal, "request {nth}");
             assert_eq!(response.header("access-control-allow-origin"), None);
-            response.assert_sandboxed();
+            assert_sandboxed(&response);
         }
     }
     assert_eq!(http.request(&format!("DELETE {path}"), &[], b"").status, 405);

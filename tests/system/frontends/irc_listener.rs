@@ -141,8 +141,7 @@ fn stopping_server_tells_its_clients_and_ends_its_visitors() {
 
 #[test]
 fn taken_port_is_reported_and_retried() {
-    let cluster = TestCluster::down(1);
-    cluster.init();
+    let cluster = TestCluster::stopped(1);
     let address = cluster.irc_address("s1");
     let section = format!("\n[irc]\nlisten = '{address}'\n[limits]\n");
     cluster.server("s1").edit_config("\n[limits]\n", &section).unwrap();

@@ -31,7 +31,7 @@ impl PushTest {
         if !Browser::is_available() {
             return None;
         }
-        let cluster = TestCluster::down(servers);
+        let cluster = TestCluster::stopped(servers);
         let mut service = Command::new("node")
             .arg(repository().join("tests/browser/push-service.js"))
             .arg(cluster.folder())
@@ -46,7 +46,6 @@ impl PushTest {
         let log = requests.clone();
         std::thread::spawn(move || lines.for_each(|line| log.lock().unwrap().push(line)));
 
-        cluster.init();
         let keys = format!("extra_hosts = [\"127.0.0.1:{}\"]\n{keys}", greeting["port"]);
         let roots = cluster.folder().join("push.pem").display().to_string();
         let start = |name: &String| {

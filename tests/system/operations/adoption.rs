@@ -150,7 +150,7 @@ fn the_second_release_is_adopted_with_expired_certificates_and_a_dead_server() {
 
 #[test]
 fn a_superseded_key_and_an_outdated_folder_are_not_adopted() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     // s3 goes on running with its old key, as a thief's copy would.
     let home = cluster.server("s3").home().to_owned();
     let files = ["authority/cluster.toml", "authority/server-s3.pem", "servers/s3/server.pem"];
@@ -171,7 +171,7 @@ fn a_superseded_key_and_an_outdated_folder_are_not_adopted() {
 
 #[test]
 fn adopt_continues_where_it_stopped_while_people_chat() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     // A folder in place of its new certificate makes s2 fail after s1 was adopted.
     let obstacle = cluster.server("s2").data().join("server.pem");
@@ -199,7 +199,7 @@ fn adopt_continues_where_it_stopped_while_people_chat() {
 
 #[test]
 fn the_offline_commands_say_what_replaces_them() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     succeeds(&cluster, &["adopt"]);
     let certificate = || fs::read(cluster.server("s1").home().join("server.pem")).expect("a file");
     let before = certificate();
@@ -220,7 +220,7 @@ fn the_offline_commands_say_what_replaces_them() {
 
 #[test]
 fn the_script_works_with_a_changed_set_of_servers() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.person("ann").say(ROOM, "one");
     cluster.ok(&["kill", "s3"]);
     cluster.ok(&["add"]);
@@ -249,7 +249,7 @@ fn the_script_works_with_a_changed_set_of_servers() {
 
 #[test]
 fn stopped_servers_of_an_adopted_cluster_can_be_wiped() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     cluster.ok(&["add"]);
     let (servers, url) = (["s1", "s2", "s3"], succeeds(&cluster, &["url"]));
     cluster.person("ann").say(ROOM, "one");

@@ -15,7 +15,7 @@ fn path(path: &Path) -> &str {
 
 #[test]
 fn backup_under_load_restores_to_new_server_that_catches_up() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let file = cluster.folder().join("backup");
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     for i in 0..300 {
@@ -57,7 +57,7 @@ fn backup_under_load_restores_to_new_server_that_catches_up() {
 
 #[test]
 fn unsafe_restore_is_rejected_without_changes() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.person("ann").say(ROOM, "hello");
     let file = cluster.folder().join("backup");
     let restore = |from: &Path, more: &[&str]| {
@@ -106,7 +106,7 @@ fn unsafe_restore_is_rejected_without_changes() {
 
 #[test]
 fn backup_on_data_volume_respects_disk_reserve() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.person("ann").say(ROOM, "hello");
     // Simulate a nearly full volume.
     let (usual, more) = ("# disk_reserve_mib = 256", "disk_reserve_mib = 1000000000");
@@ -127,7 +127,7 @@ fn offline_commands_run_as_root_preserve_file_ownership() {
     if !nix::unistd::Uid::effective().is_root() {
         return; // only root can leave files that others may not write
     }
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.person("ann").say(ROOM, "hello");
     cluster.ok(&["down"]);
     let home = cluster.server("s1").home().to_owned();
@@ -149,7 +149,7 @@ fn offline_commands_run_as_root_preserve_file_ownership() {
 
 #[test]
 fn backup_to_stdout_is_clean_and_restorable() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.person("ann").say(ROOM, "hello");
     let (config, file) = (cluster.server("s1").config(), cluster.folder().join("backup"));
     // The target of /dev/stdout.

@@ -22,7 +22,7 @@ fn days_left(cluster: &TestCluster, server: &str) -> Option<u64> {
 
 #[test]
 fn renewed_certificate_is_reloaded_without_affecting_clients() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let tail = cluster.person("bob").on("s1").tail(ROOM);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     let line = flow.send_line("before");
@@ -70,7 +70,7 @@ fn renewed_certificate_is_reloaded_without_affecting_clients() {
 
 #[test]
 fn expired_certificate_is_rejected_and_logged_on_both_sides_until_renewed() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     // The certificate is only valid briefly. On a busy machine it may expire before the server
     // loads it.
     eventually("s2 takes it", LONG, || {
@@ -106,7 +106,7 @@ fn expired_certificate_is_rejected_and_logged_on_both_sides_until_renewed() {
 
 #[test]
 fn server_from_other_cluster_is_rejected_and_logged_on_both_sides() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     cluster.ok(&["kill", "s2"]); // and its port is free
     let other = cluster.folder().join("other");
     let port = cluster.base_port().to_string();
@@ -161,7 +161,7 @@ fn assert_renews(cluster: &TestCluster, restored: &Path, days: u64) {
 
 #[test]
 fn documented_backup_renews_certificates_with_or_without_init() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.ok(&["wipe", "s1"]); // The backup must hold the reissued certificate.
     assert_renews(&cluster, &restored_backup(&cluster, "without-init"), 200);
 
@@ -173,7 +173,7 @@ fn documented_backup_renews_certificates_with_or_without_init() {
 
 #[test]
 fn backup_from_earlier_release_renews_after_copying_certificate() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let restored = restored_backup(&cluster, "restored");
     fs::remove_file(restored.join("authority/server-s1.pem")).expect("earlier releases lack it");
     for (command, succeeds) in [("renew", false), ("init", true)] {
@@ -189,7 +189,7 @@ fn backup_from_earlier_release_renews_after_copying_certificate() {
 
 #[test]
 fn init_reports_replacing_missing_key() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.ok(&["down"]);
     fs::remove_file(cluster.server("s1").home().join("server.key")).expect("it exists");
 

@@ -32,7 +32,7 @@ fn up_prints_url_and_next_steps() {
 
 #[test]
 fn commands_are_idempotent() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let before = cluster.pid("s1");
     cluster.ok(&["up"]);
     cluster.ok(&["start", "s1"]);
@@ -55,7 +55,7 @@ fn commands_are_idempotent() {
 
 #[test]
 fn options_can_precede_or_follow_command() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let dir = cluster.dir();
     let dir = dir.to_str().expect("a readable path");
     let port = cluster.base_port().to_string();
@@ -69,7 +69,7 @@ fn options_can_precede_or_follow_command() {
 
 #[test]
 fn pid_refers_to_server_process() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let pid: i32 = cluster.ok(&["pid", "s1"]).trim().parse().expect("a number");
     let program = fs::read_link(format!("/proc/{pid}/exe")).expect("it runs");
     assert_eq!(program.file_name().and_then(|name| name.to_str()), Some("chatty-server"));
@@ -83,7 +83,7 @@ fn pid_refers_to_server_process() {
 /// Earlier versions of the script use the start time to wait for a killed server to exit.
 #[test]
 fn pid_file_includes_start_time() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let pid = cluster.ok(&["pid", "s1"]).trim().to_owned();
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("it runs");
     let (_, fields) = stat.rsplit_once(") ").expect("a name in brackets");
@@ -94,7 +94,7 @@ fn pid_file_includes_start_time() {
 
 #[test]
 fn each_server_uses_one_udp_port_offset_from_base() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let bound = fs::read_to_string("/proc/net/udp").expect("the kernel's list of sockets");
     for (i, name) in cluster.names().iter().enumerate() {
         let port = cluster.base_port() + u16::try_from(i).expect("few");
@@ -113,7 +113,7 @@ fn each_server_uses_one_udp_port_offset_from_base() {
 
 #[test]
 fn down_stops_everything_and_up_resumes_with_data() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.person("ann").say("lobby", "are you there tomorrow?");
     cluster.ok(&["pause", "s2"]);
 
@@ -127,7 +127,7 @@ fn down_stops_everything_and_up_resumes_with_data() {
 
 #[test]
 fn server_starts_immediately_after_any_kind_of_exit() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     for _ in 0..5 {
         let old = cluster.pid("s1");
         // Kill it externally and don't wait for it to exit.
@@ -140,7 +140,7 @@ fn server_starts_immediately_after_any_kind_of_exit() {
 
 #[test]
 fn stale_or_reused_pid_is_ignored() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let file = cluster.server("s1").home().join("pid");
     cluster.ok(&["kill", "s1"]);
     let mut other = Command::new("sleep").arg("600").spawn().expect("sleep runs");
@@ -189,7 +189,7 @@ fn script_with(target: &Path, cluster: &TestCluster, arguments: &[&str]) -> Comm
 
 #[test]
 fn start_uses_existing_binaries_and_warns_if_stale() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.ok(&["down"]);
     let target = old_programs(&cluster);
     let run = |arguments: &[&str]| {
@@ -207,7 +207,7 @@ fn start_uses_existing_binaries_and_warns_if_stale() {
 
 #[test]
 fn freshly_built_binaries_skip_staleness_check() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let target = old_programs(&cluster);
     let mut status = script_with(&target, &cluster, &["status"]);
     status.env("CHATTY_BUILT", target.join("release"));
@@ -227,7 +227,7 @@ fn without_privilege(arguments: &[&str]) -> Output {
 
 #[test]
 fn inaccessible_directory_gives_one_line_error() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     cluster.ok(&["down"]);
     let locked = cluster.folder().join("locked");
     fs::create_dir(&locked).expect("a folder");
@@ -265,7 +265,7 @@ fn inaccessible_directory_gives_one_line_error() {
 
 #[test]
 fn two_clusters_run_side_by_side() {
-    let (one, two) = (TestCluster::up(1), TestCluster::up(1));
+    let (one, two) = (TestCluster::with_fixed_list(1), TestCluster::with_fixed_list(1));
     one.person("ann").say("lobby", "one");
     two.person("ann").say("lobby", "two");
 
@@ -276,7 +276,7 @@ fn two_clusters_run_side_by_side() {
 
 #[test]
 fn cluster_keeps_its_size_and_ports() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let five = cluster.script(&["up", "--servers", "5"]);
     assert!(!five.status.success());
     let reason = errors(&five);
@@ -308,7 +308,7 @@ fn directory_may_contain_other_files() {
 
 #[test]
 fn interrupted_wipe_is_completed_before_start() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.person("ann").say("lobby", "hello");
     cluster.wait_converged();
     let disk = cluster.status_of("s1")["disk"].clone();
@@ -331,7 +331,7 @@ fn wipe(cluster: &TestCluster, servers: &[&str]) -> Terminal {
 
 #[test]
 fn wiping_last_copy_requires_confirmation_in_terminal() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     let disk = || cluster.status_of("s1")["disk"].clone();
     let before = disk();
     wipe(&cluster, &["s2"]).wait_for_text("ended 0"); // s1 has all of it.
@@ -349,7 +349,7 @@ fn wiping_last_copy_requires_confirmation_in_terminal() {
 
 #[test]
 fn server_restarted_empty_does_not_count_as_copy() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     cluster.person("ann").say("lobby", "hello");
     cluster.ok(&["stop", "s1"]);
     cluster.ok(&["wipe", "s2"]);
@@ -366,7 +366,7 @@ fn server_restarted_empty_does_not_count_as_copy() {
 
 #[test]
 fn status_shows_stopped_and_paused_servers() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.ok(&["kill", "s1"]);
     cluster.ok(&["pause", "s2"]);
     let table = cluster.ok(&["status"]);
@@ -432,7 +432,7 @@ fn commands_have_help_and_usage_errors_exit_with_2() {
 
 #[test]
 fn logs_show_server_name_and_start() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let log = cluster.ok(&["logs", "s1"]);
     assert!(log.contains("s1"), "{log}");
     assert!(log.contains(&cluster.base_port().to_string()), "{log}");

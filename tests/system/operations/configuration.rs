@@ -9,8 +9,7 @@ use serde_json::Value;
 
 /// Initializes a single-server cluster without starting it.
 fn set_up() -> TestCluster {
-    let cluster = TestCluster::down(1);
-    cluster.init();
+    let cluster = TestCluster::stopped(1);
     cluster
 }
 

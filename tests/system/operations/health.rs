@@ -82,8 +82,7 @@ fn full_disk_is_reported_by_the_other_servers_until_there_is_space() {
 
 #[test]
 fn server_without_a_web_app_has_a_monitoring_listener_for_allowed_networks() {
-    let cluster = TestCluster::down(2);
-    cluster.init();
+    let cluster = TestCluster::stopped(2);
     let [allowed, other] = [8, 9].map(|offset| cluster.base_port() + offset);
     let keys = [
         ("s1", format!("listen = \"127.0.0.1:{allowed}\"")),
@@ -109,7 +108,7 @@ fn server_without_a_web_app_has_a_monitoring_listener_for_allowed_networks() {
 
 #[test]
 fn released_servers_are_reported_as_needing_an_upgrade() {
-    for release in Release::ALL {
+    for release in Release::V0_1 {
         let cluster = TestCluster::down(1);
         let Some(programs) = release.programs(cluster.folder()) else { return };
         let init = std::process::Command::new(programs.join("chatty-server"))

@@ -1,12 +1,11 @@
 //! `chatty-server up` and `down`: a cluster on one machine, for users without the repository.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
 use std::net::{TcpStream, UdpSocket};
 use std::os::unix::fs::symlink;
 use std::process::{Command, Output, Stdio};
 
-use chatty_tests::{TestCluster, programs};
+use chatty_tests::{TestCluster, http_request, programs};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
@@ -63,11 +62,7 @@ fn link_printed_by_up_opens_web_app() {
     let told = up(&cluster);
     let link = told.lines().find_map(|line| line.strip_prefix("Open: http://"));
     let host = link.unwrap_or_else(|| panic!("no link: {told}")).trim_end_matches('/');
-    let mut page = TcpStream::connect(host).expect("the server listens there");
-    write!(page, "GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").expect("sent");
-    let mut answer = Vec::new();
-    page.read_to_end(&mut answer).expect("an answer");
-    assert!(answer.starts_with(b"HTTP/1.1 200"), "{}", String::from_utf8_lossy(&answer));
+    assert_eq!(http_request("GET", &format!("http://{host}/"), &[], b"").status, 200);
 }
 
 #[test]
@@ -171,7 +166,7 @@ fn up_defaults_to_user_directory_and_client_finds_it() {
 
 #[test]
 fn cluster_in_current_directory_takes_precedence() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     symlink(cluster.dir(), cluster.folder().join(".chatty")).expect("a new link");
     let own = cluster.folder().join("chatty");
     fs::create_dir(&own).expect("a new folder");

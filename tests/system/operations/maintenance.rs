@@ -8,60 +8,6 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
-/// Maximum allowed delay for an acknowledgment or a delivery.
-const INTERRUPTION: Duration = Duration::from_secs(1);
-
-#[track_caller]
-fn assert_each_once(history: &[Value], sent: &BTreeSet<String>) {
-    let once: BTreeSet<_> = history.iter().map(|message| text(message).to_owned()).collect();
-    assert_eq!(once.len(), history.len(), "nothing is there twice");
-    assert_eq!(&once, sent, "all that was sent, and nothing else");
-    assert!(history.windows(2).all(|two| key(&two[0]) < key(&two[1])), "oldest first");
-}
-
-/// Returns the maximum latency from sending a message to displaying it.
-#[track_caller]
-fn longest_wait(tail: &Tail, sent: &BTreeMap<String, Instant>) -> Duration {
-    let shown = tail.times();
-    assert_eq!(shown.len(), sent.len(), "each is shown once");
-    let waited = |(at, message): &(Instant, Value)| at.duration_since(sent[text(message)]);
-    shown.iter().map(waited).max().unwrap_or_default()
-}
-
-#[test]
-fn rolling_restart_under_load_is_transparent() {
-    let cluster = TestCluster::up(3);
-    let names = cluster.names();
-    let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
-    let tails: Vec<_> = names.iter().map(reader).collect();
-    let runs = || names.iter().map(|s| cluster.status_of(s)["origin"].clone()).collect::<Vec<_>>();
-    let mut load = Load::start(&cluster, ROOM);
-    load.send(200, || true);
-    let before = runs();
-
-    std::thread::scope(|scope| {
-        let restart = scope.spawn(|| cluster.ok(&["rolling-restart"]));
-        load.send(0, || restart.is_finished());
-        restart.join().expect("it succeeds");
-    });
-    let after = runs();
-    load.send(200, || true);
-    let sent = load.finish();
-
-    assert!(before.iter().zip(&after).all(|(a, b)| a != b), "each runs anew: {before:?} {after:?}");
-    let history = cluster.converged_history(ROOM);
-    assert_each_once(&history, &sent.keys().cloned().collect());
-    let waits = load.flows.iter().flat_map(StreamSender::latencies);
-    let longest = waits.max().expect("there are receipts");
-    println!("{} lines, longest wait for a receipt {longest:?}", sent.len());
-    assert!(longest <= INTERRUPTION, "a sender waited {longest:?}");
-    for (name, tail) in names.iter().zip(&tails) {
-        tail.wait_for_count(history.len());
-        let longest = longest_wait(tail, &sent);
-        println!("reader that began on {name}: longest wait for a line {longest:?}");
-        assert!(longest <= INTERRUPTION, "a reader waited {longest:?}");
-    }
-}
 
 #[test]
 fn drain_timeout_reports_missing_data_and_changes_nothing() {

@@ -48,8 +48,7 @@ impl Drop for Stalled {
 
 #[test]
 fn server_with_stalled_log_serves_clients_and_flushes_later() {
-    let cluster = TestCluster::down(1);
-    assert!(cluster.init().status.success());
+    let cluster = TestCluster::stopped(1);
     let stalled = Stalled::start(&cluster);
     cluster.wait_linked();
 
@@ -64,8 +63,7 @@ fn server_with_stalled_log_serves_clients_and_flushes_later() {
 
 #[test]
 fn server_with_stalled_log_exits_on_stop_and_on_failure() {
-    let cluster = TestCluster::down(1);
-    assert!(cluster.init().status.success());
+    let cluster = TestCluster::stopped(1);
     let mut running = Stalled::start(&cluster);
     cluster.wait_linked();
 

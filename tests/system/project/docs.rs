@@ -1,4 +1,4 @@
-//! The commands in the documentation work, and its links resolve.
+//! The documentation matches the code, and its links resolve.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -9,117 +9,6 @@ use chatty_tests::{CodeBlock, Ports, code_blocks, files_below, programs, reposit
 
 fn read(file: &str) -> String {
     fs::read_to_string(repository().join(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
-}
-
-/// A directory that looks like a fresh clone after a build.
-struct Clone(PathBuf);
-
-impl Clone {
-    fn new(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("chatty-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder");
-        for entry in fs::read_dir(repository()).expect("the repository").flatten() {
-            let name = entry.file_name();
-            if !matches!(name.to_str(), Some("target" | ".chatty" | ".git")) {
-                symlink(entry.path(), folder.join(name)).expect("a new folder");
-            }
-        }
-        Self(folder)
-    }
-
-    /// Runs shell commands in the clone. Uses a separate network namespace if the kernel allows it,
-    /// to avoid port conflicts.
-    fn types(&self, lines: &str) -> Output {
-        let alone = ["unshare", "--user", "--map-root-user", "--net"];
-        let lo_up = ["ip", "link", "set", "lo", "up"];
-        let can = Command::new(alone[0]).args(&alone[1..]).args(lo_up).output();
-        let mut shell = Vec::new();
-        let mut text = String::from("set -euo pipefail\n");
-        if can.is_ok_and(|can| can.status.success()) {
-            shell.extend(alone);
-            text.push_str(&lo_up.join(" "));
-            text.push('\n');
-        }
-        shell.extend(["bash", "-c"]);
-        text.push_str(lines);
-        let target = programs().parent().expect("target/release");
-        Command::new(shell[0])
-            .args(&shell[1..])
-            .arg(text)
-            .current_dir(&self.0)
-            .env("CARGO_TARGET_DIR", target)
-            .env("XDG_STATE_HOME", self.0.join("state"))
-            .env_remove("CHATTY_CLUSTER")
-            .stdin(Stdio::null())
-            .output()
-            .expect("a shell runs")
-    }
-}
-
-impl Drop for Clone {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
-#[test]
-fn readme_commands_run_in_order() {
-    let blocks = code_blocks(&read("README.md"));
-    // The multi-user commands are covered by `readme_walkthrough.rs`.
-    let blocks = blocks.iter().filter(|block| block.info != "sh evening");
-    let (test, typed): (Vec<&CodeBlock>, Vec<&CodeBlock>) =
-        blocks.partition(|block| block.info == "sh test");
-    // This is the command that runs this test.
-    assert_eq!(
-        test.iter().map(|block| block.code.as_str()).collect::<Vec<_>>(),
-        ["scripts/test\n"]
-    );
-    assert!(typed.iter().all(|block| block.info == "sh"), "only shell: {typed:?}");
-    assert!(typed.len() >= 3, "{typed:?}");
-
-    let mut lines: String = typed.iter().map(|block| block.code.as_str()).collect();
-    let down = "scripts/cluster down\n";
-    lines.insert_str(0, "trap 'scripts/cluster down' EXIT\n");
-    lines.push_str(down);
-    let done = Clone::new("readme").types(&lines);
-
-    let out = String::from_utf8_lossy(&done.stdout);
-    let errors = String::from_utf8_lossy(&done.stderr);
-    assert!(done.status.success(), "{out}{errors}");
-    assert!(out.contains("\"text\":\"hello from a script\""), "the history shows it: {out}");
-}
-
-#[test]
-fn scripts_print_help_without_building() {
-    let clone = Clone::new("help");
-    // Make any call to cargo fail.
-    symlink("/bin/false", clone.0.join("cargo")).expect("a new folder");
-    let path = format!("{}:{}", clone.0.display(), std::env::var("PATH").expect("a path"));
-    let files = fs::read_dir(clone.0.join("scripts")).expect("scripts").flatten();
-    let mode = |file: &fs::DirEntry| file.metadata().expect("a file").permissions().mode();
-    for script in files.filter(|file| file.path().is_file() && mode(file) & 0o111 != 0) {
-        let usage = format!("usage: scripts/{}", script.file_name().display());
-        for help in ["--help", "-h"] {
-            let mut command = Command::new(script.path());
-            command.arg(help).env("PATH", &path).env_remove("CARGO_TARGET_DIR");
-            let done = command.stdin(Stdio::null()).output().expect("the script runs");
-            let said = String::from_utf8_lossy(&done.stdout);
-            assert!(done.status.success() && done.stderr.is_empty(), "{usage}: {done:?}");
-            assert!(said.lines().take(6).any(|line| line.starts_with(&usage)), "{usage}: {said}");
-        }
-    }
-}
-
-#[test]
-fn help_comes_from_binary_once_built() {
-    let done = Clone::new("options").types("scripts/chat send --help");
-    let said = String::from_utf8_lossy(&done.stdout);
-    assert!(said.contains("Usage: chatty send"), "{done:?}");
-}
-
-#[test]
-fn ci_matches_readme() {
-    assert!(read(".ci/run").lines().any(|line| line == "exec scripts/test"));
 }
 
 /// The README, the contributor guide and every page below `docs`.
@@ -195,10 +84,11 @@ fn guarantees_cite_existing_short_tests() {
     };
     let named: Vec<&str> = page.split('`').skip(1).step_by(2).filter(is_name).collect();
     assert!(named.len() >= 15, "{named:?}");
-    let sources: Vec<String> = ["crates", "tests", "simulations"]
+    let sources: Vec<String> = ["crates", "tests", "simulations", "tools"]
         .iter()
         .flat_map(|folder| files_below(&repository().join(folder)))
         .filter(|file| file.extension().is_some_and(|extension| extension == "rs"))
+        .filter(|file| !file.starts_with(repository().join("tests/timing")))
         .map(|file| fs::read_to_string(file).expect("it is there"))
         // The `long` module is last in the file.
         .map(|source| source.split("\nmod long {").next().unwrap_or_default().to_owned())

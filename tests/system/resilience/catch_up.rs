@@ -28,7 +28,7 @@ fn wiped_server_reports_progress_and_redirects_clients_until_caught_up() {
     let said = |what: &str| log().lines().find(|line| line.contains(what)).map(str::to_owned);
     let mut lag = 0;
     std::thread::scope(|scope| {
-        let wiped = scope.spawn(|| cluster.ok(&["wipe", "s3"]));
+        let wiped = scope.spawn(|| cluster.wipe("s3"));
         eventually("s3 says that it begins", LONG, || said("catching up: ").ok_or_else(&log));
         loop {
             let receipt = ann.say(ROOM, "meanwhile");

@@ -76,7 +76,7 @@ fn replaced_disk_is_rejected_without_dropping_current_link() {
     let folder = cluster.folder().join("old");
     cluster.ok(&["stop", "s3"]);
     copy_folder(cluster.server("s3").home(), &folder).expect("it is copied");
-    cluster.ok(&["wipe", "s3"]);
+    cluster.wipe("s3");
     cluster.ok(&["start", "s3"]);
     cluster.wait_linked();
     let linked = ["s1", "s2"].map(|server| links_to_s3(&cluster.log_of(server)));
@@ -149,7 +149,7 @@ fn rolled_back_data_directory_is_fenced_until_wiped() {
     flow.replicated(line);
     assert!(flow.finish().success());
 
-    cluster.ok(&["wipe", "s3"]);
+    cluster.wipe("s3");
     cluster.wait_linked();
     let history = cluster.converged_history(ROOM);
     let texts: Vec<_> = history.iter().map(text).collect();

@@ -225,8 +225,7 @@ fn full_disk_rejects_writes_serves_reads_and_recovers() {
 
 #[test]
 fn server_survives_unwritable_log() {
-    let cluster = TestCluster::down(1);
-    cluster.init();
+    let cluster = TestCluster::stopped(1);
     // Simulates a full disk or a closed terminal.
     let mut full = Command::new("sh");
     full.args(["-c", "exec \"$@\" 2>/dev/full", "sh"]);

@@ -4,13 +4,8 @@ mod catch_up;
 mod clocks;
 mod disk_identity;
 mod disks;
-mod failover;
-mod faults;
 mod incomplete_history;
 mod overload;
 mod switched_off;
+mod untimed;
 mod watchdog;
-
-mod long {
-    mod reconnect_storm;
-}

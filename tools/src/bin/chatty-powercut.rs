@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use chatty_tools::powercut::{Plan, Scenario, explore};
 use clap::Parser;
@@ -12,7 +12,7 @@ use clap::Parser;
 #[derive(Parser)]
 #[command(name = "scripts/powercut")]
 struct Args {
-    /// Run only these scenes: talk, tables, files, mend, purge, backup, restore, renew, outbox.
+    /// Run only these scenes: talk, first-start, tables, files, mend, purge, backup, restore, renew, outbox.
     #[arg(value_parser = scene)]
     scenes: Vec<Scenario>,
     /// How many disk states to rebuild for each scene.
@@ -35,6 +35,9 @@ fn scene(name: &str) -> Result<Scenario, String> {
         format!("there are {}", all.join(", "))
     })
 }
+
+/// The time limit for a server to start after any power cut.
+const START_LIMIT: Duration = Duration::from_secs(10);
 
 fn main() -> ExitCode {
     let args = Args::parse();
@@ -60,6 +63,10 @@ fn main() -> ExitCode {
                 outcome.failures.iter().take(20).for_each(|why| println!("  {why}"));
                 states += outcome.states;
                 failed += outcome.failures.len();
+                if outcome.slowest > START_LIMIT {
+                    println!("  a start took longer than {START_LIMIT:?}");
+                    failed += 1;
+                }
             }
             Err(why) => {
                 println!("{}: cannot be recorded: {why}", scene.name());

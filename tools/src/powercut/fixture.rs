@@ -6,13 +6,13 @@ use std::process::Command;
 use std::time::Duration;
 
 use chatty_tests::system::{output, succeed, with_path};
-use chatty_tests::{Server, programs, random_file};
+use chatty_tests::{Server, programs, random_file, roster};
 use serde_json::Value;
 
 use super::trace::strace;
 
-/// The time limit for a server to start after any power cut.
-const START_MAX: Duration = Duration::from_secs(10);
+/// How long to wait for a server to start on a busy machine.
+const START_MAX: Duration = Duration::from_secs(60);
 
 /// One server and its users' files, in one folder.
 #[derive(Clone, Debug)]
@@ -23,14 +23,31 @@ pub struct SingleServerFixture {
 }
 
 impl SingleServerFixture {
-    /// A new cluster in an empty folder.
-    pub fn make(root: &Path, port: u16) -> Result<Self, String> {
-        let place = Self { root: root.to_owned(), port };
-        fs::create_dir_all(root).map_err(|error| error.to_string())?;
-        let server = format!("s1={}", place.address());
-        let mut init = place.server_command(&["init", "--dir"]);
-        succeed(init.arg(place.cluster()).args(["--server", &server]))?;
-        Ok(place)
+    /// A stopped server in an empty folder, as `new` makes it, or as `init` does.
+    pub fn make(root: &Path, port: u16, has_fixed_list: bool) -> Result<Self, String> {
+        fs::create_dir_all(root).map_err(with_path(root))?;
+        let fixture = Self { root: root.to_owned(), port };
+        if has_fixed_list {
+            let server = format!("--server=s1={}", fixture.address());
+            succeed(fixture.server_command(&["init", &server, "--dir"]).arg(fixture.cluster()))?;
+        } else {
+            let created =
+                roster::create(&fixture.cluster(), &[fixture.server()], &[fixture.address()]);
+            fixture.server().stop_background();
+            created?;
+        }
+        Ok(fixture)
+    }
+
+    /// Sets the server up again from nothing but a backup, and leaves it stopped.
+    pub fn recover_from(&self, backup: &Path) -> Result<(), String> {
+        let (server, address) = (self.server(), self.address());
+        fs::remove_dir_all(server.home()).map_err(with_path(server.home()))?;
+        let mut recover = server.command(&["recover", "--new-keys", "--address", &address]);
+        let recovered = succeed(recover.arg("--from").arg(backup));
+        server.stop_background();
+        recovered?;
+        roster::write_client_file(&self.cluster(), &[server], &[address])
     }
 
     /// The fixture in a copied or rebuilt folder, with its server on another port.
@@ -48,7 +65,7 @@ impl SingleServerFixture {
         format!("127.0.0.1:{}", self.port)
     }
 
-    /// The folder that `init` made.
+    /// The cluster's folder.
     pub fn cluster(&self) -> PathBuf {
         self.root.join("cluster")
     }

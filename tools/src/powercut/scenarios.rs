@@ -20,8 +20,10 @@ use super::trace::{self, Step, strace};
 /// A user or operator activity, during which the power may be cut at any moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scenario {
-    /// A first start, messages of all lengths, a stop and a second start.
+    /// Messages of all lengths, a stop, a kill and restarts.
     Talk,
+    /// The same on a server made by `init`, which creates its database when it first starts.
+    FirstStart,
     /// Enough messages that journals are rotated and tables are written.
     Tables,
     /// Files of all sizes are uploaded, with a restart in between.
@@ -42,8 +44,9 @@ pub enum Scenario {
 
 impl Scenario {
     /// All scenarios.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Talk,
+        Self::FirstStart,
         Self::Tables,
         Self::Files,
         Self::Repair,
@@ -54,10 +57,16 @@ impl Scenario {
         Self::Outbox,
     ];
 
+    /// Whether it only happens in a cluster with a fixed list. The others have a roster.
+    const fn needs_fixed_list(self) -> bool {
+        matches!(self, Self::FirstStart | Self::Restore | Self::Renew)
+    }
+
     /// Its name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Talk => "talk",
+            Self::FirstStart => "first-start",
             Self::Tables => "tables",
             Self::Files => "files",
             Self::Repair => "mend",
@@ -163,7 +172,7 @@ fn settled(said: SentMessages) -> SentMessages {
 /// # Errors
 /// A step cannot be performed here.
 pub fn record(scene: Scenario, folder: &Path, port: u16, seed: u64) -> Result<Recording, String> {
-    let place = SingleServerFixture::make(&folder.join("place"), port)?;
+    let place = SingleServerFixture::make(&folder.join("place"), port, scene.needs_fixed_list())?;
     let recorder = Recorder {
         log: folder.join("trace"),
         state: folder.join("people"),
@@ -171,7 +180,7 @@ pub fn record(scene: Scenario, folder: &Path, port: u16, seed: u64) -> Result<Re
         fixture: place,
     };
     match scene {
-        Scenario::Talk => recorder.talk(),
+        Scenario::Talk | Scenario::FirstStart => recorder.talk(),
         Scenario::Tables => recorder.tables(),
         Scenario::Files => recorder.files(),
         Scenario::Repair => recorder.repair(),
@@ -468,6 +477,7 @@ pub fn recover(
 ) -> Result<(Vec<String>, Duration), String> {
     match scene {
         Scenario::Talk
+        | Scenario::FirstStart
         | Scenario::Tables
         | Scenario::Files
         | Scenario::Repair
@@ -475,10 +485,7 @@ pub fn recover(
         | Scenario::Renew
         | Scenario::Outbox => {}
         // Discard the server's disk too, so that only the backup is left.
-        Scenario::Backup => {
-            fs::remove_dir_all(place.server().data()).map_err(failed)?;
-            succeed(&mut restore_command(place))?;
-        }
+        Scenario::Backup => place.recover_from(&place.root.join("backup"))?,
         Scenario::Restore if reported => {}
         Scenario::Restore => {
             // The command reports an error if the restore had already completed.

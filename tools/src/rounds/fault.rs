@@ -174,6 +174,11 @@ impl Fault {
         }
     }
 
+    /// Whether a change of the roster may have to wait until this fault has ended.
+    pub fn can_block_roster_changes(self) -> bool {
+        self == Self::Narrow || matches!(self.impact(), FaultImpact::Links | FaultImpact::DiskSpace)
+    }
+
     /// The order in which a round injects its faults. Processes die after links have become lossy,
     /// not before.
     pub fn rank(self) -> usize {

@@ -18,7 +18,7 @@ use super::report::coverage::RuleCoverage;
 use super::report::partition::partition_table;
 use super::report::table::{Cell, Row, Table, merged};
 use super::round::{HealMode, RoundPlan, RoundResult, run_round};
-use super::testbed::{NetworkMode, Testbed};
+use super::testbed::{Membership, NetworkMode, Testbed};
 use super::timeline::Timeline;
 use super::{CheckedRound, Mode, Options, Verdict};
 
@@ -86,7 +86,8 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
     let folder = &options.folder;
     let ports = options.port.is_none().then(Ports::take);
     let port = options.port.or(ports.as_ref().map(Ports::base)).unwrap_or_default();
-    let mut stage = Testbed::build(folder, SERVERS, NetworkMode::Loopback(port))?;
+    let mut stage =
+        Testbed::build(folder, SERVERS, NetworkMode::Loopback(port), Membership::Roster)?;
     let mut earlier = Vec::new();
     let mut table = Table::default();
     let mut cases = RuleCoverage::default();
@@ -128,7 +129,8 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
 
 pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
     network::create_hosts(SERVERS)?;
-    let mut stage = Testbed::build(&options.folder, SERVERS, NetworkMode::VirtualHosts)?;
+    let mut stage =
+        Testbed::build(&options.folder, SERVERS, NetworkMode::VirtualHosts, Membership::Roster)?;
     let isolate = Isolate::of(vec![2], vec![0, 1], cut);
     eprintln!("all talk; {}", isolate.describe());
     let plan = RoundPlan {

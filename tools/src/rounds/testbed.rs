@@ -9,7 +9,7 @@ use chatty_client::Cluster;
 use chatty_core::session::{LinkState, ServerState, Status};
 use chatty_simulations::history::{RoomState, SeenMessage};
 use chatty_tests::system::{output, succeed, with_path};
-use chatty_tests::{Server, programs, until};
+use chatty_tests::{Server, programs, roster, until};
 
 use super::clients::runtime::NetRuntime;
 use super::network;
@@ -32,6 +32,15 @@ pub enum NetworkMode {
     VirtualHosts,
 }
 
+/// How the servers know each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Membership {
+    /// By a roster, as `new` and `join` make it.
+    Roster,
+    /// By the list that `init` makes. A disk can then be replaced without a majority.
+    FixedList,
+}
+
 /// A running cluster and the means to talk to it.
 #[derive(Debug)]
 pub struct Testbed {
@@ -39,6 +48,7 @@ pub struct Testbed {
     accounts: PathBuf,
     cluster: Cluster,
     network_mode: NetworkMode,
+    membership: Membership,
     /// The runtime of the observer, which queries and checks the servers. No fault affects it.
     watcher: NetRuntime,
     /// The runtime for each server's clients. Empty on loopback, where they share the observer's.
@@ -52,31 +62,42 @@ impl Testbed {
     ///
     /// # Errors
     /// A step failed.
-    pub fn build(folder: &Path, count: usize, ground: NetworkMode) -> Result<Self, String> {
-        let (dir, accounts) = (folder.join("cluster"), folder.join("accounts"));
+    pub fn build(
+        folder: &Path,
+        count: usize,
+        network_mode: NetworkMode,
+        membership: Membership,
+    ) -> Result<Self, String> {
+        let accounts = folder.join("accounts");
         fs::create_dir_all(&accounts).map_err(with_path(&accounts))?;
+        // Background servers are found by their absolute paths.
+        let dir = folder.canonicalize().map_err(with_path(folder))?.join("cluster");
         let names: Vec<_> = (0..count).map(network::server_host).collect();
-        let mut init = Command::new(programs().join("chatty-server"));
-        init.arg("init").arg("--dir").arg(&dir);
-        match ground {
-            NetworkMode::Loopback(port) => {
-                init.args(["--servers", &count.to_string(), "--base-port", &port.to_string()]);
-            }
+        let address = |server| match network_mode {
+            NetworkMode::Loopback(port) => format!("127.0.0.1:{}", usize::from(port) + server),
             NetworkMode::VirtualHosts => {
-                for (server, name) in names.iter().enumerate() {
-                    let address = network::server_address(server);
-                    init.args(["--server", &format!("{name}={address}:{}", network::PORT)]);
-                }
+                format!("{}:{}", network::server_address(server), network::PORT)
             }
-        }
-        succeed(&mut init)?;
-        let cluster = Cluster::load(&dir).map_err(|error| error.to_string())?;
-        let on_machines = ground == NetworkMode::VirtualHosts;
+        };
+        let addresses: Vec<_> = (0..count).map(address).collect();
+        let on_machines = network_mode == NetworkMode::VirtualHosts;
         let server = |name: &String| {
             let server = Server::of(&dir, name);
             if on_machines { server.inside(network::on(name, "env")) } else { server }
         };
-        let servers = names.iter().map(server).collect();
+        let servers: Vec<_> = names.iter().map(server).collect();
+        if membership == Membership::Roster {
+            let created = roster::create(&dir, &servers, &addresses);
+            // Faults need the servers as child processes.
+            servers.iter().for_each(Server::stop_background);
+            created?;
+        } else {
+            let mut init = Command::new(programs().join("chatty-server"));
+            let list =
+                names.iter().zip(&addresses).map(|(name, at)| format!("--server={name}={at}"));
+            succeed(init.arg("init").arg("--dir").arg(&dir).args(list))?;
+        }
+        let cluster = Cluster::load(&dir).map_err(|error| error.to_string())?;
         let places = (0..if on_machines { count } else { 0 })
             .map(|server| NetRuntime::in_namespace(&network::client_host(server)));
         let places = places.collect::<Result<_, _>>()?;
@@ -85,7 +106,8 @@ impl Testbed {
             dir,
             accounts,
             cluster,
-            network_mode: ground,
+            network_mode,
+            membership,
             watcher,
             client_runtimes: places,
             servers,
@@ -113,6 +135,11 @@ impl Testbed {
     /// The network that the servers run on.
     pub const fn network_mode(&self) -> NetworkMode {
         self.network_mode
+    }
+
+    /// How the servers know each other.
+    pub const fn membership(&self) -> Membership {
+        self.membership
     }
 
     /// The servers' names.
@@ -215,6 +242,14 @@ impl Testbed {
     /// # Errors
     /// An I/O error occurred or `chatty-server` failed.
     pub fn wipe(&mut self, server: usize) -> Result<(), String> {
+        if self.membership == Membership::Roster {
+            let member = &self.servers[(server + 1) % self.servers.len()];
+            let server = &self.servers[server];
+            let address = self.cluster.address_of(server.name()).map_err(|it| it.to_string())?;
+            let replaced = roster::replace(server, &address, member);
+            server.stop_background();
+            return replaced;
+        }
         let data = self.server(server)?.data();
         fs::remove_dir_all(&data).map_err(with_path(&data))?;
         let name = self.name(server).to_owned();

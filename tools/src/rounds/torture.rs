@@ -21,7 +21,7 @@ use super::report::artifacts::save_artifacts;
 use super::report::coverage::RuleCoverage;
 use super::report::table::{Cell, Row, Table};
 use super::round::{HealMode, RoundPlan, RoundResult, run_round};
-use super::testbed::{NetworkMode, Testbed};
+use super::testbed::{Membership, NetworkMode, Testbed};
 use super::timeline::Timeline;
 use super::{CheckedRound, Verdict};
 
@@ -62,6 +62,17 @@ struct ScheduledRound {
 }
 
 impl ScheduledRound {
+    /// A roster, unless a disk is replaced while no majority may be able to agree to that.
+    fn membership(&self) -> Membership {
+        let replaces_disk =
+            self.faults.iter().any(|it| matches!(it, Fault::Wipe | Fault::Rollback));
+        if replaces_disk && self.faults.iter().any(|fault| fault.can_block_roster_changes()) {
+            Membership::FixedList
+        } else {
+            Membership::Roster
+        }
+    }
+
     fn names(&self) -> String {
         self.faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(" + ")
     }
@@ -170,7 +181,9 @@ impl Run<'_> {
     fn round(&mut self, dealt: &ScheduledRound) -> Result<(), String> {
         let began = Instant::now();
         let over = |stretch: &ReusedCluster| {
-            stretch.servers != dealt.servers || dealt.number >= stretch.first + ROUNDS_PER_CLUSTER
+            stretch.servers != dealt.servers
+                || stretch.stage.membership() != dealt.membership()
+                || dealt.number >= stretch.first + ROUNDS_PER_CLUSTER
         };
         if self.stage.as_ref().is_some_and(over) {
             self.retire_cluster()?;
@@ -252,7 +265,8 @@ impl Run<'_> {
 impl Torture {
     fn start_cluster(&self, work: &Path, dealt: &ScheduledRound) -> Result<ReusedCluster, String> {
         let folder = work.join(format!("from-{}", dealt.number));
-        let stage = Testbed::build(&folder, dealt.servers, NetworkMode::VirtualHosts)?;
+        let stage =
+            Testbed::build(&folder, dealt.servers, NetworkMode::VirtualHosts, dealt.membership())?;
         let (first, servers) = (dealt.number, dealt.servers);
         Ok(ReusedCluster { stage, first, servers, earlier: Vec::new() })
     }

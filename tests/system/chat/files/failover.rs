@@ -95,7 +95,7 @@ impl Scenario {
         let receipt = scenario.upload_with_a_kill(&file, waits_for_followers);
         for server in scenario.cluster.names() {
             scenario.wait_until_all_have_it();
-            scenario.cluster.ok(&["wipe", &server]);
+            scenario.cluster.wipe(&server);
         }
         scenario.wait_until_all_have_it();
         scenario.download_with_a_kill(mid(&receipt), &file);

@@ -1,5 +1,5 @@
 //! What common senders post. Two tests need the real programs (on Debian: `prometheus-alertmanager`
-//! and `apprise`), which `scripts/test` provides.
+//! and `apprise`), which `scripts/check` provides.
 
 use std::fs;
 use std::process::{Child, Command, Stdio};
@@ -91,8 +91,8 @@ fn payloads_in_the_formats_of_grafana_gitlab_gitea_and_uptime_kuma_are_readable(
     let (ann, created) = webhook(&cluster);
     for (content_type, body, _) in &senders {
         let response = post(urls(&created)[0], &[content_type], body);
-        assert_eq!((response.status, response.body.as_str()), (200, "ok"));
-        assert!(response.head.contains("content-type: text/html\r\n"), "{response:?}");
+        assert_eq!((response.status, response.text().as_str()), (200, "ok"));
+        assert_eq!(response.header("content-type"), Some("text/html"), "{response:?}");
     }
     let history = ann.history("ops");
     assert_eq!(history.len(), senders.len());

@@ -113,7 +113,7 @@ fn slow_reader_is_told_where_to_read_what_it_missed() {
         while let Some(key) = after.as_str() {
             let page = eventually("a page", LONG, || {
                 let response = api.call(&format!("GET /rooms/lobby/messages?after={key}"));
-                if response.status == 429 { Err(response.text()) } else { Ok(response.ok()) }
+                if response.status == 429 { Err(response.summary()) } else { Ok(response.ok()) }
             });
             keys.extend(messages(&page).iter().map(|message| message["key"].to_string()));
             after = page["next"].clone();

@@ -22,7 +22,7 @@ fn responses(api: &Api<'_>, room: &str, message: &Value) -> Vec<String> {
         }
     }
     assert!(requests.len() >= 14, "{requests:?}");
-    requests.iter().map(|request| api.json(request, &json!({"text": "hello"})).text()).collect()
+    requests.iter().map(|request| api.json(request, &json!({"text": "hello"})).summary()).collect()
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
         // The message's ID doesn't find it through another conversation either.
         seen.extend(["lobby", "@ann"].iter().flat_map(|room| {
             let path = path.replace("secret-den", room);
-            ["", "/file", "/replies"].map(|rest| api.call(&format!("GET {path}{rest}")).text())
+            ["", "/file", "/replies"].map(|rest| api.call(&format!("GET {path}{rest}")).summary())
         }));
         let lists =
             ["/rooms", "/dms", "/search?q=secret", "/search?q=&from=ann", "/rooms/@ann/messages"];

@@ -1,9 +1,6 @@
 //! A client of the API that sends exactly what it is given.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{Shutdown, TcpStream};
-
-use chatty_tests::{LONG, TestCluster, TestUser, eventually};
+use chatty_tests::{HttpConnection, HttpResponse, LONG, TestCluster, TestUser, eventually};
 use serde_json::{Value, json};
 
 /// The messages of a page.
@@ -41,32 +38,24 @@ impl<'a> Api<'a> {
 
     /// Sends a request. `request` is a method and a path after `/api/v1`.
     #[track_caller]
-    pub fn start(&self, request: &str, body: &[u8]) -> Connection {
+    pub fn start(&self, request: &str, body: &[u8]) -> HttpConnection {
         let (method, path) = request.split_once(' ').unwrap();
+        let length = format!("Content-Length: {}", body.len());
+        let mut headers: Vec<&str> = self.headers.iter().map(String::as_str).collect();
         let has = |name| self.headers.iter().any(|header| header.starts_with(name));
-        // With HTTP/1.0, a response is not chunked.
-        let version = if has("Transfer-Encoding:") { "1.1\r\nConnection: close" } else { "1.0" };
-        let mut head = format!("{method} /api/v1{path} HTTP/{version}\r\n");
-        if !has("Host:") {
-            head += &format!("Host: {}\r\n", self.host);
-        }
         if !has("Content-Length:") && !has("Transfer-Encoding:") {
-            head += &format!("Content-Length: {}\r\n", body.len());
+            headers.push(&length);
         }
-        head.extend(self.headers.iter().flat_map(|header| [header.as_str(), "\r\n"]));
-        let mut stream = TcpStream::connect(&self.host).unwrap();
-        stream.set_read_timeout(Some(LONG)).unwrap();
-        stream.write_all(&[head.as_bytes(), b"\r\n", body].concat()).unwrap();
-        Connection(BufReader::new(stream))
+        HttpConnection::send(method, &format!("http://{}/api/v1{path}", self.host), &headers, body)
     }
 
     #[track_caller]
-    pub fn request(&self, request: &str, body: &[u8]) -> Response {
+    pub fn request(&self, request: &str, body: &[u8]) -> HttpResponse {
         self.start(request, body).finish()
     }
 
     #[track_caller]
-    pub fn call(&self, request: &str) -> Response {
+    pub fn call(&self, request: &str) -> HttpResponse {
         self.request(request, b"")
     }
 
@@ -76,7 +65,7 @@ impl<'a> Api<'a> {
     }
 
     #[track_caller]
-    pub fn json(&self, request: &str, body: &Value) -> Response {
+    pub fn json(&self, request: &str, body: &Value) -> HttpResponse {
         self.with("Content-Type: application/json").request(request, body.to_string().as_bytes())
     }
 
@@ -104,7 +93,7 @@ impl<'a> Api<'a> {
     pub fn events_with(&self, query: &str, last_id: Option<&str>) -> Events {
         let api = last_id.map_or(self.clone(), |id| self.with(&format!("Last-Event-ID: {id}")));
         let mut connection = api.start(&format!("GET /events{query}"), b"");
-        let head = connection.head();
+        let head = connection.read_head().unwrap();
         assert_eq!((head.status, head.header("content-type")), (200, Some("text/event-stream")));
         let mut events = Events { connection, last_id: String::new(), first: None };
         events.first = events.block().filter(|(name, _)| !name.is_empty());
@@ -112,78 +101,8 @@ impl<'a> Api<'a> {
     }
 }
 
-pub struct Connection(BufReader<TcpStream>);
-
-impl Connection {
-    /// The lines up to an empty one, or `None` if the connection ends first.
-    fn lines(&mut self) -> Option<Vec<String>> {
-        let mut lines = Vec::new();
-        for line in (&mut self.0).lines() {
-            match line.unwrap() {
-                line if line.is_empty() => return Some(lines),
-                line => lines.push(line),
-            }
-        }
-        None
-    }
-
-    #[track_caller]
-    fn head(&mut self) -> Response {
-        let headers = self.lines().expect("a response");
-        let status = headers[0].split(' ').nth(1).unwrap().parse().unwrap();
-        Response { status, headers, body: Vec::new() }
-    }
-
-    #[track_caller]
-    pub fn finish(mut self) -> Response {
-        let mut response = self.head();
-        let len = response.header("content-length").map_or(0, |len| len.parse().unwrap());
-        response.body.resize(len, 0);
-        self.0.read_exact(&mut response.body).unwrap();
-        response
-    }
-
-    /// Stops sending, and reads the response.
-    #[track_caller]
-    pub fn hang_up(self) -> Response {
-        self.0.get_ref().shutdown(Shutdown::Write).unwrap();
-        self.finish()
-    }
-}
-
-pub struct Response {
-    pub status: u16,
-    headers: Vec<String>,
-    pub body: Vec<u8>,
-}
-
-impl Response {
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
-    }
-
-    pub fn text(&self) -> String {
-        format!("{} {}", self.status, String::from_utf8_lossy(&self.body))
-    }
-
-    /// The JSON of a success, or null if it has no content.
-    #[track_caller]
-    pub fn ok(&self) -> Value {
-        assert!(matches!(self.status, 200 | 204), "{}", self.text());
-        if self.status == 204 { Value::Null } else { serde_json::from_slice(&self.body).unwrap() }
-    }
-
-    /// Its status and its error's code, such as `403 forbidden`.
-    #[track_caller]
-    pub fn refusal(&self) -> String {
-        let error: Value = serde_json::from_slice(&self.body).unwrap_or_default();
-        assert!(error["reason"].as_str().is_some_and(|it| !it.is_empty()), "{}", self.text());
-        format!("{} {}", self.status, error["code"].as_str().unwrap())
-    }
-}
-
 pub struct Events {
-    connection: Connection,
+    connection: HttpConnection,
     pub last_id: String,
     first: Option<(String, Value)>,
 }
@@ -191,7 +110,7 @@ pub struct Events {
 impl Events {
     /// The next event, or a keep-alive, which has no name.
     fn block(&mut self) -> Option<(String, Value)> {
-        let lines = self.connection.lines()?;
+        let lines = self.connection.read_block().unwrap()?;
         let field = |name| lines.iter().find_map(|line| line.strip_prefix(name));
         self.last_id = field("id: ").unwrap().to_owned();
         let data = field("data: ").map(|data| serde_json::from_str(data).unwrap());

@@ -1,25 +1,11 @@
 //! Webhooks and API tokens in the web app's settings.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
-use chatty_tests::{Browser, LONG, TestCluster};
+use chatty_tests::{Browser, LONG, TestCluster, http_request};
 
 /// Sends a request to an `http://` URL, and returns the response's status.
 #[track_caller]
 fn status(method: &str, url: &str, headers: &str, body: &str) -> u16 {
-    let (host, path) = url.trim_start_matches("http://").split_once('/').expect("a path");
-    let mut server = TcpStream::connect(host).expect("a listener");
-    server.set_read_timeout(Some(LONG)).expect("a timeout");
-    let request = format!(
-        "{method} /{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n{headers}\
-         Content-Length: {}\r\n\r\n{body}",
-        body.len()
-    );
-    server.write_all(request.as_bytes()).expect("an open connection");
-    let mut start = [0; "HTTP/1.1 200".len()];
-    server.read_exact(&mut start).expect("a response");
-    String::from_utf8_lossy(&start[start.len() - 3..]).parse().expect("a status")
+    http_request(method, url, &Vec::from_iter(headers.lines()), body.as_bytes()).status
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use chatty_tests::{Browser, LONG, Page, TestCluster, eventually};
 
-use super::{PASSWORD, owner_link, registers};
+use super::{PASSWORD, registers};
 
 /// The text of the banner, if it is shown.
 fn banner(page: &Page<'_>) -> Option<String> {
@@ -15,7 +15,7 @@ fn only_the_owner_sees_a_problem_and_only_while_it_lasts() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let owner = cluster.person("ann").on("s1");
-    owner.ok(&["own", &owner_link(&cluster)]);
+    owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
     let [ann, bob] = ["ann", "bob"].map(|name| browser.open(name, &cluster.web_address("s1")));
     ann.log_in("ann", PASSWORD);

@@ -2,13 +2,11 @@
 
 use chatty_tests::{Browser, TestCluster, repository};
 
-use super::owner_link;
-
 #[test]
 fn owner_reads_imported_history_and_assigns_an_identity() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let link = owner_link(&cluster);
+    let link = cluster.owner_link();
     let (_, secret) = link.rsplit_once('/').expect("a link");
     let olga = browser.open("olga", &format!("{}/#own/{secret}", cluster.web_address("s1")));
     olga.fill("Nickname", "olga");

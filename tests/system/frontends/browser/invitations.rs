@@ -2,7 +2,7 @@
 
 use chatty_tests::{Browser, Page, TestCluster};
 
-use super::{PASSWORD, owner_link, registers};
+use super::{PASSWORD, registers};
 
 const NO_GUESTS: [(&str, &str); 1] = [("# guests = \"yes\"", "guests = \"no\"")];
 
@@ -19,7 +19,7 @@ fn creates_link(page: &Page<'_>) -> String {
 fn owner_names_chat_invites_to_private_room_and_revokes_link() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &NO_GUESTS);
-    let link = owner_link(&cluster);
+    let link = cluster.owner_link();
     let (_, secret) = link.rsplit_once('/').expect("a link");
     let ann = browser.open("ann", &format!("{}/#own/{secret}", cluster.web_address("s1")));
     ann.fill("Nickname", "ann");

@@ -21,7 +21,7 @@ fn password_reset_by_owner_is_attributed_in_old_browser() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let (address, owner) = (cluster.web_address("s1"), cluster.person("ann"));
-    owner.ok(&["own", &owner_link(&cluster)]);
+    owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
     registers(&cluster, &cluster.person("Zoë"));
     let [ann, old] = [("ann", "ann"), ("old", "Zoë")].map(|(profile, name)| {
@@ -69,7 +69,7 @@ fn reset_link_works_while_logged_in_to_invite_only_chat() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let owner = cluster.person("ann");
-    owner.ok(&["own", &owner_link(&cluster)]);
+    owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
     let tab = browser.open("ann", &cluster.web_address("s1"));
     tab.fill("Nickname", "ann");

@@ -85,9 +85,8 @@ fn join(line: &Arc<Line>, browser: TcpStream, server: TcpStream) {
 
 /// Starts a cluster in which `s1` serves the web app through the proxy.
 fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
-    let cluster = TestCluster::down(servers);
+    let cluster = TestCluster::stopped(servers);
     let (here, there) = (cluster.base_port(), cluster.base_port() + 9);
-    cluster.init();
     let web = format!(
         "\n[web]\nlisten = [\"127.0.0.1:{there}\"]\naddress = \"http://127.0.0.1:{here}\"\n"
     );

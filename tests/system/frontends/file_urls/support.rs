@@ -1,8 +1,5 @@
-//! A user who transfers files the way the web app does, and an HTTP client that sends exactly what
-//! it is given.
+//! A user who transfers files the way the web app does.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpStream;
 use std::path::PathBuf;
 
 use chatty_client::driver::{Driver, Sockets};
@@ -13,7 +10,7 @@ use chatty_core::client::{ClientEvent, Config};
 use chatty_core::types::file::{Attachment, PIECE_BYTES, PieceHashes, Thumbnail};
 use chatty_core::types::message::Extras;
 use chatty_net::Trust;
-use chatty_tests::{LONG, TestCluster, TestUser, eventually};
+use chatty_tests::{HttpConnection, HttpResponse, LONG, TestCluster, TestUser, eventually};
 use serde_json::Value;
 
 /// Bytes in which no two pieces are alike.
@@ -164,36 +161,25 @@ impl Http {
         cluster.names().iter().map(|server| Self::to(cluster, server)).collect()
     }
 
-    /// Sends a request, and returns after the response's head. `request` is a method and a path.
+    /// Sends a request. `request` is a method and a path.
     #[track_caller]
-    pub fn start(&self, request: &str, headers: &[&str], body: &[u8]) -> Response {
-        let mut head = format!("{request} HTTP/1.1\r\nConnection: close\r\n");
-        if !headers.iter().any(|header| header.starts_with("Host:")) {
-            head += &format!("Host: {}\r\n", self.host);
-        }
-        head.extend(headers.iter().flat_map(|header| [header, "\r\n"]));
-        let mut stream = TcpStream::connect(&self.host).unwrap();
-        stream.set_read_timeout(Some(LONG)).unwrap();
-        stream.write_all(&[head.as_bytes(), b"\r\n", body].concat()).unwrap();
-        let mut rest = BufReader::new(stream);
-        let mut lines = (&mut rest).lines().map(Result::unwrap).take_while(|line| !line.is_empty());
-        let status = lines.next().unwrap().split(' ').nth(1).unwrap().parse().unwrap();
-        let headers = lines.collect();
-        Response { status, headers, body: Vec::new(), rest }
+    pub fn start(&self, request: &str, headers: &[&str], body: &[u8]) -> HttpConnection {
+        let (method, path) = request.split_once(' ').unwrap();
+        HttpConnection::send(method, &format!("http://{}{path}", self.host), headers, body)
     }
 
     #[track_caller]
-    pub fn request(&self, request: &str, headers: &[&str], body: &[u8]) -> Response {
+    pub fn request(&self, request: &str, headers: &[&str], body: &[u8]) -> HttpResponse {
         self.start(request, headers, body).finish()
     }
 
     #[track_caller]
-    pub fn get(&self, path: &str, headers: &[&str]) -> Response {
+    pub fn get(&self, path: &str, headers: &[&str]) -> HttpResponse {
         self.request(&format!("GET {path}"), headers, b"")
     }
 
     #[track_caller]
-    pub fn put(&self, path: &str, part: &str, bytes: &[u8]) -> Response {
+    pub fn put(&self, path: &str, part: &str, bytes: &[u8]) -> HttpResponse {
         let length = format!("Content-Length: {}", bytes.len());
         self.request(&format!("PUT {path}/{part}"), &[&length], bytes)
     }
@@ -224,44 +210,10 @@ impl Http {
     }
 }
 
-/// An HTTP response.
-pub struct Response {
-    pub status: u16,
-    pub headers: Vec<String>,
-    pub body: Vec<u8>,
-    rest: BufReader<TcpStream>,
-}
-
-impl Response {
-    /// Reads the body, as far as the server sends it.
-    pub fn finish(mut self) -> Self {
-        self.rest.read_to_end(&mut self.body).unwrap();
-        self
-    }
-
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
-    }
-
-    #[track_caller]
-    pub fn json(&self) -> Value {
-        serde_json::from_slice(&self.body).expect("JSON")
-    }
-
-    /// Its status and its refusal's code, such as `403 forbidden`.
-    #[track_caller]
-    pub fn refusal(&self) -> String {
-        assert!(self.status >= 400, "not refused: {}", self.status);
-        let body = self.json();
-        assert!(body["reason"].as_str().is_some_and(|reason| !reason.is_empty()), "{body}");
-        format!("{} {}", self.status, body["code"].as_str().unwrap())
-    }
-
-    /// Checks the headers that keep a file from running as a page.
-    #[track_caller]
-    pub fn assert_sandboxed(&self) {
-        let names = ["content-security-policy", "x-content-type-options", "referrer-policy"];
-        let expected = ["sandbox; default-src 'none'", "nosniff", "no-referrer"];
-        assert_eq!(names.map(|name| self.header(name)), expected.map(Some));
-    }
+/// Checks the headers that keep a file from running as a page.
+#[track_caller]
+pub fn assert_sandboxed(response: &HttpResponse) {
+    let names = ["content-security-policy", "x-content-type-options", "referrer-policy"];
+    let expected = ["sandbox; default-src 'none'", "nosniff", "no-referrer"];
+    assert_eq!(names.map(|name| response.header(name)), expected.map(Some));
 }

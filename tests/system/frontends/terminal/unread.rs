@@ -1,7 +1,5 @@
 //! Unread markers for other rooms, on one device and across several.
 
-use std::time::{Duration, Instant};
-
 use chatty_tests::{Terminal, TestCluster, TestUser};
 
 use super::{LOBBY, account_in, count, device};
@@ -50,27 +48,6 @@ fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
     devices[0].press("M-2");
     devices[0].wait_for_text("are you there?");
     devices[1].wait_for_unread("work", "");
-}
-
-#[test]
-fn read_state_syncs_between_devices_within_a_second() {
-    let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
-    let takes = || {
-        ann.say("work", "bob, are you there?");
-        here.wait_for_unread("work", "@1");
-        there.wait_for_unread("work", "@1");
-        let read = Instant::now();
-        here.press("M-2");
-        there.wait_for_unread("work", "");
-        let took = read.elapsed();
-        here.press("M-1");
-        here.wait_for_text(LOBBY);
-        took
-    };
-    // Allow occasional delays on a busy machine.
-    assert!((0..5).any(|_| takes() < Duration::from_secs(1)), "it is later each time");
 }
 
 #[test]
@@ -173,4 +150,33 @@ fn switching_rooms_resets_scroll_position() {
     bob.press("M-1");
     bob.wait_for_text(LOBBY);
     bob.wait_for_absence("more below");
+}
+
+mod long {
+    mod timing {
+        use std::time::{Duration, Instant};
+
+        use super::super::*;
+
+        #[test]
+        fn read_state_syncs_between_devices_within_a_second() {
+            let cluster = TestCluster::up(2);
+            let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+            let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
+            let takes = || {
+                ann.say("work", "bob, are you there?");
+                here.wait_for_unread("work", "@1");
+                there.wait_for_unread("work", "@1");
+                let read = Instant::now();
+                here.press("M-2");
+                there.wait_for_unread("work", "");
+                let took = read.elapsed();
+                here.press("M-1");
+                here.wait_for_text(LOBBY);
+                took
+            };
+            // Allow occasional delays on a busy machine.
+            assert!((0..5).any(|_| takes() < Duration::from_secs(1)), "it is later each time");
+        }
+    }
 }

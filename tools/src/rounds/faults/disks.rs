@@ -16,7 +16,7 @@ use chatty_tests::{Server as Process, until};
 use super::accepted_by;
 use super::while_stopped;
 use crate::rounds::fault::{FaultInjection, FaultRng, RoundContext};
-use crate::rounds::network::{self, PORT, SPARE, server_address, spare_address};
+use crate::rounds::network::{self, SPARE};
 use crate::rounds::report::table::{Cell, Row};
 use crate::rounds::testbed::{CONVERGE_MAX, NetworkMode};
 
@@ -79,8 +79,8 @@ impl FaultInjection for Wipe {
         scene.recorder.note(OpKind::Down(self.victim));
         // Kill it without a drain, so that unreplicated events may be lost with the disk.
         scene.stage.server(self.victim)?.kill()?;
-        wipe_and_start(scene, self.victim)?;
         self.up = Some(Instant::now());
+        wipe_and_start(scene, self.victim)?;
         Ok(())
     }
 
@@ -164,8 +164,6 @@ impl FaultInjection for DuplicateServer {
         // linked to the original would mistake the copy for it.
         self.others_log(scene, &format!("linked peer={name} "))?;
         let mut copied = Process::in_folder(folder).inside(network::on(SPARE, "env"));
-        let listen = |address: String| format!("listen = \"{address}:{PORT}\"");
-        copied.edit_config(&listen(server_address(self.victim)), &listen(spare_address()))?;
         copied.start(&[])?;
         self.copied = Some(copied);
         scene.note(format!("a copy of {name} runs"));

@@ -142,7 +142,7 @@ fn wiped_server_recovers_all_data() {
     let before = cluster.converged_history(ROOM);
     let disk = cluster.status_of("s2")["disk"].clone();
 
-    cluster.ok(&["wipe", "s2"]);
+    cluster.wipe("s2");
 
     let after = cluster.converged_history(ROOM);
     assert_eq!(after, before);
@@ -152,7 +152,7 @@ fn wiped_server_recovers_all_data() {
 
 #[test]
 fn stopped_server_stays_stopped_after_wipe_and_recovers() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.person("ann").say(ROOM, "before");
     cluster.ok(&["stop", "s3"]);
     cluster.ok(&["wipe", "s3"]);
@@ -251,38 +251,4 @@ fn five_servers_keep_replicating_after_losing_two() {
 
     cluster.start_all();
     assert_eq!(texts(&cluster.converged_history(ROOM)), ["five", "three"]);
-}
-
-/// Checks that a process has exited, even if it hasn't been reaped.
-fn has_ended(process: Pid) -> Result<(), String> {
-    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
-    if stat.is_empty() || stat.contains(") Z ") { Ok(()) } else { Err(stat) }
-}
-
-#[test]
-fn graceful_stop_redirects_clients_and_exits_within_two_seconds() {
-    let cluster = TestCluster::up(3);
-    let tail = cluster.person("bob").on("s1").tail(ROOM);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
-    let line = flow.send_line("first");
-    flow.acknowledged(line);
-
-    let server = cluster.pid("s1");
-    let began = Instant::now();
-    kill(server, Signal::SIGTERM).expect("it runs");
-    eventually("s1 has ended", LONG, || has_ended(server));
-    let took = began.elapsed();
-    assert!(took < Duration::from_secs(2), "it took {took:?}");
-
-    let line = flow.send_line("second");
-    flow.acknowledged(line);
-    tail.shows("second");
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    assert_eq!(texts(&tail.sorted()), ["first", "second"]);
-    for said in [tail.stderr(), flow.stderr()] {
-        assert!(
-            said.lines().all(|line| line.starts_with("connected to s")),
-            "nothing else: {said}"
-        );
-    }
 }
