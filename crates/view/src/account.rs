@@ -23,7 +23,7 @@ use chatty_core::chat::features::admin::identities::{AssignIdentity, IdentityLis
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
-use chatty_core::chat::features::room::modes::RoomModes;
+use chatty_core::chat::features::room::modes::{RoomMode, RoomModes};
 use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
@@ -166,13 +166,12 @@ impl View {
                 self.account_state.restrictions = None;
                 restrictions::load(self, room, RequestPurpose::AccountRequest(Refresh::Nothing));
             }
-            AccountAction::Restrict(room, setting) => match restrictions::parse(&setting) {
-                Ok(Some(mode)) => {
-                    let change = restrictions::change(self, room, mode);
-                    self.send_account_request(&change, Refresh::Restrictions(room));
-                }
-                _ => self.account_state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
-            },
+            AccountAction::Restrict(room, setting) => {
+                self.restrict(room, restrictions::parse(&setting).ok().flatten())
+            }
+            AccountAction::SetRestriction { room, kind, value, on } => {
+                self.restrict(room, restrictions::mode(kind, &value, on).ok())
+            }
             AccountAction::LoadIdentities => self.refresh(Refresh::Identities),
             AccountAction::AssignIdentity(identity, account) => {
                 self.send_account_request(
@@ -180,6 +179,17 @@ impl View {
                     Refresh::Identities,
                 );
             }
+        }
+    }
+
+    /// Changes a restriction. `None` stands for an invalid one.
+    fn restrict(&mut self, room: RoomId, mode: Option<RoomMode>) {
+        match mode {
+            Some(mode) => {
+                let change = restrictions::change(self, room, mode);
+                self.send_account_request(&change, Refresh::Restrictions(room));
+            }
+            None => self.account_state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
         }
     }
 

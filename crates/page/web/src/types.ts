@@ -35,7 +35,16 @@ account: string, } } | "load_directory" | "load_account" | "load_users" | "load_
   | { "load_credentials": string | null }
   | { "create_credential": [string | null, string] }
   | { "revoke_credential": [string | null, string] } | "load_identities"
-  | { "assign_identity": [string, string | null] };
+  | { "assign_identity": [string, string | null] }
+  | { "set_restriction": {
+/** The room. */
+room: string,
+/** Which restriction. */
+kind: RestrictionKind,
+/** The key, number, nickname or mask, as the user entered it. */
+value: string,
+/** Whether to add it. */
+on: boolean, } };
 
 export type AccountState = {
 /** The status of the latest request. */
@@ -105,7 +114,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "resume_upload": [string, PreparedFile] }
   | { "report_upload": [UploadId, UploadReport] }
   | { "retry_upload": UploadId }
-  | { "cancel_upload": UploadId } | "quit";
+  | { "cancel_upload": UploadId } | "quit"
+  | { "request": Request };
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -470,6 +480,34 @@ account: string,
 is_read_only: boolean,
 };
 
+export type Request = { "set_nick": string }
+  | { "set_away": string | null }
+  | { "ignore": string }
+  | { "create_group": Array<string> }
+  | { "set_moderator": [string, boolean] }
+  | { "set_read_only": [string, boolean] }
+  | { "kick": {
+/** Their nickname. */
+nick: string,
+/** The reason, which may be empty. */
+reason: string, } }
+  | { "ban": {
+/** Their nickname. */
+nick: string,
+/** For how long. Zero means permanently. */
+duration_ms: number,
+/** The reason, which may be empty. */
+reason: string, } }
+  | { "set_topic": string } | "list_pins"
+  | { "set_notify_all": boolean }
+  | { "set_private": boolean }
+  | { "set_hidden": boolean }
+  | { "set_moderated": boolean }
+  | { "rename_room": string }
+  | { "delete_room": string }
+  | { "claim_ownership": string }
+  | { "accept_invitation": string };
+
 export type RequestStatus = "idle" | "pending" | "done"
   | { "failed": string };
 
@@ -479,6 +517,8 @@ by: string,
 /** When it was used, in unix milliseconds. */
 at_ms: number,
 };
+
+export type RestrictionKind = "key" | "limit" | "topic_lock" | "voice" | "ban_mask" | "except_mask" | "invite_mask";
 
 export type Role = "member" | "moderator" | "founder";
 

@@ -14,7 +14,7 @@ use chatty_core::types::message_style::Manner;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{self, ParsedInput};
-use crate::commands::{help, restrictions};
+use crate::commands::{help, restrictions, typed};
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::PINNED;
@@ -31,11 +31,9 @@ impl View {
             }
             Action::Submit => crate::commands::confirm::submit(self),
             Action::SubmitConfirmed => self.submit_draft(),
-            Action::RunCommand(text) => {
-                if let Some(front) = self.active {
-                    let draft = self.draft().to_owned();
-                    self.execute(front, grammar::parse(&text), &draft);
-                }
+            Action::RunCommand(text) => self.run(self.parse(&text)),
+            Action::Request(request) => {
+                self.run(typed::command(request).unwrap_or_else(ParsedInput::Invalid))
             }
             Action::Account(affair) => self.run_account_action(affair),
             Action::Open(conv) => self.go_to(conv),
@@ -106,6 +104,24 @@ impl View {
         }
     }
 
+    /// Parses a text that was typed in the active conversation.
+    fn parse(&self, text: &str) -> ParsedInput {
+        match (grammar::parse(text), self.active.and_then(|id| self.conversations.get(&id))) {
+            (ParsedInput::Topic(topic), Some(room)) => {
+                ParsedInput::Topic(irc_compat::topic_of(&room.name, topic))
+            }
+            (input, _) => input,
+        }
+    }
+
+    /// Executes a command that did not come from the composer.
+    fn run(&mut self, command: ParsedInput) {
+        if let Some(active) = self.active {
+            let draft = self.draft().to_owned();
+            self.execute(active, command, &draft);
+        }
+    }
+
     /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the
     /// composer.
     pub(crate) fn submit_draft(&mut self) {
@@ -113,7 +129,7 @@ impl View {
             return;
         }
         let draft = self.draft().to_owned();
-        let said = match grammar::parse(&draft) {
+        let said = match self.parse(&draft) {
             // A second `/away` without a reason ends the away status, as on IRC and in Slack.
             ParsedInput::Away(Some(why)) if why.is_empty() && self.away.is_some() => {
                 ParsedInput::Away(None)
@@ -296,7 +312,6 @@ impl View {
     ) {
         match said {
             ParsedInput::Topic(text) => {
-                let text = irc_compat::topic_of(&room, text);
                 let asked =
                     if text.is_none() { RequestPurpose::Topic } else { RequestPurpose::Nothing };
                 self.request(front, asked, Ask::Topic { room, text });

@@ -304,8 +304,7 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             ParsedInput::RoomWithKey(room(command, first)?, more.to_owned())
         }
         "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
-            let name = rest.split_whitespace().collect::<Vec<&str>>().join("-");
-            return Err(format!("Names can't contain spaces. Try /{command} {}", truncated(&name)));
+            return Err(spaces_error(command, rest));
         }
         "join" => ParsedInput::Room(room(command, first)?),
         "nick" => ParsedInput::Nick(required_nick(command, first)?),
@@ -390,8 +389,21 @@ fn mode(arguments: &str) -> Result<ParsedInput, String> {
     })
 }
 
+/// A new name, which must be one word.
+pub(crate) fn without_spaces<'a>(command: &str, name: &'a str) -> Result<&'a str, String> {
+    match split(name) {
+        (word, "") => Ok(word),
+        _ => Err(spaces_error(command, name)),
+    }
+}
+
+fn spaces_error(command: &str, name: &str) -> String {
+    let name = name.split_whitespace().collect::<Vec<&str>>().join("-");
+    format!("Names can't contain spaces. Try /{command} {}", truncated(&name))
+}
+
 /// A required room argument.
-fn room(command: &str, typed: &str) -> Result<String, String> {
+pub(crate) fn room(command: &str, typed: &str) -> Result<String, String> {
     optional_target(command, typed)?.ok_or_else(|| incomplete(command))
 }
 
@@ -421,7 +433,7 @@ pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String
     }
 }
 
-fn incomplete(command: &str) -> String {
+pub(crate) fn incomplete(command: &str) -> String {
     format!("Usage: {}", usage(command))
 }
 

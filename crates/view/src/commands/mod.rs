@@ -13,3 +13,4 @@ pub mod moderation;
 pub mod nearest;
 pub(crate) mod restrictions;
 pub(crate) mod rooms;
+pub(crate) mod typed;

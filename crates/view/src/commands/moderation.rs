@@ -13,7 +13,7 @@ use chatty_core::chat::features::room::policy::{
 use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::id::RoomId;
 
-use crate::commands::grammar::{required_nick, split};
+use crate::commands::grammar::{incomplete, required_nick, split};
 use crate::commands::restrictions;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
@@ -44,6 +44,17 @@ pub enum ModerationCommand {
     Group(Vec<String>),
 }
 
+impl ModerationCommand {
+    /// The command that creates a group with at least one other user.
+    pub(crate) fn group(nicks: &[impl AsRef<str>]) -> Result<Self, String> {
+        if nicks.is_empty() {
+            return Err(incomplete("group"));
+        }
+        let nicks = nicks.iter().map(|nick| required_nick("group", nick.as_ref()));
+        nicks.collect::<Result<_, _>>().map(Self::Group)
+    }
+}
+
 /// One of the [`RoomRules`] of a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoomSetting {
@@ -72,11 +83,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
         "unquiet" => ModerationCommand::Quiet(nick()?, Switch::Off),
         "invite" => ModerationCommand::Admit(nick()?),
         "transfer" => ModerationCommand::Transfer(nick()?),
-        "group" => {
-            nick()?;
-            let people = rest.split_whitespace().map(|name| required_nick(command, name));
-            ModerationCommand::Group(people.collect::<Result<_, _>>()?)
-        }
+        "group" => ModerationCommand::group(&rest.split_whitespace().collect::<Vec<&str>>())?,
         "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
         _ => match restrictions::parse(rest)? {
             Some(mode) => ModerationCommand::Restrict(mode),

@@ -5,7 +5,7 @@ use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::id::RoomId;
 
 use crate::commands::grammar::{required_nick, split};
-use crate::model::{ConversationId, EntryKind};
+use crate::model::{ConversationId, EntryKind, RestrictionKind};
 use crate::requests::RequestPurpose;
 use crate::view::View;
 
@@ -19,20 +19,34 @@ pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
         "no" => (false, split(rest)),
         _ => (!first.starts_with('-'), (first.trim_start_matches(['+', '-']), rest)),
     };
+    let kind = match name {
+        "key" | "k" => RestrictionKind::Key,
+        "limit" | "l" => RestrictionKind::Limit,
+        "topic-lock" | "t" => RestrictionKind::TopicLock,
+        "voice" | "v" => RestrictionKind::Voice,
+        "ban-mask" | "b" => RestrictionKind::BanMask,
+        "except-mask" | "e" => RestrictionKind::ExceptMask,
+        "invite-mask" | "I" => RestrictionKind::InviteMask,
+        "n" => return Ok(Some(RoomMode::MembersOnly(on))),
+        _ => return Ok(None),
+    };
+    mode(kind, value, on).map(Some)
+}
+
+/// The mode that adds or removes a restriction, or the error message for an invalid value.
+pub(crate) fn mode(kind: RestrictionKind, value: &str, on: bool) -> Result<RoomMode, String> {
     let usage = || format!("Usage: {USAGE}");
     let text = || if value.is_empty() { Err(usage()) } else { Ok(value.to_owned()) };
-    Ok(Some(match name {
-        "key" | "k" => RoomMode::Key(if on { Some(text()?) } else { None }),
-        "limit" | "l" if on => RoomMode::Limit(Some(value.parse().map_err(|_| usage())?)),
-        "limit" | "l" => RoomMode::Limit(None),
-        "topic-lock" | "t" => RoomMode::TopicLocked(on),
-        "n" => RoomMode::MembersOnly(on),
-        "voice" | "v" => RoomMode::Voice(required_nick("room", &text()?)?, on),
-        "ban-mask" | "b" => RoomMode::Mask(MaskList::Bans, text()?, on),
-        "except-mask" | "e" => RoomMode::Mask(MaskList::BanExceptions, text()?, on),
-        "invite-mask" | "I" => RoomMode::Mask(MaskList::Invited, text()?, on),
-        _ => return Ok(None),
-    }))
+    Ok(match kind {
+        RestrictionKind::Key => RoomMode::Key(if on { Some(text()?) } else { None }),
+        RestrictionKind::Limit if on => RoomMode::Limit(Some(value.parse().map_err(|_| usage())?)),
+        RestrictionKind::Limit => RoomMode::Limit(None),
+        RestrictionKind::TopicLock => RoomMode::TopicLocked(on),
+        RestrictionKind::Voice => RoomMode::Voice(required_nick("room", &text()?)?, on),
+        RestrictionKind::BanMask => RoomMode::Mask(MaskList::Bans, text()?, on),
+        RestrictionKind::ExceptMask => RoomMode::Mask(MaskList::BanExceptions, text()?, on),
+        RestrictionKind::InviteMask => RoomMode::Mask(MaskList::Invited, text()?, on),
+    })
 }
 
 /// The request that changes a restriction of a listed room.

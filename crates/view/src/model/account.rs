@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     ChatSummary, CredentialList, Directory, IdentitySummary, InvitationSummary, NewCredential,
-    Presence, Role, RoomRestrictions,
+    Presence, RestrictionKind, Role, RoomRestrictions,
 };
 use crate::account::user_commands::PasswordChange;
 
@@ -117,6 +117,18 @@ pub enum AccountAction {
         #[cfg_attr(feature = "ts", ts(type = "string"))] AccountId,
         #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<AccountId>,
     ),
+    /// Adds or removes a restriction of a listed room.
+    SetRestriction {
+        /// The room.
+        #[cfg_attr(feature = "ts", ts(type = "string"))]
+        room: RoomId,
+        /// Which restriction.
+        kind: RestrictionKind,
+        /// The key, number, nickname or mask, as the user entered it.
+        value: String,
+        /// Whether to add it.
+        on: bool,
+    },
 }
 
 /// The results of [`AccountAction`]s.

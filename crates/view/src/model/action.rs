@@ -4,7 +4,8 @@ use chatty_core::types::secret::Secret;
 use serde::Deserialize;
 
 use super::{
-    AccountAction, ConversationId, EntryId, FileMessage, PreparedFile, UploadId, UploadReport,
+    AccountAction, ConversationId, EntryId, FileMessage, PreparedFile, Request, UploadId,
+    UploadReport,
 };
 
 /// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
@@ -126,6 +127,8 @@ pub enum Action {
     CancelUpload(UploadId),
     /// Ends the session.
     Quit,
+    /// Executes a request from a dialog or menu, and leaves the draft unchanged.
+    Request(Request),
 }
 
 /// The part of the active conversation's timeline that a snapshot includes.

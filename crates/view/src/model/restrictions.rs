@@ -3,7 +3,29 @@
 use chatty_core::chat::features::room::modes::{MaskList, RoomMode, RoomModes};
 use chatty_core::chat::features::room::policy::RoomRules;
 use chatty_core::id::RoomId;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+
+/// One of the [`RoomRestrictions`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RestrictionKind {
+    /// The key that users need to join.
+    Key,
+    /// The maximum number of members.
+    Limit,
+    /// Only moderators can set the topic. It has no value.
+    TopicLock,
+    /// A member who can post in a moderated room.
+    Voice,
+    /// A mask of banned names.
+    BanMask,
+    /// A mask of names that ban masks don't apply to.
+    ExceptMask,
+    /// A mask of names that need no invitation.
+    InviteMask,
+}
 
 /// A room's key, member limit, topic lock, voiced members and masks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

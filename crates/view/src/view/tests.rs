@@ -15,6 +15,7 @@ mod push;
 mod reading;
 mod sending;
 mod topics;
+mod typed_requests;
 
 use std::sync::Arc;
 
