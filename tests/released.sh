@@ -390,6 +390,6 @@ if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$kept/obeys.txt"))); then
   {
     echo "SERVER_MINOR = $version"
     { core_source chat/register_kinds.rs 2>/dev/null || core_source chat/features/mod.rs; } |
-      sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
+      sed -n '/^\(kept\|register_kinds\)! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
   } >"$kept/obeys.txt"
 fi

@@ -251,11 +251,11 @@ const EPHEMERAL_EVENTS: Numbers = &[
 const GOES_LAST: &str = "what is new goes to the end of the list here, too";
 /// The advice for lists that must not grow.
 const CLOSED: &str = "servers in use would not obey it, and nothing would keep them out: what is \
-                      new gets a number in `kept!`. (Constants of type u128 count as such \
+                      new gets a number in `register_kinds!`. (Constants of type u128 count as such \
                       numbers. If yours is none, give it another type)";
 /// The advice for a new ephemeral event.
-const WORD: &str = "a new word goes to the end of the list here, too. (Constants of type u16 \
-                    count as numbers of words. If yours is none, give it another type)";
+const NEW_EPHEMERAL_EVENT: &str = "a new event goes to the end of the list here, too. (Constants of type u16 \
+                    count as event numbers. If yours is none, give it another type)";
 
 /// The lines of a list, in its order.
 fn lines(list: &str) -> impl Iterator<Item = &'static str> {
@@ -263,14 +263,14 @@ fn lines(list: &str) -> impl Iterator<Item = &'static str> {
     list.map_or("", |(lines, _)| lines).lines().map(str::trim)
 }
 
-/// The name and the number in a line of `features!` or `told!`.
-fn asked(line: &str) -> Option<(String, u128)> {
+/// The name and the number in a line of `features!` or `updates!`.
+fn numbered_type(line: &str) -> Option<(String, u128)> {
     let (number, name) = line.strip_suffix(',')?.split_once(" => ")?;
     Some((name.to_string(), number.parse().ok()?))
 }
 
-/// The same for a line of `kept!`.
-fn kept(line: &str) -> Option<(String, u128)> {
+/// The same for a line of `register_kinds!`.
+fn register_kind(line: &str) -> Option<(String, u128)> {
     let (name, rest) = line.split_once(" = ")?;
     Some((name.to_string(), rest.split_once(" since ")?.0.parse().ok()?))
 }
@@ -295,22 +295,22 @@ fn constants(of: &str) -> Listed {
 
 #[test]
 fn numbers_are_stable_and_never_reused() {
-    let asked_at_first = |line: &str| asked(line.split_once(" or ")?.1);
+    let first_release_type = |line: &str| numbered_type(line.split_once(" or ")?.1);
     // Parts of stored values use this number type. Ephemeral events use the other.
     let (of_accounts, of_rooms): (Vec<_>, Vec<_>) =
         constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts.rs "));
     let all: [(Listed, Numbers, &str); 7] = [
         (
-            lines("\nfeatures! {").filter_map(asked_at_first).collect(),
+            lines("\nfeatures! {").filter_map(first_release_type).collect(),
             FIRST_RELEASE_REQUESTS,
             GOES_LAST,
         ),
-        (lines("\nfeatures! {").filter_map(asked).collect(), REQUESTS, GOES_LAST),
-        (lines("\ntold! {").filter_map(asked).collect(), UPDATES, GOES_LAST),
-        (lines("\nkept! {").filter_map(kept).collect(), STORED, GOES_LAST),
+        (lines("\nfeatures! {").filter_map(numbered_type).collect(), REQUESTS, GOES_LAST),
+        (lines("\nupdates! {").filter_map(numbered_type).collect(), UPDATES, GOES_LAST),
+        (lines("\nregister_kinds! {").filter_map(register_kind).collect(), STORED, GOES_LAST),
         (of_rooms, STORED_PER_ROOM, CLOSED),
         (of_accounts, STORED_PER_ACCOUNT, CLOSED),
-        (constants("u16"), EPHEMERAL_EVENTS, WORD),
+        (constants("u16"), EPHEMERAL_EVENTS, NEW_EPHEMERAL_EVENT),
     ];
     for (listed, known, advice) in &all {
         let listed: Vec<_> = listed.iter().map(|(name, number)| (name.as_str(), *number)).collect();
@@ -323,7 +323,8 @@ fn numbers_are_stable_and_never_reused() {
 fn unreleased_feature_requires_newer_version() {
     let (version, obeyed) = RELEASED.split_once('\n').unwrap();
     let version: u16 = version.strip_prefix("SERVER_MINOR = ").unwrap().parse().unwrap();
-    let kept = lines("\nkept! {").filter_map(|line| line.strip_suffix(','));
+    let kept =
+        lines("\nregister_kinds! {").filter_map(|line| Some(line.split_once(" revokes ")?.0));
     let kept: Vec<(&str, u16)> = kept
         .filter_map(|line| Some((line, line.rsplit_once(" since ")?.1.parse().ok()?)))
         .collect();

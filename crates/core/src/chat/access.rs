@@ -68,12 +68,12 @@ impl AccessLevel {
     }
 }
 
-macro_rules! deeds {
-    ($($(#[$doc:meta])+ $deed:ident = $what:literal: $open:ident, $invited:ident;)+) => {
+macro_rules! permissions {
+    ($($(#[$doc:meta])+ $permission:ident = $description:literal: $public:ident, $private:ident;)+) => {
         /// An action on a room that is subject to access control.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Permission {
-            $($(#[$doc])+ $deed,)+
+            $($(#[$doc])+ $permission,)+
         }
 
         impl Permission {
@@ -81,8 +81,8 @@ macro_rules! deeds {
             const fn least(self, door: Door) -> AccessLevel {
                 match (self, door) {
                     $(
-                        (Self::$deed, Door::Open) => AccessLevel::$open,
-                        (Self::$deed, Door::Invited) => AccessLevel::$invited,
+                        (Self::$permission, Door::Open) => AccessLevel::$public,
+                        (Self::$permission, Door::Invited) => AccessLevel::$private,
                     )+
                 }
             }
@@ -90,11 +90,11 @@ macro_rules! deeds {
 
         /// Each permission's description and required level, for a public and for a private room.
         const TABLE: &[(&str, AccessLevel, AccessLevel)] =
-            &[$(($what, AccessLevel::$open, AccessLevel::$invited),)+];
+            &[$(($description, AccessLevel::$public, AccessLevel::$private),)+];
     };
 }
 
-deeds! {
+permissions! {
     /// Learn that the room exists.
     Find = "see that it exists": Banned, Admitted;
     /// Read its history, topic, pins and member list.

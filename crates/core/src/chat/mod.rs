@@ -20,6 +20,7 @@ mod problems;
 pub(crate) mod positions;
 pub mod push;
 pub(crate) mod register_kinds;
+mod revocation;
 pub(crate) mod retention;
 pub mod room_import;
 pub mod rooms;

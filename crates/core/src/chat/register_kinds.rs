@@ -1,11 +1,40 @@
-//! The numbers under which features store registers, and the server version that each one needs.
+//! The kinds of register in which features store their state: each one's number, the server version
+//! that it needs, and the access that it revokes.
 
+use super::accounts::PASSWORD;
 use crate::store::{FeatureVersions, deleted_accounts};
 use crate::types::annotation;
 
-macro_rules! kept {
-    ($($name:ident = $number:literal since $since:literal,)*) => {
+/// The read access that a write to a register can take away. Later messages name such a write, so
+/// that a server that lacks it [withholds](super::withheld) them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Revokes {
+    /// No write stops anyone from reading. It may still restrict posting or joining.
+    Nothing,
+    /// Any write may stop a user from reading the register's room, or every room if the register is
+    /// in [`RoomId::cluster`](crate::types::id::RoomId::cluster).
+    RoomAccess,
+    /// A write with this subject ends tokens of an account.
+    TokensIfSubject(u128),
+    /// A write with [`Merge::First`](crate::types::event::Merge::First), which nothing later can
+    /// undo, ends tokens of an account.
+    TokensIfFinal,
+}
+
+/// The declaration of a kind of register.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RegisterKind {
+    pub(super) number: u16,
+    pub(super) revokes: Revokes,
+}
+
+macro_rules! register_kinds {
+    ($($name:ident = $number:literal since $since:literal revokes $revokes:ident $(($subject:expr))?,)*) => {
         $(pub(crate) const $name: u16 = $number;)*
+
+        /// Every kind of register.
+        pub(super) const ALL: &[RegisterKind] =
+            &[$(RegisterKind { number: $name, revokes: Revokes::$revokes $(($subject))? },)*];
 
         /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind of register. Nobody can
         /// use a feature until all servers have its version, and after its first use older servers are kept out.
@@ -16,48 +45,49 @@ macro_rules! kept {
         ]);
     };
 }
-kept! {
-    // Name, number, and the first `SERVER_MINOR` that enforces it. A number is never reused.
-    PINS = 1 since 3,
-    SETTINGS = 2 since 3,
-    ROOM = 3 since 3,
-    BANS = 4 since 3,
-    QUIET = 5 since 3,
-    INVITED = 6 since 3,
+register_kinds! {
+    // Name, number, the first `SERVER_MINOR` that enforces it, and what it `Revokes`. A number is
+    // never reused.
+    PINS = 1 since 3 revokes Nothing,
+    SETTINGS = 2 since 3 revokes Nothing,
+    ROOM = 3 since 3 revokes RoomAccess,
+    BANS = 4 since 3 revokes RoomAccess,
+    QUIET = 5 since 3 revokes Nothing,
+    INVITED = 6 since 3 revokes Nothing,
     // 7 was never used.
-    ACCOUNT = 8 since 3,
-    DEVICE = 9 since 3,
-    OWNER = 10 since 3,
-    INVITATION = 11 since 3,
-    USED = 12 since 3,
-    SUSPENDED = 13 since 3,
-    READ = 14 since 3,
-    REVOKED = 15 since 4,
-    REVOKED_BEFORE = 16 since 4,
-    CHAT_NAME = 17 since 4,
-    RESET_LINK = 20 since 4,
-    RESET_CLAIM = 21 since 4,
-    RESET_RECORD = 22 since 4,
+    ACCOUNT = 8 since 3 revokes TokensIfSubject(PASSWORD),
+    DEVICE = 9 since 3 revokes TokensIfFinal,
+    OWNER = 10 since 3 revokes RoomAccess,
+    INVITATION = 11 since 3 revokes Nothing,
+    USED = 12 since 3 revokes Nothing,
+    SUSPENDED = 13 since 3 revokes RoomAccess,
+    READ = 14 since 3 revokes Nothing,
+    REVOKED = 15 since 4 revokes Nothing,
+    REVOKED_BEFORE = 16 since 4 revokes Nothing,
+    CHAT_NAME = 17 since 4 revokes Nothing,
+    RESET_LINK = 20 since 4 revokes Nothing,
+    RESET_CLAIM = 21 since 4 revokes Nothing,
+    RESET_RECORD = 22 since 4 revokes Nothing,
     // Not a register: see `types/annotation.rs`.
-    ANNOTATION = 23 since 4,
-    ANNOTATIONS_USED = 24 since 4,
-    ERASED_ACCOUNT = 25 since 4,
-    DELETED_ACCOUNT = 26 since 4,
-    PUSH_SUBSCRIPTION = 27 since 4,
-    NOTIFY_ALL = 28 since 4,
-    API_TOKEN = 29 since 4,
-    WEBHOOK = 30 since 4,
-    WEBHOOK_REVOKED = 31 since 4,
-    IMPORTED_USER = 32 since 4,
-    IMPORTED_MEMBERS = 33 since 4,
-    IMPORTED_ROOM = 34 since 4,
-    ASSIGNMENT = 35 since 4,
-    IMPORTS_USED = 36 since 4,
-    ROOM_MODES = 38 since 4,
-    ROOM_MASKS = 39 since 4,
-    VOICED = 40 since 4,
-    DEVICE_CURSOR = 43 since 4,
-    READ_TIME = 44 since 4,
+    ANNOTATION = 23 since 4 revokes Nothing,
+    ANNOTATIONS_USED = 24 since 4 revokes Nothing,
+    ERASED_ACCOUNT = 25 since 4 revokes RoomAccess,
+    DELETED_ACCOUNT = 26 since 4 revokes RoomAccess,
+    PUSH_SUBSCRIPTION = 27 since 4 revokes Nothing,
+    NOTIFY_ALL = 28 since 4 revokes Nothing,
+    API_TOKEN = 29 since 4 revokes TokensIfFinal,
+    WEBHOOK = 30 since 4 revokes Nothing,
+    WEBHOOK_REVOKED = 31 since 4 revokes Nothing,
+    IMPORTED_USER = 32 since 4 revokes Nothing,
+    IMPORTED_MEMBERS = 33 since 4 revokes Nothing,
+    IMPORTED_ROOM = 34 since 4 revokes Nothing,
+    ASSIGNMENT = 35 since 4 revokes RoomAccess,
+    IMPORTS_USED = 36 since 4 revokes Nothing,
+    ROOM_MODES = 38 since 4 revokes RoomAccess,
+    ROOM_MASKS = 39 since 4 revokes RoomAccess,
+    VOICED = 40 since 4 revokes Nothing,
+    DEVICE_CURSOR = 43 since 4 revokes Nothing,
+    READ_TIME = 44 since 4 revokes Nothing,
 }
 
 // The store interprets these.

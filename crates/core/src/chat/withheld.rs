@@ -40,15 +40,13 @@ use std::time::Duration;
 
 use super::Chat;
 use super::access::is_restricted;
-use super::accounts::{ACCOUNT, DeviceAccess, PASSWORD};
-use super::features::account::devices;
-use super::register_kinds::API_TOKEN;
+use super::revocation::Revocation;
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::store::{Batch, LoadedState};
-use crate::types::event::{ACCESS_MAX, Change, Event, Identity, Kick, Leave, Merge};
+use crate::types::event::{ACCESS_MAX, Change, Event, Identity, Kick, Leave};
 use crate::types::id::{EventId, Log, RoomId};
 use crate::types::message::{Annotations, MessageUpdate, SECOND_UPDATE};
 use crate::types::time::{Key, Now, Time};
@@ -128,20 +126,11 @@ impl Withheld {
 
     /// Remembers a write if it ends tokens.
     fn note_revocation(&mut self, register: &RegisterKey, value: &Register) {
-        let Register::Feature { key, merge, .. } = value else { return };
-        let revokes = match register {
-            RegisterKey::Feature(ACCOUNT, _, PASSWORD) => true,
-            RegisterKey::Feature(API_TOKEN, ..) => {
-                *merge == Merge::First && !bug!(ApiRevocationUnnamed)
-            }
-            RegisterKey::Feature(devices::FEATURE_ID, ..) => {
-                *merge == DeviceAccess::TakenBack.merge()
-            }
-            _ => false,
-        };
-        if revokes && !bug!(RevocationUnnamed) {
-            let last = self.revocations.entry(key.event().log).or_insert(*key);
-            *last = (*key).max(*last);
+        if let Some(Revocation::Tokens(key)) = Revocation::of(register, value)
+            && !bug!(RevocationUnnamed)
+        {
+            let last = self.revocations.entry(key.event().log).or_insert(key);
+            *last = key.max(*last);
         }
     }
 

@@ -43,10 +43,10 @@ macro_rules! registers {
 
         // A variant is serialized as its index.
         const _: () = {
-            enum Place { $($name,)* }
-            $(assert!(Place::$name as usize == $number, "a register keeps its number");)*
+            enum Index { $($name,)* }
+            $(assert!(Index::$name as usize == $number, "a register keeps its number");)*
             assert!(
-                Place::Feature as usize + 1 == [$($number),*].len(),
+                Index::Feature as usize + 1 == [$($number),*].len(),
                 "no register is added: what features keep is a `Feature`"
             );
         };

@@ -21,7 +21,6 @@ mod validity;
 use serde::{Deserialize, Serialize};
 
 use super::admin::owner::cluster_role;
-use super::kept::{INVITATION, USED};
 use super::moderation::admit::{admit_user, was_admitted};
 use super::{
     CommitContext, Effect, Feature, FeatureHandler, Numbered, Refusal, RequestContext, Tell,
@@ -29,6 +28,7 @@ use super::{
 };
 use crate::bugs::bug;
 use crate::chat::access::Permission;
+use crate::chat::register_kinds::{INVITATION, USED};
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::{Merge, Rank};

@@ -15,7 +15,7 @@
 //!
 //! To add a feature, copy `annotations.rs` if it is about a message, `quiet.rs` if about a user,
 //! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
-//! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!`, in
+//! one table in [`crate::chat::access`]. Stored state needs an entry in `register_kinds!`, in
 //! `chat/register_kinds.rs`. `docs/adding-a-feature.md` lists the other files to change.
 
 pub mod admin;
@@ -48,7 +48,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Chat;
-use super::register_kinds as kept;
+use super::register_kinds as kinds;
 #[cfg(any(test, feature = "kit"))]
 pub use super::register_kinds::FUTURE_FEATURE;
 pub use super::register_kinds::SINCE;
@@ -234,16 +234,16 @@ features! {
     99 => account::certificate::AddCertificate,
 }
 
-macro_rules! told {
-    ($($number:literal => $told:ty,)*) => {
+macro_rules! updates {
+    ($($number:literal => $update:ty,)*) => {
         $(
-            impl Numbered for $told {
+            impl Numbered for $update {
                 const WIRE_NUMBER: u16 = $number;
             }
         )*
     };
 }
-told! {
+updates! {
     // Updates, responses and refusal details. Numbers are never reused.
     1 => timeline::conversations::ConversationsUpdate,
     2 => members::member_list::MembersUpdate,
@@ -296,26 +296,26 @@ told! {
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
 fn changed(after: &mut CommitContext<'_>) {
     match after.change.feature {
-        kept::PINS => timeline::pins::changed(after),
-        kept::SETTINGS => account::settings::changed(after),
-        kept::ROOM | kept::IMPORTED_ROOM => room::policy::changed(after),
-        kept::BANS => moderation::ban::changed(after),
-        kept::QUIET => moderation::quiet::changed(after),
-        kept::INVITED => moderation::admit::changed(after),
-        kept::ROOM_MODES | kept::ROOM_MASKS => room::modes::changed(after),
-        kept::VOICED => room::modes::voice_changed(after),
-        kept::ACCOUNT => account::register::changed(after),
-        kept::DEVICE => account::devices::changed(after),
-        kept::OWNER => admin::owner::changed(after),
-        kept::USED => invite::used(after),
-        kept::SUSPENDED => admin::suspend::changed(after),
-        kept::CHAT_NAME => admin::chat_name::changed(after),
-        kept::DELETED_ACCOUNT | kept::ERASED_ACCOUNT => account::delete::changed(after),
-        kept::IMPORTED_MEMBERS => admin::identities::members_imported(after),
-        kept::ASSIGNMENT => admin::identities::assigned(after),
-        kept::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
-        kept::NOTIFY_ALL => account::push::notify_all_changed(after),
-        kept::API_TOKEN => account::api_tokens::changed(after),
+        kinds::PINS => timeline::pins::changed(after),
+        kinds::SETTINGS => account::settings::changed(after),
+        kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(after),
+        kinds::BANS => moderation::ban::changed(after),
+        kinds::QUIET => moderation::quiet::changed(after),
+        kinds::INVITED => moderation::admit::changed(after),
+        kinds::ROOM_MODES | kinds::ROOM_MASKS => room::modes::changed(after),
+        kinds::VOICED => room::modes::voice_changed(after),
+        kinds::ACCOUNT => account::register::changed(after),
+        kinds::DEVICE => account::devices::changed(after),
+        kinds::OWNER => admin::owner::changed(after),
+        kinds::USED => invite::used(after),
+        kinds::SUSPENDED => admin::suspend::changed(after),
+        kinds::CHAT_NAME => admin::chat_name::changed(after),
+        kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(after),
+        kinds::IMPORTED_MEMBERS => admin::identities::members_imported(after),
+        kinds::ASSIGNMENT => admin::identities::assigned(after),
+        kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
+        kinds::NOTIFY_ALL => account::push::notify_all_changed(after),
+        kinds::API_TOKEN => account::api_tokens::changed(after),
         _ => {}
     }
 }
@@ -340,7 +340,7 @@ follow_up! {
     Kick => moderation::kick::changed,
     Role => moderation::roles::changed,
     Nick => account::nick::changed,
-    // All others have numbers: see `kept!`.
+    // All others have numbers: see `register_kinds!`.
     Change => changed,
 }
 
@@ -415,7 +415,7 @@ pub(crate) trait FeatureHandler {
     }
 }
 
-/// A type that has a number in `features!` or `told!`.
+/// A type that has a number in `features!` or `updates!`.
 pub trait Numbered {
     /// The number.
     const WIRE_NUMBER: u16;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Rooms, bans, rules};
 use crate::bugs::bug;
-use crate::chat::register_kinds as kinds;
+use crate::chat::revocation::{Revocation, room_access_registers};
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
@@ -65,29 +65,15 @@ impl Rooms {
 
     /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
     /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension, a
-    /// deleted account, a reassigned identity or a new owner. Any feature that revokes read access must
-    /// be listed here, or a server that is catching up would show the user later messages.
+    /// deleted account, a reassigned identity or a new owner.
     pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
-        let least = RegisterKey::Member(room, AccountId::new(0));
-        let members =
-            self.registers.range(least..=RegisterKey::Member(room, AccountId::new(u128::MAX)));
-        let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
-        let modes = [kinds::ROOM_MODES, kinds::ROOM_MASKS];
-        let modes = modes.into_iter().filter(|_| !bug!(ModesUnnamed));
-        let deletions = [kinds::DELETED_ACCOUNT, kinds::ERASED_ACCOUNT];
-        let deletions = deletions.into_iter().filter(|_| !bug!(DeletionUnnamed));
-        let assignments = (!bug!(AssignmentUnnamed)).then_some(kinds::ASSIGNMENT);
-        let kept = (features.into_iter().chain(modes).chain(deletions).chain(assignments))
-            .flat_map(|feature| self.registers.range(RegisterKey::all_of(feature, room)));
+        let registers = room_access_registers(room).flat_map(|range| self.registers.range(range));
         let mut changes: BTreeMap<Log, Key> = BTreeMap::new();
-        for (_, value) in members.chain(kept) {
-            let key = match value {
-                Register::Member { state: Membership::Joined, .. } => continue,
-                Register::Member { key, .. } | Register::Feature { key, .. } => *key,
-                _ => continue,
-            };
-            let last = changes.entry(key.event().log).or_insert(key);
-            *last = key.max(*last);
+        for (register, value) in registers {
+            if let Some(Revocation::RoomAccess(key)) = Revocation::of(register, value) {
+                let last = changes.entry(key.event().log).or_insert(key);
+                *last = key.max(*last);
+            }
         }
         changes
     }
@@ -96,6 +82,7 @@ impl Rooms {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::register_kinds as kinds;
     use crate::types::event::{Merge, Rank};
     use crate::types::id::Origin;
     use crate::types::time::Hlc;

@@ -8,26 +8,26 @@ use serde::{Deserialize, Serialize};
 
 use super::Code;
 
-macro_rules! whys {
-    ($($number:literal $why:ident $word:literal => $code:ident, $meaning:literal;)+) => {
+macro_rules! reasons {
+    ($($number:literal $reason:ident $keyword:literal => $code:ident, $meaning:literal;)+) => {
         /// Why a request was rejected.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(from = "u16", into = "u16")]
         #[non_exhaustive]
         pub enum Why {
-            $(#[doc = $meaning] $why,)+
+            $(#[doc = $meaning] $reason,)+
             /// A reason that this version does not know.
             Other,
         }
 
         impl Why {
             /// All reasons that this version knows.
-            pub const ALL: &[Self] = &[$(Self::$why,)+];
+            pub const ALL: &[Self] = &[$(Self::$reason,)+];
 
             /// Its number on the wire, which is never reused.
             pub const fn number(self) -> u16 {
                 match self {
-                    $(Self::$why => $number,)+
+                    $(Self::$reason => $number,)+
                     Self::Other => 0,
                 }
             }
@@ -35,14 +35,14 @@ macro_rules! whys {
             /// Its keyword, for scripts.
             pub const fn word(self) -> &'static str {
                 match self {
-                    $(Self::$why => $word,)+
+                    $(Self::$reason => $keyword,)+
                     Self::Other => "other",
                 }
             }
 
             const fn meaning(self) -> &'static str {
                 match self {
-                    $(Self::$why => $meaning,)+
+                    $(Self::$reason => $meaning,)+
                     Self::Other => "",
                 }
             }
@@ -51,7 +51,7 @@ macro_rules! whys {
         impl From<u16> for Why {
             fn from(number: u16) -> Self {
                 match number {
-                    $($number => Self::$why,)+
+                    $($number => Self::$reason,)+
                     _ => Self::Other,
                 }
             }
@@ -60,7 +60,7 @@ macro_rules! whys {
         impl From<Why> for Code {
             fn from(why: Why) -> Self {
                 match why {
-                    $(Why::$why => Self::$code,)+
+                    $(Why::$reason => Self::$code,)+
                     Why::Other => Self::Forbidden,
                 }
             }
@@ -68,7 +68,7 @@ macro_rules! whys {
     };
 }
 
-whys! {
+reasons! {
     // The codes themselves.
     1 Invalid "invalid" => Invalid, "The request is invalid.";
     2 Unknown "unknown" => Unknown, "The requested item does not exist.";

@@ -13,10 +13,10 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
-use crate::chat::features::kept::API_TOKEN;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::API_TOKEN;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::login::LoggedIn;
 use crate::chat::accounts::{DEVICES_MAX, DeviceAccess, StoredDevice};
-use crate::chat::features::kept::DEVICE;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::register_kinds::DEVICE;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::node::Node;

@@ -11,10 +11,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::features::admin::owner::{self, owner};
-use crate::chat::features::kept::{DELETED_ACCOUNT, ERASED_ACCOUNT};
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, cost,
 };
+use crate::chat::register_kinds::{DELETED_ACCOUNT, ERASED_ACCOUNT};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::types::event::Merge;

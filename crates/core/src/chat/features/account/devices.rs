@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::reset::PasswordResets;
 use crate::bugs::bug;
 use crate::chat::accounts::{self, DeviceAccess};
-use crate::chat::features::kept::DEVICE;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
+use crate::chat::register_kinds::DEVICE;
 use crate::types::event::Merge;
 use crate::types::id::{DeviceId, RoomId};
 use crate::types::strings::hex;

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::Chat;
-use crate::chat::features::kept::READ_TIME;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::positions::{self, Position, PositionKey};
+use crate::chat::register_kinds::READ_TIME;
 use crate::chat::sessions::gateway::replay;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};

@@ -6,10 +6,10 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::kept::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
 use crate::store::register::RegisterKey;

@@ -22,10 +22,10 @@ use crate::chat::accounts::{
     ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, NAME, PASSWORD, StoredDevice,
 };
 use crate::chat::features::admin::suspend::suspension;
-use crate::chat::features::kept::{RESET_CLAIM, RESET_LINK, RESET_RECORD};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, admin::owner, cost,
 };
+use crate::chat::register_kinds::{RESET_CLAIM, RESET_LINK, RESET_RECORD};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;

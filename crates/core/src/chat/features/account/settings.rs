@@ -3,10 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::kept::SETTINGS;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::SETTINGS;
 use crate::chat::rooms::Rooms;
 pub use crate::chat::rooms::members::Switch;
 use crate::types::event::Merge;

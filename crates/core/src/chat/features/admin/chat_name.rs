@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::owner::cluster_role;
-use crate::chat::features::kept::CHAT_NAME;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::CHAT_NAME;
 use crate::chat::rooms::Rooms;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};

@@ -4,10 +4,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::census::LIST_ENTRIES_MAX;
-use crate::chat::features::kept::ASSIGNMENT;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
+use crate::chat::register_kinds::ASSIGNMENT;
 use crate::chat::rooms::Rooms;
 pub use crate::chat::rooms::imported::IdentityProfile;
 use crate::chat::rooms::rules::{Door, RoomRules};

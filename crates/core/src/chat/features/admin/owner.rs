@@ -9,10 +9,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::is_restricted;
-use crate::chat::features::kept::OWNER;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::OWNER;
 use crate::chat::rooms::Rooms;
 pub(crate) use crate::chat::rooms::ownership::owned_since;
 pub use crate::chat::rooms::ownership::owner;

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use super::owner::owner;
 use crate::bugs::bug;
-use crate::chat::features::kept::SUSPENDED;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::SUSPENDED;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};

@@ -9,10 +9,10 @@ use super::list::{InvitationId, active, can_manage, pay_scan};
 use super::validity::{StoredInvitation, Validator, cutoff_register};
 use super::{SECRET_BYTES, id, unknown};
 use crate::chat::features::admin::owner::owner;
-use crate::chat::features::kept::{REVOKED, REVOKED_BEFORE};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::{REVOKED, REVOKED_BEFORE};
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;

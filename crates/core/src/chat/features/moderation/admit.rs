@@ -4,11 +4,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::INVITED;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::INVITED;
 pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};

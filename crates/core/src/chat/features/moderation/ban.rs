@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use super::admit::is_admitted;
 use super::kick::{check_kickable, kick_event};
 use crate::chat::access::{Permission, removal_of};
-use crate::chat::features::kept::BANS;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::BANS;
 pub(crate) use crate::chat::rooms::bans::StoredBan;
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Merge;

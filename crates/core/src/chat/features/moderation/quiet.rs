@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::kept::QUIET;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::QUIET;
 pub(crate) use crate::chat::rooms::members::is_quiet;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};

@@ -6,10 +6,10 @@ mod set;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::BANS;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::BANS;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::StoredBan;
 pub use crate::chat::rooms::masks::MaskList;

@@ -5,11 +5,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::ROOM;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
     room::naming,
 };
+use crate::chat::register_kinds::ROOM;
 use crate::chat::rooms::Rooms;
 pub use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
 pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};

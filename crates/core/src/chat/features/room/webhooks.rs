@@ -20,10 +20,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
-use crate::chat::features::kept::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};

@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::PINS;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
+use crate::chat::register_kinds::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::kept::READ;
+use crate::chat::register_kinds::READ;
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::{Change, Event, Merge};

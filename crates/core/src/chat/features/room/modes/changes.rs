@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, settings};
 use crate::chat::Chat;
-use crate::chat::features::kept::{
+use crate::chat::register_kinds::{
     BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
 };
 use crate::chat::rooms::Rooms;

@@ -7,7 +7,6 @@ use super::{
     banned_account, settings,
 };
 use crate::chat::access::Permission;
-use crate::chat::features::kept::{ROOM, ROOM_MASKS, ROOM_MODES, VOICED};
 use crate::chat::features::moderation::ban::lift_ban;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::room::entry::find_as_member;
@@ -15,6 +14,7 @@ use crate::chat::features::room::policy;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::register_kinds::{ROOM, ROOM_MASKS, ROOM_MODES, VOICED};
 use crate::chat::rooms::masks::{self, StoredMask};
 use crate::chat::rooms::modes::{self, ModeRegister, Posting};
 use crate::chat::rooms::rules::{Door, JOIN_POLICY, LISTING, Listing, RoomRules, WRITERS};

@@ -6,8 +6,8 @@
 use crate::bugs::bug;
 use crate::chat::access;
 use crate::chat::features::admin::suspend;
-use crate::chat::features::kept::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::rooms::Rooms;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
