@@ -7,10 +7,6 @@
 //!
 //! In reading order, each using only those above it; [`replica`] routes between `node` and `chat`:
 
-// Browsers have the Unicode tables, so the web app need not ship them.
-#[cfg(target_arch = "wasm32")]
-extern crate chatty_unicode as unicode_normalization;
-
 pub mod bugs;
 pub mod types;
 pub mod wire;

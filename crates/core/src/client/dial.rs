@@ -18,7 +18,6 @@ use uuid::Uuid;
 
 use crate::types::id::{AccountId, Slot};
 use crate::types::rng::Rng;
-use crate::types::sort;
 use crate::types::time::Time;
 use crate::wire::session::ServerAddr;
 
@@ -123,7 +122,7 @@ impl Dialer {
     }
 
     fn sort(&mut self) {
-        sort::by(&mut self.known, |a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
+        self.known.sort_by(|a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
     }
 
     /// Servers whose names are known.
@@ -132,7 +131,7 @@ impl Dialer {
             known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
         };
         let mut servers: Vec<_> = self.known.iter().filter_map(named).collect();
-        sort::by(&mut servers, Ord::cmp);
+        servers.sort();
         servers
     }
 
@@ -316,7 +315,6 @@ impl Dialer {
 /// The weight of a server for an account: the same at every client, different for every account.
 fn rendezvous(account: AccountId, known: &KnownServer) -> u64 {
     let name = known.name.as_ref().map_or(known.addr.as_str(), Slot::as_str);
-    // Don't use the log hash function: the web app would need it only for this.
     Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes()).as_u64_pair().0
 }
 

@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use crate::chat::features::History;
 use crate::types::id::{RequestId, RoomId};
 use crate::types::message::MessageUpdate;
-use crate::types::sort;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::{Line, PAGE_LINES_MAX, Page, Target};
@@ -160,7 +159,7 @@ impl Client {
         let cut = enough && !met && page.more;
         let Some(reread) = self.rereads.rooms.remove(&room) else { return };
         let mut lines = reread.lines;
-        sort::by_key(&mut lines, Line::key);
+        lines.sort_by_key(Line::key);
         if cut {
             self.emit(ClientEvent::Notice(
                 "you missed more messages than are shown here: see the history".into(),

@@ -1,13 +1,12 @@
 //! The client's open rooms and what was delivered in each.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::features::Tell as _;
 use crate::chat::features::moderation::removed::{Rejoin, Removed};
 use crate::chat::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use crate::types::event;
 use crate::types::id::{AccountId, EventId, RoomId};
-use crate::types::sort;
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
@@ -196,7 +195,7 @@ impl Rooms {
     /// Applies the rooms of a `Welcome`. Returns requests that first close the rooms that the
     /// server opened unexpectedly, then reopen the missing ones.
     pub(super) fn welcome(&mut self, rooms: &[OpenedRoom]) -> Vec<(RoomId, Ask)> {
-        let told = sort::set_of(rooms.iter().map(|room| room.id));
+        let told: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
             if let Some(room) = self.open.get_mut(&opened.id) {
                 room.since = opened.since;

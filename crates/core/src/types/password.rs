@@ -26,7 +26,6 @@ pub fn normalize(password: &Secret) -> Secret {
 
 /// Returns the distinct forms to compare with a stored hash, normalised first. Older hashes are of the password as it
 /// was typed then: most likely as it is typed now, or with decomposed accents. An ASCII password has one form.
-#[cfg(not(target_arch = "wasm32"))]
 pub fn spellings(password: &Secret) -> Vec<Secret> {
     let mut forms = vec![normalize(password)];
     for form in [password.clone(), Secret::new(password.reveal().nfd().collect::<String>())] {
