@@ -106,17 +106,17 @@ impl Replica {
             Input::Hint(link) => node.health.hint(now, link),
             Input::Wrote(link, class, bytes) => node.broadcast.wrote(link, class, bytes),
             Input::SessionUp(session) => chat.on_session_up(node, now, session),
-            Input::ClientSource(session, came) => chat.on_connected(node, session, came),
-            Input::ClusterUrls(places) => chat.public_urls = places,
+            Input::ClientSource(session, source) => chat.on_connected(node, session, source),
+            Input::ClusterUrls(base_urls) => chat.public_urls = base_urls,
             Input::WebAddresses(addresses) => chat.listeners.configure_web(addresses),
             Input::TcpAddresses(addresses) => chat.listeners.set(&node.config.me.slot, addresses),
             Input::Request(session, request) => chat.on_request(node, now, session, request),
             Input::SessionDown(session) => chat.on_session_down(node, now, session),
             Input::Drained(session, bytes) => chat.on_drained(node, session, bytes),
             Input::Persisted(token, committed) => self.on_persisted(now, token, &committed),
-            Input::PersistFailed(_, why) => {
+            Input::PersistFailed(_, reason) => {
                 // Clients whose writes are on no disk yet should resend them elsewhere.
-                if node.persist_failed(&why) && !node.links.is_empty() {
+                if node.persist_failed(&reason) && !node.links.is_empty() {
                     chat.drain_clients(node);
                 }
             }
@@ -153,8 +153,8 @@ impl Replica {
     /// Fires the timers that are due.
     pub fn handle_timeout(&mut self, now: Now) {
         let now = self.node.tick(now);
-        for care in self.node.health.due(now) {
-            match care {
+        for action in self.node.health.due(now) {
+            match action {
                 HealthAction::Ping(link) => {
                     self.node.ping(now, link);
                     self.chat.send_load(&mut self.node, link);
@@ -290,23 +290,23 @@ impl Replica {
     }
 
     fn on_frame(&mut self, now: Now, link: LinkId, frame: Frame) {
-        let Some(slot) = self.node.hear(now, link) else { return };
+        let Some(server_name) = self.node.record_traffic(now, link) else { return };
         match frame {
-            Frame::Presence(update) => self.chat.presence.apply_remote(&slot, update),
-            Frame::Load(load) => self.chat.balance.heard(link, load),
-            Frame::Words(EphemeralBatch { words }) => {
-                for word in words.into_iter().take(EPHEMERAL_BATCH_MAX) {
-                    self.chat.on_ephemeral(&mut self.node, now, &slot, word);
+            Frame::Presence(update) => self.chat.presence.apply_remote(&server_name, update),
+            Frame::Load(load) => self.chat.balance.record_load(link, load),
+            Frame::Words(EphemeralBatch { words: events }) => {
+                for event in events.into_iter().take(EPHEMERAL_BATCH_MAX) {
+                    self.chat.on_ephemeral(&mut self.node, now, &server_name, event);
                 }
             }
             frame => {
                 if matches!(frame, Frame::Leaving(_)) {
                     GatewayContext::new(&mut self.chat, &mut self.node, now).on_leaving(link);
                 }
-                if let Err(why) = self.node.frame(now, link, frame) {
-                    let what = format!("closed the link to {slot}: it sent {why}");
-                    self.node.log(Severity::Warn, what);
-                    self.node.emit(Output::Close(link, why));
+                if let Err(error) = self.node.frame(now, link, frame) {
+                    let message = format!("closed the link to {server_name}: it sent {error}");
+                    self.node.log(Severity::Warn, message);
+                    self.node.emit(Output::Close(link, error));
                     self.on_link_down(now, link);
                 }
             }

@@ -65,15 +65,15 @@ fn root_imports(file: &str, text: &str) -> Vec<String> {
 /// The position of each folder in `lib.rs`. Re-exports from a folder have its position.
 fn layer_order(lib: &str) -> BTreeMap<String, usize> {
     let folders = lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
-    let mut places: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
+    let mut positions: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
     for path in paths(&code(lib)) {
         if let (Some((folder, _)), Some((_, name))) = (path.split_once('/'), path.rsplit_once('/'))
-            && let Some(place) = places.get(folder).copied()
+            && let Some(position) = positions.get(folder).copied()
         {
-            places.insert(name.to_string(), place);
+            positions.insert(name.to_string(), position);
         }
     }
-    places
+    positions
 }
 
 /// The dependencies between modules, with the files that cause them. A module is a file or a folder
@@ -105,15 +105,15 @@ fn find_cycle(mut uses: Uses) -> Vec<String> {
             break;
         }
     }
-    let mut way = Vec::new();
+    let mut path = Vec::new();
     let mut next = uses.keys().next();
     while let Some(module) = next
-        && !way.contains(&module)
+        && !path.contains(&module)
     {
-        way.push(module);
+        path.push(module);
         next = uses[module].keys().next();
     }
-    let ring = way.into_iter().skip_while(|module| Some(*module) != next);
+    let ring = path.into_iter().skip_while(|module| Some(*module) != next);
     ring.filter_map(|module| {
         let (used, files) = uses[module].first_key_value()?;
         let files: Vec<&str> = files.iter().map(String::as_str).collect();
@@ -126,17 +126,17 @@ fn find_cycle(mut uses: Uses) -> Vec<String> {
 fn every_folder_uses_only_those_above_it() {
     let sources = sources("core/src").unwrap();
     let (_, lib) = sources.iter().find(|(file, _)| file == "lib.rs").unwrap();
-    let places = layer_order(lib);
-    assert!(places["node"] < places["chat"], "{places:?}");
+    let positions = layer_order(lib);
+    assert!(positions["node"] < positions["chat"], "{positions:?}");
 
     let (mut wrong, mut arrows) = (Vec::new(), 0);
     for (file, text) in sources.iter().filter(|(file, _)| file != "lib.rs") {
         let folder = file.split(['/', '.']).next().unwrap();
-        assert!(places.contains_key(folder), "`lib.rs` has no `pub mod {folder};`");
+        assert!(positions.contains_key(folder), "`lib.rs` has no `pub mod {folder};`");
         for name in root_imports(file, text) {
             arrows += 1;
-            match places.get(&name) {
-                Some(to) if *to <= places[folder] => {}
+            match positions.get(&name) {
+                Some(to) if *to <= positions[folder] => {}
                 Some(_) => wrong.push(format!("{file} uses {name}, which stands below {folder}")),
                 None => wrong.push(format!("{file} takes `{name}` from the root: name a folder")),
             }
@@ -252,9 +252,10 @@ fn imports_are_resolved_in_every_form() {
 fn reexports_have_their_folders_layer() {
     let lib =
         "pub mod types;\npub mod wire;\n\npub use types::{event, id};\npub use wire::session;\n";
-    let places = layer_order(lib);
-    let places: Vec<(&str, usize)> = places.iter().map(|(name, at)| (name.as_str(), *at)).collect();
-    assert_eq!(places, [("event", 0), ("id", 0), ("session", 1), ("types", 0), ("wire", 1)]);
+    let positions = layer_order(lib);
+    let positions: Vec<(&str, usize)> =
+        positions.iter().map(|(name, at)| (name.as_str(), *at)).collect();
+    assert_eq!(positions, [("event", 0), ("id", 0), ("session", 1), ("types", 0), ("wire", 1)]);
 }
 
 #[test]

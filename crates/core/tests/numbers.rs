@@ -323,14 +323,14 @@ fn numbers_are_stable_and_never_reused() {
 fn unreleased_feature_requires_newer_version() {
     let (version, obeyed) = RELEASED.split_once('\n').unwrap();
     let version: u16 = version.strip_prefix("SERVER_MINOR = ").unwrap().parse().unwrap();
-    let kept =
+    let kinds =
         lines("\nregister_kinds! {").filter_map(|line| Some(line.split_once(" revokes ")?.0));
-    let kept: Vec<(&str, u16)> = kept
+    let kinds: Vec<(&str, u16)> = kinds
         .filter_map(|line| Some((line, line.rsplit_once(" since ")?.1.parse().ok()?)))
         .collect();
-    assert_eq!(kept.len(), STORED.len(), "{kept:?}");
+    assert_eq!(kinds.len(), STORED.len(), "{kinds:?}");
     let is_new = |line: &str| obeyed.lines().all(|known| known != line);
-    let early = kept.iter().filter(|(line, since)| is_new(line) && *since <= version);
+    let early = kinds.iter().filter(|(line, since)| is_new(line) && *since <= version);
     let early: Vec<_> = early.collect();
     let next = version + 1;
     let advice = format!("they lack {early:?}: say `since {next}`, and raise `SERVER_MINOR`");

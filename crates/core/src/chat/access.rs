@@ -32,7 +32,7 @@ use crate::chat::rooms::Refusal;
 pub(crate) use denied::{
     BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
 };
-pub(crate) use modes::{check_entry, is_kept_out_by_mask};
+pub(crate) use modes::{check_entry, is_banned_by_mask};
 
 /// A user's relationship to a room, from least to most privileged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -148,8 +148,8 @@ impl Permission {
 
 /// The tables of `docs/permissions.md`.
 pub fn tables() -> String {
-    let deeds = TABLE.iter().map(|(what, open, invited)| {
-        format!("| {what} | {} | {} |", open.description(), invited.description())
+    let permissions = TABLE.iter().map(|(description, open, invited)| {
+        format!("| {description} | {} | {} |", open.description(), invited.description())
     });
     let writers = [
         ("all", "everyone who can post according to the table above"),
@@ -160,7 +160,7 @@ pub fn tables() -> String {
     let writers = writers.map(|(writers, who)| format!("| `{writers}` | {who} |"));
     let head = ["| who can … | in a public room | in a private room |", "|---|---|---|"];
     let next = ["", "| `--writers` | who can post |", "|---|---|"];
-    let lines = head.into_iter().map(String::from).chain(deeds);
+    let lines = head.into_iter().map(String::from).chain(permissions);
     lines.chain(next.map(String::from)).chain(writers).collect::<Vec<_>>().join("\n")
 }
 
@@ -173,33 +173,34 @@ pub fn authorize(
     now_ms: u64,
     by: AccountId,
     room: RoomId,
-    deed: Permission,
+    permission: Permission,
 ) -> Result<(), Refusal> {
     rooms.name(room).ok_or_else(no_such_room_id)?;
-    check_permission(rooms, now_ms, (by, room), None, deed)
-        .map_err(|denied| denied.to_refusal_by_id(rooms, room, deed))
+    check_permission(rooms, now_ms, by, room, None, permission)
+        .map_err(|denied| denied.to_refusal_by_id(rooms, room, permission))
 }
 
-/// Checks that a user has a permission in a room. `coming` is a removal of that user that is not on
+/// Checks that a user has a permission in a room. `uncommitted` is a removal of that user that is not on
 /// disk yet.
 pub(crate) fn check_permission(
     rooms: &Rooms,
     now_ms: u64,
-    (by, room): (AccountId, RoomId),
-    coming: Option<Removal>,
-    deed: Permission,
+    by: AccountId,
+    room: RoomId,
+    uncommitted: Option<Removal>,
+    permission: Permission,
 ) -> Result<(), Denied> {
     let rules = RoomRules::of(rooms, room);
-    let out = match coming {
-        Some(out) if out.ban.is_some() => Some(out),
-        coming => removal_of(rooms, now_ms, (by, room)).or(coming),
+    let removal = match uncommitted {
+        Some(removal) if removal.ban.is_some() => Some(removal),
+        uncommitted => removal_of(rooms, now_ms, by, room).or(uncommitted),
     };
     // Computed lazily: it takes several lookups, and most requests do not need it.
-    let footing = || access_level(rooms, (by, room), rules.door, out.as_ref());
-    let least = deed.least(rules.door);
-    let is_anybodys = out.is_none() && least <= AccessLevel::Outside;
-    if !is_anybodys && footing() < least && !bug!(AccessUnasked) {
-        let may = match deed {
+    let level = || access_level(rooms, by, room, rules.door, removal.as_ref());
+    let required = permission.least(rules.door);
+    let is_anybodys = removal.is_none() && required <= AccessLevel::Outside;
+    if !is_anybodys && level() < required && !bug!(AccessUnasked) {
+        let allowed = match permission {
             // A banned user may later become the room's founder, and must then be able to lift the
             // ban.
             Permission::Ban => is_founder(rooms, room, by),
@@ -208,20 +209,19 @@ pub(crate) fn check_permission(
             Permission::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
             _ => false,
         };
-        if may {
+        if allowed {
             return Ok(());
         }
-        return Err(denial_reason(rooms, (by, room), rules, footing(), least, out));
+        return Err(denial_reason(rooms, by, room, rules, level(), required, removal));
     }
     // A founder who has stepped down can only appoint moderators, including themselves.
-    let is_moderating = least == AccessLevel::Op && deed != Permission::Appoint;
+    let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
     if is_moderating && has_stepped_down(rooms, room, by) {
         return Err(Denied::SteppedDown);
     }
-    let footing =
-        || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { footing() };
-    modes::check(rooms, (by, room), deed, footing)?;
-    if !deed.is_posting() {
+    let level = || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { level() };
+    modes::check(rooms, by, room, permission, level)?;
+    if !permission.is_posting() {
         return Ok(());
     }
     // The user may have become the founder since.
@@ -231,19 +231,18 @@ pub(crate) fn check_permission(
     }
     let writes = match rules.writers {
         // Users who can't post in an announcement room can still react.
-        _ if deed == Permission::React => true,
+        _ if permission == Permission::React => true,
         Writers::All => true,
-        Writers::Members => footing() >= AccessLevel::Member,
+        Writers::Members => level() >= AccessLevel::Member,
         Writers::Registered
-            if footing() < AccessLevel::Member
+            if level() < AccessLevel::Member
                 && Posting::of(rooms, room).members_only == Some(true) =>
         {
             return Err(Denied::Writers(Writers::Members));
         }
-        Writers::Registered => footing() >= AccessLevel::Op || rooms.has_registered(by),
+        Writers::Registered => level() >= AccessLevel::Op || rooms.has_registered(by),
         Writers::Ops => {
-            footing() >= AccessLevel::Op
-                || (rooms.is_member(room, by) && is_voiced(rooms, room, by))
+            level() >= AccessLevel::Op || (rooms.is_member(room, by) && is_voiced(rooms, room, by))
         }
     };
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
@@ -253,9 +252,10 @@ pub(crate) fn check_permission(
 pub(crate) fn removal_of(
     rooms: &Rooms,
     now_ms: u64,
-    (account, room): (AccountId, RoomId),
+    account: AccountId,
+    room: RoomId,
 ) -> Option<Removal> {
-    if let Some(ban) = StoredBan::of(rooms, (room, account)).filter(|ban| !ban.is_expired(now_ms)) {
+    if let Some(ban) = StoredBan::of(rooms, room, account).filter(|ban| !ban.is_expired(now_ms)) {
         let left = match ban.until_ms {
             0 => BanRemaining::Permanent,
             until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
@@ -274,13 +274,13 @@ pub(crate) fn removal_of(
 /// Whether a user owns a room: its founder, or the cluster's owner if allowed to know of it. They
 /// cannot be kicked or made read-only.
 pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let door = RoomRules::of(rooms, room).door;
-    access_level(rooms, (account, room), door, None) == AccessLevel::Founder
+    let join_policy = RoomRules::of(rooms, room).door;
+    access_level(rooms, account, room, join_policy, None) == AccessLevel::Founder
 }
 
 /// The rank that corresponds to a member's effective permissions in a room.
-pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, door: Door) -> Rank {
-    match access_level(rooms, (member, room), door, None) {
+pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: Door) -> Rank {
+    match access_level(rooms, member, room, join_policy, None) {
         AccessLevel::Founder => Rank::Founder,
         AccessLevel::Op => Rank::Op,
         _ => Rank::Member,
@@ -295,30 +295,31 @@ fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
 
 fn access_level(
     rooms: &Rooms,
-    (by, room): (AccountId, RoomId),
-    door: Door,
-    out: Option<&Removal>,
+    by: AccountId,
+    room: RoomId,
+    join_policy: Door,
+    removal: Option<&Removal>,
 ) -> AccessLevel {
-    let is_let_in = || door == Door::Invited && is_invited(rooms, room, by);
-    match out {
+    let is_admitted = || join_policy == Door::Invited && is_invited(rooms, room, by);
+    match removal {
         Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
-        Some(_) if is_let_in() => return AccessLevel::Admitted,
+        Some(_) if is_admitted() => return AccessLevel::Admitted,
         Some(_) => return AccessLevel::Kicked,
         None => {}
     }
     let is_in = rooms.is_member(room, by);
-    let own = match (rooms.rank(room, by), door) {
+    let own = match (rooms.rank(room, by), join_policy) {
         (Rank::Founder, _) => AccessLevel::Founder,
         (Rank::Op, Door::Open) => AccessLevel::Op,
         (Rank::Op, Door::Invited) if is_in => AccessLevel::Op,
         // A moderator who left can rejoin, but cannot read until then.
         (Rank::Op, Door::Invited) => AccessLevel::Admitted,
         (Rank::Member, _) if is_in => AccessLevel::Member,
-        (Rank::Member, _) if is_let_in() => AccessLevel::Admitted,
+        (Rank::Member, _) if is_admitted() => AccessLevel::Admitted,
         (Rank::Member, _) => AccessLevel::Outside,
     };
     // The cluster's owner moderates every room that they are allowed to know of.
-    if own >= Permission::Find.least(door) && owner(rooms) == Some(by) {
+    if own >= Permission::Find.least(join_policy) && owner(rooms) == Some(by) {
         AccessLevel::Founder
     } else {
         own
@@ -327,24 +328,25 @@ fn access_level(
 
 fn denial_reason(
     rooms: &Rooms,
-    (by, room): (AccountId, RoomId),
+    by: AccountId,
+    room: RoomId,
     rules: RoomRules,
-    footing: AccessLevel,
-    least: AccessLevel,
-    out: Option<Removal>,
+    level: AccessLevel,
+    required: AccessLevel,
+    removal: Option<Removal>,
 ) -> Denied {
     // A user who was never in a private room learns no more than a stranger does, even if banned
     // from it.
     let knows = rules.door == Door::Open || rooms.membership(room, by).is_some();
-    match (footing, out) {
-        (AccessLevel::Banned | AccessLevel::Kicked, Some(out)) if knows => {
-            Denied::Removal(out, rules.door)
+    match (level, removal) {
+        (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows => {
+            Denied::Removal(removal, rules.door)
         }
         (AccessLevel::Admitted, _) => Denied::Unjoined,
         (AccessLevel::Member | AccessLevel::Op | AccessLevel::Founder, _) => {
-            Denied::BelowLevel(least)
+            Denied::BelowLevel(required)
         }
-        _ if rules.door == Door::Open => Denied::BelowLevel(least),
+        _ if rules.door == Door::Open => Denied::BelowLevel(required),
         _ if rules.listing == Listing::Listed => Denied::Uninvited,
         _ => Denied::Unknown,
     }
@@ -364,8 +366,8 @@ pub(crate) fn directory_visibility(
     by: AccountId,
     room: RoomId,
 ) -> DirectoryVisibility {
-    let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
-    match (door, listing) {
+    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
+    match (join_policy, listing) {
         (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
         _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => {
             DirectoryVisibility::All
@@ -380,8 +382,8 @@ pub(crate) fn directory_visibility(
 
 /// Whether everyone can see a room's name and activity in lists.
 pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
-    let RoomRules { door, listing, .. } = RoomRules::of(rooms, room);
-    (door, listing) == (Door::Open, Listing::Listed) && key(rooms, room).is_none()
+    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
+    (join_policy, listing) == (Door::Open, Listing::Listed) && key(rooms, room).is_none()
 }
 
 /// Whether some users are not allowed to read a room: it is private, or has a key or ban masks.

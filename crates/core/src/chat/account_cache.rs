@@ -24,7 +24,7 @@ impl<T> Default for AccountCache<T> {
 
 impl<T> AccountCache<T> {
     /// Inserts or replaces an account's value.
-    pub(crate) fn set(&mut self, account: AccountId, since_ms: u64, what: T) {
+    pub(crate) fn set(&mut self, account: AccountId, since_ms: u64, value: T) {
         self.forget(account);
         if self.of.len() >= ACCOUNTS_MAX
             && let Some((_, oldest)) = self.times.pop_first()
@@ -32,7 +32,7 @@ impl<T> AccountCache<T> {
             self.of.remove(&oldest);
         }
         self.times.insert((since_ms, account));
-        self.of.insert(account, (since_ms, what));
+        self.of.insert(account, (since_ms, value));
     }
 
     pub(crate) fn forget(&mut self, account: AccountId) {
@@ -42,11 +42,11 @@ impl<T> AccountCache<T> {
     }
 
     pub(crate) fn get(&self, account: AccountId) -> Option<(u64, &T)> {
-        self.of.get(&account).map(|(since_ms, what)| (*since_ms, what))
+        self.of.get(&account).map(|(since_ms, value)| (*since_ms, value))
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (AccountId, u64, &T)> {
-        self.of.iter().map(|(account, (since_ms, what))| (*account, *since_ms, what))
+        self.of.iter().map(|(account, (since_ms, value))| (*account, *since_ms, value))
     }
 
     pub(crate) fn assert_invariants(&self) {

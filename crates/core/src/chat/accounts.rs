@@ -113,8 +113,8 @@ impl Rooms {
     /// The devices that can connect without the password.
     pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
         let Some(password) = self.password(account) else { return Vec::new() };
-        let kept = self.features(DEVICE, RoomId::own(account));
-        let ids: Vec<DeviceId> = kept.map(|(about, ..)| DeviceId::new(about)).collect();
+        let stored = self.features(DEVICE, RoomId::own(account));
+        let ids: Vec<DeviceId> = stored.map(|(about, ..)| DeviceId::new(about)).collect();
         let all = ids.into_iter().filter_map(|id| {
             let (since, device) = self.device(account, id)?;
             Some((id, since, device))
@@ -154,12 +154,12 @@ impl Rooms {
         if given.password != password.event {
             // Another server may know a newer password.
             let is_newer = given.set_at > password.set_at;
-            let why = "this account's password was changed; log in with the new one";
-            return if is_newer { Ok(()) } else { Err(why) };
+            let reason = "this account's password was changed; log in with the new one";
+            return if is_newer { Ok(()) } else { Err(reason) };
         }
         let device = self.device(account, given.device).map(|(_, device)| device);
-        let is_out = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
-        if is_out && !bug!(DeviceStays) {
+        let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
+        if is_revoked && !bug!(DeviceStays) {
             return Err("this device was taken back (logged out); log in with the password");
         }
         Ok(())
@@ -183,10 +183,16 @@ mod tests {
     const ANN: AccountId = AccountId::new(1);
     const OLD: &str = "this account's password was changed; log in with the new one";
 
-    fn keep(rooms: &mut Rooms, what: (u16, u128), merge: Merge, value: &impl Serialize, at: u64) {
+    fn keep(
+        rooms: &mut Rooms,
+        register: (u16, u128),
+        merge: Merge,
+        value: &impl Serialize,
+        at: u64,
+    ) {
         let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
         let value = postcard::to_allocvec(value).unwrap();
-        let name = RegisterKey::Feature(what.0, RoomId::own(ANN), what.1);
+        let name = RegisterKey::Feature(register.0, RoomId::own(ANN), register.1);
         rooms.write_for_tests(name, Register::Feature { key, merge, value, by: ANN });
     }
 
@@ -201,8 +207,8 @@ mod tests {
         access: DeviceAccess,
         at: u64,
     ) {
-        let kept = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
-        keep(rooms, (DEVICE, device.bits()), access.merge(), &kept, at);
+        let stored = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
+        keep(rooms, (DEVICE, device.bits()), access.merge(), &stored, at);
     }
 
     fn given(password: u128, at: u64) -> LoginClaims {
@@ -218,10 +224,10 @@ mod tests {
             (Ok(()), Ok(()))
         );
         set_password(&mut rooms, 1, 10);
-        let why = "this account has a password now; log in with it";
+        let reason = "this account has a password now; log in with it";
         assert_eq!(
             (rooms.accepts_token(ANN, None), rooms.accepts_token(ANN, Some(&given(1, 10)))),
-            (Err(why), Ok(()))
+            (Err(reason), Ok(()))
         );
         set_password(&mut rooms, 2, 20);
         assert_eq!(rooms.accepts_token(ANN, Some(&given(1, 10))), Err(OLD));
@@ -246,10 +252,10 @@ mod tests {
         set_device(&mut rooms, laptop, 1, DeviceAccess::Open, 11);
         assert_eq!(rooms.devices(ANN).len(), 1);
         set_device(&mut rooms, laptop, 1, DeviceAccess::TakenBack, 12);
-        let why = "this device was taken back (logged out); log in with the password";
+        let reason = "this device was taken back (logged out); log in with the password";
         assert_eq!(
             (rooms.accepts_token(ANN, Some(&given(1, 10))), rooms.devices(ANN).len()),
-            (Err(why), 0)
+            (Err(reason), 0)
         );
         assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
     }
@@ -263,8 +269,8 @@ mod tests {
             let mut rooms = Rooms::default();
             set_password(&mut rooms, 1, 10);
             writes.iter().for_each(|(access, at)| set_device(&mut rooms, laptop, 1, *access, *at));
-            let is_out = rooms.accepts_token(ANN, Some(&given(1, 10))).is_err();
-            assert!(is_out && rooms.devices(ANN).is_empty(), "{writes:?}");
+            let is_revoked = rooms.accepts_token(ANN, Some(&given(1, 10))).is_err();
+            assert!(is_revoked && rooms.devices(ANN).is_empty(), "{writes:?}");
             writes.reverse();
         }
     }

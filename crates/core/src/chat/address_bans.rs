@@ -58,7 +58,8 @@ impl Addresses {
     pub(crate) fn record_remote(
         &mut self,
         account: AccountId,
-        (address, since_ms): (AddressHash, u64),
+        address: AddressHash,
+        since_ms: u64,
     ) {
         let held = self.0.get(account).map(|(held_ms, held)| (held_ms, *held));
         if held.is_none_or(|held| held < (since_ms, address)) {
@@ -81,8 +82,8 @@ impl Addresses {
 }
 
 fn address_event(account: AccountId, address: AddressHash, since_ms: u64) -> RawEphemeral {
-    let what = crate::types::to_bytes(&(address, since_ms));
-    RawEphemeral { account, room: RoomId::new(0), number: ADDRESS_EVENT, what }
+    let payload = crate::types::to_bytes(&(address, since_ms));
+    RawEphemeral { account, room: RoomId::new(0), number: ADDRESS_EVENT, what: payload }
 }
 
 impl Chat {
@@ -92,12 +93,13 @@ impl Chat {
     pub(crate) fn new_address_ban(
         &self,
         now_ms: u64,
-        (room, account): (RoomId, AccountId),
+        room: RoomId,
+        account: AccountId,
     ) -> Option<AddressBan> {
         let now =
             self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
-        let kept = self.rooms.feature(BANS, room, account.bits());
-        let before = kept.and_then(|(value, _)| AddressBan::read(value, now_ms));
+        let stored = self.rooms.feature(BANS, room, account.bits());
+        let before = stored.and_then(|(value, _)| AddressBan::read(value, now_ms));
         let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
         before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
     }
@@ -126,8 +128,8 @@ impl Chat {
             let (value, _) = self.rooms.feature(BANS, room, banned.bits())?;
             AddressBan::read(value, now_ms)
         });
-        let held = bans.filter(|barred| barred.applies_to(now_ms, address, account));
-        held.map(|barred| barred.since_ms).max()
+        let held = bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
+        held.map(|address_ban| address_ban.since_ms).max()
     }
 }
 
@@ -157,16 +159,16 @@ mod tests {
     #[test]
     fn address_ban_applies_to_newer_accounts_for_a_day() {
         let there = address("10.0.0.1");
-        let barred = AddressBan { address: there, since_ms: NOW_MS };
+        let address_ban = AddressBan { address: there, since_ms: NOW_MS };
         let made = |ms| AccountId::at(ms, 5);
-        assert!(barred.applies_to(NOW_MS + 9, there, made(NOW_MS + 9)));
+        assert!(address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS + 9)));
         assert!(
-            !barred.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)),
+            !address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)),
             "the account predates the ban"
         );
-        assert!(!barred.applies_to(NOW_MS + 9, address("10.0.0.2"), made(NOW_MS + 9)));
+        assert!(!address_ban.applies_to(NOW_MS + 9, address("10.0.0.2"), made(NOW_MS + 9)));
         assert!(
-            !barred.applies_to(NOW_MS + ADDRESS_BAN_MS, there, made(NOW_MS + 9)),
+            !address_ban.applies_to(NOW_MS + ADDRESS_BAN_MS, there, made(NOW_MS + 9)),
             "a day later"
         );
     }
@@ -174,13 +176,13 @@ mod tests {
     #[test]
     fn index_tracks_banned_addresses_until_lifted() {
         let (mut rooms, room, pat) = (Rooms::default(), RoomId::new(7), AccountId::new(5));
-        let barred = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
+        let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
         let mut write = |seq, until: Option<(u64, &str)>| {
-            let value = postcard::to_allocvec(&(until, until.map(|_| barred))).unwrap();
+            let value = postcard::to_allocvec(&(until, until.map(|_| address_ban))).unwrap();
             let key = Key { seq, ..Key::MIN };
             let value = Register::Feature { key, merge: Merge::Last, value, by: pat };
             rooms.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
-            rooms.address_bans.of(room, barred.address).collect::<Vec<_>>()
+            rooms.address_bans.of(room, address_ban.address).collect::<Vec<_>>()
         };
         assert_eq!(write(2, Some((0, "spam"))), [pat]);
         assert_eq!(write(1, None), [pat], "older news is none");
@@ -188,9 +190,10 @@ mod tests {
         assert_eq!(rooms.address_bans, AddressBanIndex::default());
     }
 
-    fn hears(server: &mut Addresses, words: &[RawEphemeral]) {
-        for word in words {
-            server.record_remote(word.account, postcard::from_bytes(&word.what).unwrap());
+    fn receive(server: &mut Addresses, events: &[RawEphemeral]) {
+        for event in events {
+            let (address, since_ms) = postcard::from_bytes(&event.what).unwrap();
+            server.record_remote(event.account, address, since_ms);
         }
     }
 
@@ -199,14 +202,14 @@ mod tests {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
         let (pat, [home, work]) = (AccountId::new(7), ["10.0.0.1", "10.0.0.2"].map(address));
         // The first two are partitioned from each other, and the third receives from both.
-        let told = [
+        let reported = [
             one.record_local(NOW_MS, pat, home),
             two.record_local(NOW_MS + 5, pat, work),
             one.record_local(NOW_MS + 9, pat, home),
         ];
-        hears(&mut three, &told);
-        hears(&mut two, &one.events_for_new_link().collect::<Vec<_>>());
-        hears(&mut one, &told[1..2]);
+        receive(&mut three, &reported);
+        receive(&mut two, &one.events_for_new_link().collect::<Vec<_>>());
+        receive(&mut one, &reported[1..2]);
         assert_eq!([one.of(pat), two.of(pat), three.of(pat)], [Some(home); 3]);
     }
 
@@ -214,18 +217,19 @@ mod tests {
     fn address_is_relayed_after_its_server_is_gone() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
         let (pat, there) = (AccountId::new(7), address("10.0.0.1"));
-        hears(&mut two, &[one.record_local(NOW_MS, pat, there)]);
-        hears(&mut three, &two.events_for_new_link().collect::<Vec<_>>());
+        receive(&mut two, &[one.record_local(NOW_MS, pat, there)]);
+        receive(&mut three, &two.events_for_new_link().collect::<Vec<_>>());
         assert_eq!(three.of(pat), Some(there));
     }
 
     #[test]
     fn address_ban_is_stored_after_ban_and_expires_with_it() {
-        let barred = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
-        let ban = |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(barred))).unwrap();
+        let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
+        let ban =
+            |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(address_ban))).unwrap();
         let read = |bytes: &[u8]| AddressBan::read(bytes, NOW_MS + 9);
-        assert_eq!(read(&ban(Some((0, "spam")))), Some(barred), "permanently");
-        assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(barred));
+        assert_eq!(read(&ban(Some((0, "spam")))), Some(address_ban), "permanently");
+        assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(address_ban));
         assert_eq!([read(&ban(Some((NOW_MS, "spam")))), read(&ban(None))], [None; 2]);
         let alone = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
         assert_eq!(read(&alone), None, "the user's address is shared");

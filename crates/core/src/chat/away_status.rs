@@ -41,8 +41,8 @@ enum StatusSource {
 impl AwayStatuses {
     /// Since when a user is away, and why.
     pub(crate) fn of(&self, account: AccountId) -> Option<(u64, &str)> {
-        let (since_ms, said) = self.0.get(account)?;
-        Some((since_ms, said.reason.as_deref()?))
+        let (since_ms, status) = self.0.get(account)?;
+        Some((since_ms, status.reason.as_deref()?))
     }
 
     fn reason(&self, account: AccountId) -> Option<String> {
@@ -51,9 +51,11 @@ impl AwayStatuses {
 
     /// The events to send to a new link.
     pub(crate) fn events_for_new_link(&self) -> Vec<RawEphemeral> {
-        let ours = self.0.iter().filter(|(_, _, said)| said.source == StatusSource::Local);
-        ours.map(|(account, since_ms, said)| away_event(account, since_ms, said.reason.as_deref()))
-            .collect()
+        let ours = self.0.iter().filter(|(_, _, status)| status.source == StatusSource::Local);
+        ours.map(|(account, since_ms, status)| {
+            away_event(account, since_ms, status.reason.as_deref())
+        })
+        .collect()
     }
 
     /// Records a local client's status. Returns the event for the other servers if anything
@@ -62,33 +64,29 @@ impl AwayStatuses {
         &mut self,
         now_ms: u64,
         account: AccountId,
-        why: Option<String>,
+        reason: Option<String>,
     ) -> Option<RawEphemeral> {
-        if self.of(account).is_none() && why.is_none() {
+        if self.of(account).is_none() && reason.is_none() {
             return None;
         }
         let since_ms = match self.0.get(account) {
             // A status repeated after a failover keeps its original start time.
-            Some((since_ms, said)) if said.reason == why => since_ms,
+            Some((since_ms, status)) if status.reason == reason => since_ms,
             // This must supersede the previous status even if that server's clock is ahead.
             Some((since_ms, _)) => now_ms.max(since_ms.saturating_add(1)),
             None => now_ms,
         };
-        let word = away_event(account, since_ms, why.as_deref());
-        self.0.set(account, since_ms, AwayStatus { reason: why, source: StatusSource::Local });
-        Some(word)
+        let event = away_event(account, since_ms, reason.as_deref());
+        self.0.set(account, since_ms, AwayStatus { reason, source: StatusSource::Local });
+        Some(event)
     }
 
     /// Records a status that another server received.
-    pub(crate) fn set_remote(
-        &mut self,
-        account: AccountId,
-        (since_ms, why): (u64, Option<String>),
-    ) {
-        let held = self.0.get(account).map(|(held_ms, said)| (held_ms, &said.reason));
-        let is_news = held.is_none_or(|held| held < (since_ms, &why));
-        if is_news && why.as_ref().is_none_or(|why| why.len() <= AWAY_BYTES_MAX) {
-            self.0.set(account, since_ms, AwayStatus { reason: why, source: StatusSource::Remote });
+    pub(crate) fn set_remote(&mut self, account: AccountId, since_ms: u64, reason: Option<String>) {
+        let held = self.0.get(account).map(|(held_ms, status)| (held_ms, &status.reason));
+        let is_news = held.is_none_or(|held| held < (since_ms, &reason));
+        if is_news && reason.as_ref().is_none_or(|reason| reason.len() <= AWAY_BYTES_MAX) {
+            self.0.set(account, since_ms, AwayStatus { reason, source: StatusSource::Remote });
         }
     }
 
@@ -102,9 +100,9 @@ impl AwayStatuses {
     }
 }
 
-fn away_event(account: AccountId, since_ms: u64, why: Option<&str>) -> RawEphemeral {
-    let what = crate::types::to_bytes(&(since_ms, why));
-    RawEphemeral { account, room: RoomId::new(0), number: AWAY_EVENT, what }
+fn away_event(account: AccountId, since_ms: u64, reason: Option<&str>) -> RawEphemeral {
+    let payload = crate::types::to_bytes(&(since_ms, reason));
+    RawEphemeral { account, room: RoomId::new(0), number: AWAY_EVENT, what: payload }
 }
 
 impl Chat {
@@ -114,11 +112,11 @@ impl Chat {
         node: &mut Node,
         now: Now,
         account: AccountId,
-        why: Option<String>,
+        reason: Option<String>,
     ) {
         let before = self.away_statuses.reason(account);
-        if let Some(word) = self.away_statuses.set_local(now.wall_ms, account, why) {
-            self.ephemeral_outbox.push(word);
+        if let Some(event) = self.away_statuses.set_local(now.wall_ms, account, reason) {
+            self.ephemeral_outbox.push(event);
             self.away_changed(node, now, account, before);
         }
     }
@@ -129,13 +127,14 @@ impl Chat {
         node: &mut Node,
         now: Now,
         account: AccountId,
-        word: (u64, Option<String>),
+        since_ms: u64,
+        reason: Option<String>,
     ) {
         // Presence is sent first, so a status for an absent user is late, and no disconnect would
         // ever clear it.
         if self.presence.is_attached(account) {
             let before = self.away_statuses.reason(account);
-            self.away_statuses.set_remote(account, word);
+            self.away_statuses.set_remote(account, since_ms, reason);
             self.away_changed(node, now, account, before);
         }
     }
@@ -161,9 +160,10 @@ mod tests {
     const PAT: AccountId = AccountId::new(7);
 
     /// Delivers one server's events to another.
-    fn pass_on(words: &[RawEphemeral], to: &mut AwayStatuses) {
-        for word in words {
-            to.set_remote(word.account, postcard::from_bytes(&word.what).unwrap());
+    fn pass_on(events: &[RawEphemeral], to: &mut AwayStatuses) {
+        for event in events {
+            let (since_ms, reason) = postcard::from_bytes(&event.what).unwrap();
+            to.set_remote(event.account, since_ms, reason);
         }
     }
 

@@ -34,7 +34,7 @@ const STEP_CLIENTS: u64 = 5;
 /// How long an account is exempt after being asked to move.
 const MOVE_COOLDOWN: Duration = Duration::from_secs(3600);
 /// The maximum number of accounts remembered. At the limit, no others are asked.
-const ASKED_MAX: usize = 65_536;
+const COOLDOWNS_MAX: usize = 65_536;
 
 /// The load that servers reported, and the state of rebalancing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -47,7 +47,7 @@ pub(crate) struct Balance {
     /// How many clients have been asked to move, while rebalancing is in progress.
     moving: Option<u64>,
     step_at: Time,
-    asked: BTreeMap<AccountId, Time>,
+    cooldowns: BTreeMap<AccountId, Time>,
 }
 
 /// The next rebalancing action.
@@ -62,7 +62,7 @@ enum BalanceStep {
 }
 
 impl Balance {
-    pub(crate) fn heard(&mut self, link: LinkId, load: Load) {
+    pub(crate) fn record_load(&mut self, link: LinkId, load: Load) {
         self.heard.insert(link, load);
     }
 
@@ -87,11 +87,11 @@ impl Balance {
     /// their states.
     fn next_step(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> BalanceStep {
         let is_ready = |load: &Load| load.state == ServerState::Ready;
-        let told = |(link, state): &(LinkId, LinkState)| {
+        let reported_load = |(link, state): &(LinkId, LinkState)| {
             let load = self.heard.get(link).filter(|load| is_ready(load))?;
             (*state == LinkState::Up).then_some((*link, u64::from(load.clients)))
         };
-        let others: Option<Vec<(LinkId, u64)>> = links.iter().map(told).collect();
+        let others: Option<Vec<(LinkId, u64)>> = links.iter().map(reported_load).collect();
         let Some(mut others) = others.filter(|_| is_ready(&mine)) else { return self.reset() };
         let own = u64::from(mine.clients);
         let servers = others.len() as u64 + 1;
@@ -107,12 +107,12 @@ impl Balance {
                 return BalanceStep::Idle;
             }
         }
-        let asked = *self.moving.get_or_insert(0);
+        let moves = *self.moving.get_or_insert(0);
         let mean = all.div_ceil(servers);
         let excess = own.saturating_sub(mean);
         if excess == 0 {
             self.reset();
-            return BalanceStep::Done(asked);
+            return BalanceStep::Done(moves);
         }
         if self.step_at > now {
             return BalanceStep::Idle;
@@ -136,26 +136,26 @@ impl Balance {
     }
 
     /// Whether an account is in its cooldown.
-    fn was_asked(&self, now: Time, account: AccountId) -> bool {
-        self.asked.get(&account).is_some_and(|at| now.since(*at) < MOVE_COOLDOWN)
+    fn is_in_cooldown(&self, now: Time, account: AccountId) -> bool {
+        self.cooldowns.get(&account).is_some_and(|at| now.since(*at) < MOVE_COOLDOWN)
     }
 
     /// Records a move request. Returns false if the table is full.
     fn record_request(&mut self, now: Time, account: AccountId) -> bool {
-        if self.asked.len() >= ASKED_MAX {
-            self.asked.retain(|_, at| now.since(*at) < MOVE_COOLDOWN);
+        if self.cooldowns.len() >= COOLDOWNS_MAX {
+            self.cooldowns.retain(|_, at| now.since(*at) < MOVE_COOLDOWN);
         }
-        let fits = self.asked.len() < ASKED_MAX;
+        let fits = self.cooldowns.len() < COOLDOWNS_MAX;
         if fits {
-            self.asked.insert(account, now);
-            self.moving = self.moving.map(|asked| asked + 1);
+            self.cooldowns.insert(account, now);
+            self.moving = self.moving.map(|moves| moves + 1);
         }
         fits
     }
 
     pub(crate) fn assert_invariants(&self) {
         assert!(
-            self.asked.len() <= ASKED_MAX,
+            self.cooldowns.len() <= COOLDOWNS_MAX,
             "who was asked to move is remembered within a bound"
         );
     }
@@ -196,28 +196,28 @@ impl Chat {
         let mine = self.load(node);
         let targets = match self.balance.next_step(now.time, mine, &links) {
             BalanceStep::Idle | BalanceStep::Done(0) => return,
-            BalanceStep::Done(asked) => {
-                let what = format!("client load is balanced again: {asked} were asked to move");
-                return node.log(Severity::Info, what);
+            BalanceStep::Done(moves) => {
+                let message = format!("client load is balanced again: {moves} were asked to move");
+                return node.log(Severity::Info, message);
             }
             BalanceStep::Ask(targets) => targets,
         };
-        let left_alone = |account| self.balance.was_asked(now.time, account);
+        let left_alone = |account| self.balance.is_in_cooldown(now.time, account);
         let idle = self.sessions.movable(now.time, settled, left_alone, targets.len());
         let first = self.balance.moving == Some(0);
         if first && !idle.is_empty() {
             let clients = mine.clients;
-            let what = format!(
+            let message = format!(
                 "this server has far more clients ({clients}) than the others: asking a few per second to move"
             );
-            node.log(Severity::Info, what);
+            node.log(Severity::Info, message);
         }
         for ((id, account), link) in idle.into_iter().zip(targets) {
-            self.ask_to_move(node, now, id, account, link);
+            self.request_move(node, now, id, account, link);
         }
     }
 
-    fn ask_to_move(
+    fn request_move(
         &mut self,
         node: &mut Node,
         now: Now,
@@ -225,8 +225,8 @@ impl Chat {
         account: AccountId,
         link: LinkId,
     ) {
-        let slot = node.links.get(&link).map(|peer| &peer.slot);
-        let named = |server: &&ServerAddr| Some(&server.name) == slot;
+        let server_name = node.links.get(&link).map(|peer| &peer.slot);
+        let named = |server: &&ServerAddr| Some(&server.name) == server_name;
         let Some(server) = node.members().all.iter().find(named).cloned() else { return };
         if self.balance.record_request(now.time, account) {
             self.deliver_answer(node, vec![id], Item::Leaving(Moving { servers: vec![server] }));

@@ -29,35 +29,35 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        slot: &Slot,
-        word: RawEphemeral,
+        server_name: &Slot,
+        event: RawEphemeral,
     ) {
-        match word.number {
-            read_markers::READ_EVENT => self.on_remote_read(node, now, &word),
+        match event.number {
+            read_markers::READ_EVENT => self.on_remote_read(node, now, &event),
             away_status::AWAY_EVENT => {
-                if let Ok(said) = postcard::from_bytes(&word.what) {
-                    self.on_remote_away(node, now, word.account, said);
+                if let Ok((since_ms, reason)) = postcard::from_bytes(&event.what) {
+                    self.on_remote_away(node, now, event.account, since_ms, reason);
                 }
             }
             login_cache::LOGIN_EVENT | address_bans::ADDRESS_EVENT
-                if self.rooms.is_account_deleted(word.account) => {}
-            login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &word),
+                if self.rooms.is_account_deleted(event.account) => {}
+            login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &event),
             address_bans::ADDRESS_EVENT => {
-                if let Ok(seen) = postcard::from_bytes(&word.what) {
-                    self.addresses.record_remote(word.account, seen);
+                if let Ok((address, since_ms)) = postcard::from_bytes(&event.what) {
+                    self.addresses.record_remote(event.account, address, since_ms);
                 }
             }
-            listeners::LISTENERS_EVENT => self.listeners.receive(slot, &word),
-            POSITION_EVENT => positions::on_remote(self, node, now, &word),
-            signals::SIGNAL_EVENT => signals::on_remote(self, node, &word),
-            typing::TYPING_EVENT => typing::on_remote(self, node, &word),
+            listeners::LISTENERS_EVENT => self.listeners.receive(server_name, &event),
+            POSITION_EVENT => positions::on_remote(self, node, now, &event),
+            signals::SIGNAL_EVENT => signals::on_remote(self, node, &event),
+            typing::TYPING_EVENT => typing::on_remote(self, node, &event),
             entry::INVITATION_EVENT => {
-                entry::on_remote(self, node, now, &word);
+                entry::on_remote(self, node, now, &event);
             }
-            problems::PROBLEMS_EVENT => self.problems.receive(slot, &word),
-            NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(slot, &word),
-            PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&word),
-            PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &word),
+            problems::PROBLEMS_EVENT => self.problems.receive(server_name, &event),
+            NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
+            PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),
+            PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &event),
             _ => {
                 // A kind from a newer server.
             }
@@ -66,15 +66,15 @@ impl Chat {
 
     /// Broadcasts the events collected in `Chat::ephemeral_outbox`.
     pub(crate) fn broadcast_ephemeral(&mut self, node: &mut Node, links: &[LinkId]) {
-        let words = std::mem::take(&mut self.ephemeral_outbox);
+        let events = std::mem::take(&mut self.ephemeral_outbox);
         if !links.is_empty() {
-            send(node, links, words);
+            send(node, links, events);
         }
     }
 
     /// Sends the current ephemeral state to a newly linked server.
     pub(crate) fn send_ephemeral_state(&self, node: &mut Node, link: LinkId) {
-        let people = self
+        let users = self
             .marks
             .unwritten()
             .chain(self.positions.events_for_new_link())
@@ -83,33 +83,30 @@ impl Chat {
             .chain(self.login_cache.events_for_new_link());
         let own = self.listeners.event_for_new_link(&node.config.me.slot);
         let own = own.into_iter().chain(self.problems.event_for_new_link());
-        send(
-            node,
-            &[link],
-            people.chain(self.addresses.events_for_new_link()).chain(own).collect(),
-        );
+        send(node, &[link], users.chain(self.addresses.events_for_new_link()).chain(own).collect());
     }
 }
 
-pub(super) fn send(node: &mut Node, links: &[LinkId], words: Vec<RawEphemeral>) {
-    for words in frames(words) {
-        node.broadcast.send_presence(links.to_vec(), Frame::Words(EphemeralBatch { words }));
+pub(super) fn send(node: &mut Node, links: &[LinkId], events: Vec<RawEphemeral>) {
+    for events in frames(events) {
+        node.broadcast
+            .send_presence(links.to_vec(), Frame::Words(EphemeralBatch { words: events }));
     }
 }
 
 /// Splits events into frames.
-fn frames(words: Vec<RawEphemeral>) -> Vec<Vec<RawEphemeral>> {
+fn frames(events: Vec<RawEphemeral>) -> Vec<Vec<RawEphemeral>> {
     let mut frames: Vec<Vec<RawEphemeral>> = Vec::new();
     let mut bytes = 0;
-    for word in words {
-        bytes += EVENT_OVERHEAD + word.what.len();
+    for event in events {
+        bytes += EVENT_OVERHEAD + event.what.len();
         match frames.last_mut() {
             Some(frame) if frame.len() < EPHEMERAL_BATCH_MAX && bytes <= FRAME_BYTES_MAX => {
-                frame.push(word)
+                frame.push(event)
             }
             _ => {
-                bytes = EVENT_OVERHEAD + word.what.len();
-                frames.push(vec![word]);
+                bytes = EVENT_OVERHEAD + event.what.len();
+                frames.push(vec![event]);
             }
         }
     }
@@ -123,20 +120,20 @@ mod tests {
 
     #[test]
     fn events_are_split_into_bounded_frames() {
-        let word = |bytes: usize| {
-            let (account, room, what) = (AccountId::new(1), RoomId::new(2), vec![0; bytes]);
-            RawEphemeral { account, room, number: 1, what }
+        let event = |bytes: usize| {
+            let (account, room, payload) = (AccountId::new(1), RoomId::new(2), vec![0; bytes]);
+            RawEphemeral { account, room, number: 1, what: payload }
         };
-        let lengths = |words: Vec<RawEphemeral>| -> Vec<usize> {
-            frames(words).iter().map(Vec::len).collect()
+        let lengths = |events: Vec<RawEphemeral>| -> Vec<usize> {
+            frames(events).iter().map(Vec::len).collect()
         };
         assert_eq!(lengths(Vec::new()), []);
         assert_eq!(
-            lengths(vec![word(0); 2 * EPHEMERAL_BATCH_MAX + 1]),
+            lengths(vec![event(0); 2 * EPHEMERAL_BATCH_MAX + 1]),
             [EPHEMERAL_BATCH_MAX, EPHEMERAL_BATCH_MAX, 1]
         );
         let half = FRAME_BYTES_MAX / 2 - EVENT_OVERHEAD;
-        assert_eq!(lengths(vec![word(half); 3]), [2, 1]);
-        assert_eq!(lengths(vec![word(1), word(3 * half), word(1)]), [1, 1, 1]);
+        assert_eq!(lengths(vec![event(half); 3]), [2, 1]);
+        assert_eq!(lengths(vec![event(1), event(3 * half), event(1)]), [1, 1, 1]);
     }
 }

@@ -36,7 +36,7 @@ pub(crate) struct Handover {
     /// The sessions that began before an address was added.
     outdated: BTreeSet<SessionId>,
     /// When the last of them was asked to reconnect.
-    asked_at: Option<Time>,
+    requested_at: Option<Time>,
     /// When this leaving server sent its clients away.
     drained_at: Option<Time>,
     step_at: Option<Time>,
@@ -47,7 +47,7 @@ impl Handover {
         Self {
             listed: node.members().serving().cloned().collect(),
             outdated: BTreeSet::new(),
-            asked_at: None,
+            requested_at: None,
             drained_at: None,
             step_at: None,
         }
@@ -78,16 +78,16 @@ pub(crate) fn advance(chat: &mut Chat, node: &mut Node, now: Time) {
         return;
     }
     let is_done = !is_leaving || depart(chat, node, now);
-    ask_to_reconnect(chat, node, now, if is_leaving { LEAVING_GROUP } else { GROUP });
+    request_reconnect(chat, node, now, if is_leaving { LEAVING_GROUP } else { GROUP });
     chat.handover.step_at = (!is_done || !chat.handover.outdated.is_empty()).then_some(now + STEP);
 }
 
-fn ask_to_reconnect(chat: &mut Chat, node: &mut Node, now: Time, count: usize) {
+fn request_reconnect(chat: &mut Chat, node: &mut Node, now: Time, count: usize) {
     let outdated = std::iter::from_fn(|| chat.handover.outdated.pop_first());
     let sessions: Vec<SessionId> =
         outdated.filter(|id| chat.sessions.contains(*id)).take(count).collect();
     if !sessions.is_empty() {
-        chat.handover.asked_at = Some(now);
+        chat.handover.requested_at = Some(now);
         // With no preference, a client takes any server that it knows.
         chat.deliver_answer(node, sessions, Item::Leaving(Moving { servers: Vec::new() }));
     }
@@ -95,8 +95,8 @@ fn ask_to_reconnect(chat: &mut Chat, node: &mut Node, now: Time, count: usize) {
 
 /// Advances this server's departure, and returns whether it is complete.
 fn depart(chat: &mut Chat, node: &mut Node, now: Time) -> bool {
-    let Handover { outdated, asked_at, drained_at, .. } = &mut chat.handover;
-    let is_awaiting_clients = asked_at.is_some_and(|at| now.since(at) < RECONNECT_WAIT);
+    let Handover { outdated, requested_at, drained_at, .. } = &mut chat.handover;
+    let is_awaiting_clients = requested_at.is_some_and(|at| now.since(at) < RECONNECT_WAIT);
     match *drained_at {
         None if is_awaiting_clients || !outdated.is_empty() => false,
         None => {

@@ -34,11 +34,11 @@ use crate::wire::session::Line;
 
 pub(crate) use reader::Reader;
 pub(crate) use room_history::Unread;
-use room_history::{HistoryChange, LINES_MAX, MessageSummary, RoomHistory, summarize};
+use room_history::{HistoryChange, MESSAGES_MAX, MessageSummary, RoomHistory, summarize};
 
-/// The maximum number of messages cached for a room whose last [`LINES_MAX`] are all from users
+/// The maximum number of messages cached for a room whose last [`MESSAGES_MAX`] are all from users
 /// that someone ignores. That user's unread messages are further back.
-const DEEP_LINES_MAX: usize = 5 * LINES_MAX;
+const DEEP_MESSAGES_MAX: usize = 5 * MESSAGES_MAX;
 /// The maximum number of rooms cached to that depth.
 const DEEP_MAX: usize = 512;
 /// The maximum number of cached rooms, about 110 MiB if all are full. The least recently used is
@@ -62,7 +62,7 @@ pub(crate) struct HistoryCache {
     /// Rooms waiting to be loaded, without duplicates.
     queue: VecDeque<RoomId>,
     queued: BTreeSet<RoomId>,
-    /// Rooms of which [`DEEP_LINES_MAX`] lines are held.
+    /// Rooms of which [`DEEP_MESSAGES_MAX`] lines are held.
     deep: BTreeSet<RoomId>,
     /// Every highlight word that any user has ever set. Their number is bounded by the stored
     /// settings.
@@ -84,17 +84,17 @@ struct RoomLoad {
 impl HistoryCache {
     /// An empty cache with the highlight words stored on disk.
     pub(crate) fn load(loaded: &LoadedState) -> Self {
-        let mut tails = Self::default();
+        let mut cache = Self::default();
         for (key, value) in &loaded.registers {
             if let (
                 RegisterKey::Feature(settings::FEATURE_ID, ..),
                 Register::Feature { value, .. },
             ) = (key, value)
             {
-                tails.learn_highlight(value);
+                cache.learn_highlight(value);
             }
         }
-        tails
+        cache
     }
 
     /// Handles a changed setting. A highlight word is searched for from now on, even if it was
@@ -179,13 +179,14 @@ impl HistoryCache {
         if !self.held.contains_key(&room) && !self.reading.contains_key(&room) {
             return;
         }
-        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
-        let read = || summarize(&line, &self.words);
-        let said = |from| read().map(|(said, newest)| HistoryChange::Message(from, said, newest));
+        let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
+        let read = || summarize(&timeline_entry, &self.words);
+        let summary =
+            |from| read().map(|(summary, newest)| HistoryChange::Message(from, summary, newest));
         let news = match outcome {
-            Outcome::New => said(None),
-            Outcome::Moved { from } => said(Some(from)),
-            Outcome::Alias { of } => Some(HistoryChange::Alias(of, line.key())),
+            Outcome::New => summary(None),
+            Outcome::Moved { from } => summary(Some(from)),
+            Outcome::Alias { of } => Some(HistoryChange::Alias(of, timeline_entry.key())),
             Outcome::Expired | Outcome::Deleted | Outcome::NoMessage => None,
         };
         let Some(news) = news else { return };
@@ -201,12 +202,12 @@ impl HistoryCache {
     }
 
     /// Applies a room's new retention cutoff.
-    pub(crate) fn apply_cutoff(&mut self, room: RoomId, floor_ms: u64) {
+    pub(crate) fn apply_cutoff(&mut self, room: RoomId, cutoff_ms: u64) {
         if let Some(reading) = self.reading.get_mut(&room) {
             reading.is_stale = true;
         }
-        let is_gone = |said: &MessageSummary| is_before_cutoff(said.mid, floor_ms);
-        if self.get(room).is_some_and(|tail| tail.lines.iter().any(is_gone)) {
+        let is_gone = |summary: &MessageSummary| is_before_cutoff(summary.mid, cutoff_ms);
+        if self.get(room).is_some_and(|tail| tail.messages.iter().any(is_gone)) {
             self.forget(room);
         }
     }
@@ -221,7 +222,7 @@ impl HistoryCache {
 
     /// Evicts a room if it may hold this message, which was edited or deleted.
     pub(crate) fn invalidate_message(&mut self, message: &Identity) {
-        let holds = |tail: &RoomHistory| tail.lines.iter().any(|held| held.mid == message.mid);
+        let holds = |tail: &RoomHistory| tail.messages.iter().any(|held| held.mid == message.mid);
         if self.get(message.room).is_none_or(holds) {
             self.invalidate(message.room);
         }
@@ -239,7 +240,7 @@ impl HistoryCache {
 
     /// The maximum number of messages to cache for a room.
     fn depth(&self, room: RoomId) -> usize {
-        if self.deep.contains(&room) { DEEP_LINES_MAX } else { LINES_MAX }
+        if self.deep.contains(&room) { DEEP_MESSAGES_MAX } else { MESSAGES_MAX }
     }
 
     /// Whether a disk query belongs to this cache.
@@ -258,14 +259,14 @@ impl HistoryCache {
         else {
             return false;
         };
-        (tail.words, tail.most) = (words, self.depth(room));
-        let is_sound = !is_stale && news.into_iter().all(|news| tail.apply(news));
-        if is_sound {
+        (tail.words, tail.capacity) = (words, self.depth(room));
+        let is_consistent = !is_stale && news.into_iter().all(|news| tail.apply(news));
+        if is_consistent {
             self.hold(room, tail);
         } else {
             self.enqueue(room);
         }
-        is_sound
+        is_consistent
     }
 
     pub(crate) fn assert_invariants(&self) {
@@ -275,9 +276,12 @@ impl HistoryCache {
         assert_eq!(self.order.len(), self.held.len(), "each room held has its turn to go");
         assert_eq!(self.queue.len(), self.queued.len(), "each room is queued once");
         for tail in self.held.values() {
-            let most = LINES_MAX.max(tail.most);
-            assert!(tail.lines.len() <= most, "lines of a room over their bound");
-            assert!(tail.lines.iter().is_sorted_by_key(|said| said.key), "lines stand by key");
+            let max = MESSAGES_MAX.max(tail.capacity);
+            assert!(tail.messages.len() <= max, "lines of a room over their bound");
+            assert!(
+                tail.messages.iter().is_sorted_by_key(|summary| summary.key),
+                "lines stand by key"
+            );
         }
     }
 }
@@ -307,14 +311,14 @@ impl Chat {
     ) {
         let Some(room) = self.tails.room_of(token) else { return };
         let tail = match rows {
-            Rows::Page(lines, has_older) => {
-                let lines = self.withheld.filter_visible(node, lines);
-                RoomHistory::of(&lines, has_older, &self.tails.words)
+            Rows::Page(entries, has_older) => {
+                let entries = self.withheld.filter_visible(node, entries);
+                RoomHistory::of(&entries, has_older, &self.tails.words)
             }
             // Those waiting for the room still get it, with the messages from now on.
-            Rows::Failed(why) => {
-                let what = format!("could not read the latest messages of {room}: {why}");
-                node.log(Severity::Error, what);
+            Rows::Failed(error) => {
+                let message = format!("could not read the latest messages of {room}: {error}");
+                node.log(Severity::Error, message);
                 RoomHistory::default()
             }
             _ => RoomHistory::default(),

@@ -148,7 +148,7 @@ pub(crate) fn to_events(
     message.validate().map_err(ImportOutcome::Invalid)?;
     if let Some(file) = &message.extras.file {
         check_limits(node, account, file.size, file.stored_bytes())
-            .map_err(|(_, why)| ImportOutcome::FileRefused(why))?;
+            .map_err(|(_, reason)| ImportOutcome::FileRefused(reason))?;
     }
     // This log implies none of the server's own events, so those are named too.
     let mut access = chat.withheld.newest_changes_except(&chat.rooms, node, Some(room), None);
@@ -167,15 +167,16 @@ pub(super) fn on_persisted(
     chat: &mut Chat,
     node: &Node,
     now: Now,
-    (entry, outcome): (&Entry, Outcome),
+    entry: &Entry,
+    outcome: Outcome,
     committed: &Committed,
 ) {
     match outcome {
         Outcome::Deleted => chat.erase_when_replicated(now, entry.event.id(entry.log)),
         Outcome::New | Outcome::Moved { .. } => {
-            let mut line = Line { origin: entry.log.origin, event: entry.event.clone() };
-            line.refresh(|message| committed.annotated.get(message));
-            chat.follow_event(node, now, &Entry { event: line.event, ..*entry }, outcome);
+            let mut timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
+            timeline_entry.refresh(|message| committed.annotated.get(message));
+            chat.follow_event(node, now, &Entry { event: timeline_entry.event, ..*entry }, outcome);
             chat.retention.moved |= outcome != Outcome::New;
         }
         Outcome::Alias { .. } | Outcome::Expired | Outcome::NoMessage => {}

@@ -48,7 +48,7 @@ impl Listeners {
 
     /// The address of one server's web app.
     pub(crate) fn web_address(&self, server: &Slot) -> Option<&str> {
-        self.web.iter().find(|(slot, _)| slot == server)?.1.as_deref()
+        self.web.iter().find(|(server_name, _)| server_name == server)?.1.as_deref()
     }
 
     /// See [`main_web_address`].
@@ -79,20 +79,20 @@ impl Listeners {
             return None;
         }
         let tcp = self.tcp.get(me).map_or(&[][..], Vec::as_slice);
-        let what = crate::types::to_bytes(&(tcp, self.web_address(me)));
+        let payload = crate::types::to_bytes(&(tcp, self.web_address(me)));
         Some(RawEphemeral {
             account: AccountId::new(0),
             room: RoomId::new(0),
             number: LISTENERS_EVENT,
-            what,
+            what: payload,
         })
     }
 
     /// Handles another server's [`Self::event_for_new_link`].
-    pub(crate) fn receive(&mut self, server: &Slot, word: &RawEphemeral) {
-        let Ok((tcp, rest)) = postcard::take_from_bytes(&word.what) else { return };
+    pub(crate) fn receive(&mut self, server: &Slot, event: &RawEphemeral) {
+        let Ok((tcp, rest)) = postcard::take_from_bytes(&event.what) else { return };
         self.set(server, tcp);
-        let entry = self.web.iter_mut().find(|(slot, _)| slot == server);
+        let entry = self.web.iter_mut().find(|(server_name, _)| server_name == server);
         if let (Some((_, known)), Ok(web)) = (entry, postcard::from_bytes::<Option<String>>(rest)) {
             *known = web.filter(|address| address.len() <= WEB_ADDRESS_BYTES_MAX);
         }

@@ -83,13 +83,13 @@ impl LoginCache {
     }
 
     /// Records a login that another server reported.
-    pub(crate) fn record_remote(&mut self, now_ms: u64, word: &RawEphemeral) {
-        let Ok((since_ms, mut seen)) = postcard::from_bytes::<(u64, RecentLogin)>(&word.what)
+    pub(crate) fn record_remote(&mut self, now_ms: u64, event: &RawEphemeral) {
+        let Ok((since_ms, mut seen)) = postcard::from_bytes::<(u64, RecentLogin)>(&event.what)
         else {
             return;
         };
         seen.from.truncate(ADDRESSES_MAX);
-        self.add(since_ms.min(now_ms), word.account, seen);
+        self.add(since_ms.min(now_ms), event.account, seen);
     }
 
     pub(crate) fn forget(&mut self, account: AccountId) {
@@ -122,8 +122,8 @@ impl LoginCache {
 }
 
 fn login_event(account: AccountId, since_ms: u64, seen: &RecentLogin) -> RawEphemeral {
-    let what = crate::types::to_bytes(&(since_ms, seen));
-    RawEphemeral { account, room: RoomId::new(0), number: LOGIN_EVENT, what }
+    let payload = crate::types::to_bytes(&(since_ms, seen));
+    RawEphemeral { account, room: RoomId::new(0), number: LOGIN_EVENT, what: payload }
 }
 
 #[cfg(test)]
@@ -144,14 +144,14 @@ mod tests {
     #[test]
     fn login_is_cached_on_all_servers_until_password_changes() {
         let (mut one, mut two) = (LoginCache::default(), LoginCache::default());
-        let word = one.record_local(5, ANN, Some(proof(1, "tea")), home(1)).unwrap();
-        two.record_remote(9, &word);
+        let event = one.record_local(5, ANN, Some(proof(1, "tea")), home(1)).unwrap();
+        two.record_remote(9, &event);
         assert!(two.has_proof(ANN, proof(1, "tea")) && two.has_address(ANN, home(1)));
         assert!(!two.has_proof(ANN, proof(2, "tea")) && !two.has_proof(ANN, proof(1, "Tea")));
         assert!(!two.has_address(ANN, home(2)));
         assert_eq!(one.record_local(6, ANN, None, home(1)), None, "no news");
-        let words: Vec<RawEphemeral> = two.events_for_new_link().collect();
-        assert_eq!(words, [word], "it goes on knowing when the first one is gone");
+        let events: Vec<RawEphemeral> = two.events_for_new_link().collect();
+        assert_eq!(events, [event], "it goes on knowing when the first one is gone");
     }
 
     #[test]
@@ -165,8 +165,8 @@ mod tests {
         let known = [1, 2, 5].map(|n| lately.has_address(ANN, home(n)));
         assert_eq!((known, lately.has_proof(ANN, proof(1, "tea"))), ([false, true, true], true));
         let mut older = LoginCache::default();
-        let word = older.record_local(2, ANN, Some(proof(1, "old")), home(9)).unwrap();
-        lately.record_remote(9, &word);
+        let event = older.record_local(2, ANN, Some(proof(1, "old")), home(9)).unwrap();
+        lately.record_remote(9, &event);
         assert!(lately.has_proof(ANN, proof(1, "tea")), "an old word comes late");
     }
 

@@ -172,7 +172,7 @@ impl Chat {
         }
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
             if entry.log.origin.is_import() && !bug!(ImportShownLive) {
-                imported_messages::on_persisted(self, node, now, (entry, *outcome), committed);
+                imported_messages::on_persisted(self, node, now, entry, *outcome, committed);
                 continue;
             }
             let read = self.merged_read_state(&entry.event);
@@ -183,11 +183,11 @@ impl Chat {
                 GatewayContext::new(self, node, now).after_event(entry, before);
             }
             // A thread's update goes first, because its reply advances the client's cursor.
-            self.show_updates(node, now, (entry, *outcome), &committed.annotated);
-            let current = self.on_durable(node, now, (entry, *outcome), &committed.annotated);
+            self.show_updates(node, now, entry, *outcome, &committed.annotated);
+            let current = self.on_durable(node, now, entry, *outcome, &committed.annotated);
             self.follow_event(node, now, current.as_ref().unwrap_or(entry), *outcome);
-            if let Some(read) = read {
-                self.recover_lost_read_state(node, now, read);
+            if let Some((marker, read)) = read {
+                self.recover_lost_read_state(node, now, marker, read);
             }
             for account in &applied.renamed {
                 self.sessions.subscriptions.account_changed(*account);

@@ -62,15 +62,15 @@ enum ClaimKind {
 }
 
 /// An account's last requested nickname, with the event that requested it.
-pub(super) type Asked<'a> = Option<(Key, &'a str)>;
+pub(super) type NickRequest<'a> = Option<(Key, &'a str)>;
 
 impl NickIndex {
     /// Handles a nickname change. Returns the accounts whose names change.
     pub(super) fn on_nick_change(
         &mut self,
         account: AccountId,
-        before: Asked<'_>,
-        now: Asked<'_>,
+        before: NickRequest<'_>,
+        now: NickRequest<'_>,
     ) -> BTreeSet<AccountId> {
         let (before, now) = (self.claims_of(account, before), self.claims_of(account, now));
         self.replace(account, before, now)
@@ -100,11 +100,13 @@ impl NickIndex {
     pub(super) fn on_account_change(
         &mut self,
         account: AccountId,
-        asked: Asked<'_>,
+        requested_nick: NickRequest<'_>,
         about: u128,
-        (before, key, value): (Option<Key>, Key, &[u8]),
+        before: Option<Key>,
+        key: Key,
+        value: &[u8],
     ) -> BTreeSet<AccountId> {
-        let claimed = self.claims_of(account, asked);
+        let claimed = self.claims_of(account, requested_nick);
         match about {
             NAME => {
                 if let Ok(name) = postcard::from_bytes(value) {
@@ -127,7 +129,7 @@ impl NickIndex {
             }
             _ => {}
         }
-        let claims = self.claims_of(account, asked);
+        let claims = self.claims_of(account, requested_nick);
         if claims == claimed { BTreeSet::new() } else { self.replace(account, claimed, claims) }
     }
 
@@ -135,10 +137,10 @@ impl NickIndex {
     pub(super) fn on_account_deleted(
         &mut self,
         account: AccountId,
-        asked: Asked<'_>,
+        requested_nick: NickRequest<'_>,
         last_used: Option<Hlc>,
     ) -> BTreeSet<AccountId> {
-        let claimed = self.claims_of(account, asked);
+        let claimed = self.claims_of(account, requested_nick);
         self.registered.remove(&account);
         self.freed.remove(&account);
         self.used.remove(&(last_used.unwrap_or_default(), account));
@@ -153,17 +155,21 @@ impl NickIndex {
     }
 
     /// All claims of an account.
-    fn claims_of(&self, account: AccountId, asked: Asked<'_>) -> Vec<(String, Claim)> {
-        let asked = asked.map(|(key, nick)| {
+    fn claims_of(
+        &self,
+        account: AccountId,
+        requested_nick: NickRequest<'_>,
+    ) -> Vec<(String, Claim)> {
+        let requested_nick = requested_nick.map(|(key, nick)| {
             let is_freed = self.freed.get(&account).is_some_and(|freed| *freed > key);
-            let ground = if is_freed { ClaimKind::Freed } else { ClaimKind::Requested };
-            (fold(nick), (ground, key))
+            let kind = if is_freed { ClaimKind::Freed } else { ClaimKind::Requested };
+            (fold(nick), (kind, key))
         });
-        let ground =
+        let kind =
             if bug!(RegisteredIsAsked) { ClaimKind::Requested } else { ClaimKind::Registered };
         let registered = self.registered.get(&account);
-        let registered = registered.map(|(key, name)| (fold(name), (ground, *key)));
-        asked.into_iter().chain(registered).collect()
+        let registered = registered.map(|(key, name)| (fold(name), (kind, *key)));
+        requested_nick.into_iter().chain(registered).collect()
     }
 
     /// Returns the accounts whose names change, and the account itself.
@@ -206,8 +212,8 @@ impl NickIndex {
     fn holder_of(&self, folded: &str) -> Option<AccountId> {
         let claims = self.claims.get(folded)?;
         let first = if bug!(LaterKeeps) { claims.iter().next_back() } else { claims.iter().next() };
-        let ((ground, _), account) = first?;
-        (*ground != ClaimKind::Freed).then_some(*account)
+        let ((kind, _), account) = first?;
+        (*kind != ClaimKind::Freed).then_some(*account)
     }
 }
 
@@ -255,7 +261,7 @@ impl Rooms {
     }
 
     /// The last requested nickname, with the event that requested it.
-    pub(super) fn nick_request(&self, account: AccountId) -> Asked<'_> {
+    pub(super) fn nick_request(&self, account: AccountId) -> NickRequest<'_> {
         match self.register(&RegisterKey::Nick(account)) {
             Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
             _ => None,
@@ -293,10 +299,10 @@ impl Rooms {
     /// earliest claim wins. A registered name is never lost.
     pub(super) fn is_contested(&self, holder: AccountId, nick: &str) -> bool {
         let Some(claims) = self.names.claims.get(&fold(nick)) else { return false };
-        let is_registered = claims.keys().any(|(ground, _)| *ground == ClaimKind::Registered);
+        let is_registered = claims.keys().any(|(kind, _)| *kind == ClaimKind::Registered);
         let mut claims = claims.iter();
         !is_registered
-            && claims.any(|((ground, _), who)| *ground == ClaimKind::Requested && *who != holder)
+            && claims.any(|((kind, _), who)| *kind == ClaimKind::Requested && *who != holder)
     }
 
     /// The name that an account has registered.
@@ -315,7 +321,7 @@ impl Rooms {
             return self.account(name).into_iter().collect();
         }
         let claims = self.names.claims.get(&fold(name)).into_iter().flat_map(SmallMap::iter);
-        let registered = claims.take_while(|((ground, _), _)| *ground == ClaimKind::Registered);
+        let registered = claims.take_while(|((kind, _), _)| *kind == ClaimKind::Registered);
         let mut accounts = Vec::new();
         for account in registered.map(|(_, account)| *account).chain(self.names.holder(name)) {
             if accounts.len() < LOGINS_MAX && !accounts.contains(&account) {

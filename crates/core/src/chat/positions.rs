@@ -15,10 +15,12 @@ use super::read_markers::staggered_deadline;
 use super::register_kinds::{DEVICE_CURSOR, READ_TIME};
 use super::rooms::Rooms;
 use crate::bugs::bug;
+use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, Origin, RoomId};
-use crate::types::time::{Hlc, Now, Time};
+use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::frame::RawEphemeral;
@@ -68,9 +70,9 @@ impl PositionKey {
     /// Whether it has a register, or the account can have another.
     fn fits(self, rooms: &Rooms) -> bool {
         let own = RoomId::own(self.account);
-        let most = if self.kind == DEVICE_CURSOR { CURSORS_MAX } else { READ_TIMES_MAX };
+        let max = if self.kind == DEVICE_CURSOR { CURSORS_MAX } else { READ_TIMES_MAX };
         rooms.feature(self.kind, own, self.about).is_some()
-            || rooms.features(self.kind, own).count() < most
+            || rooms.features(self.kind, own).count() < max
     }
 }
 
@@ -165,8 +167,8 @@ impl Positions {
 }
 
 fn event(key: PositionKey, position: &Position) -> RawEphemeral {
-    let (room, what) = (RoomId::new(key.about), to_bytes(&(key.kind, position)));
-    RawEphemeral { account: key.account, room, number: POSITION_EVENT, what }
+    let (room, payload) = (RoomId::new(key.about), to_bytes(&(key.kind, position)));
+    RawEphemeral { account: key.account, room, number: POSITION_EVENT, what: payload }
 }
 
 /// Replaces a position by a later one. Returns false if the account has too many.
@@ -241,8 +243,8 @@ fn write(
     key: PositionKey,
     position: &Position,
 ) -> bool {
-    let by = (key.account, None, Hlc::default());
-    let register = (key.kind, RoomId::own(key.account), key.about);
+    let by = Author::without_session(key.account);
+    let register = FeatureKey::new(key.kind, RoomId::own(key.account), key.about);
     can_store(&chat.rooms, key)
         && chat.write_change(node, now, by, register, Merge::Last, position).is_ok()
 }

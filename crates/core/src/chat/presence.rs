@@ -58,109 +58,109 @@ struct RemotePresence {
 impl Presence {
     /// Adds a local session's presence.
     pub fn enter(&mut self, account: AccountId, room: Option<RoomId>) {
-        let place = (account, room);
-        if !self.end_lingering(place) && !self.local.contains_key(&place) {
-            self.changed.insert(place);
-            self.index.add(place);
+        let key = (account, room);
+        if !self.end_lingering(key) && !self.local.contains_key(&key) {
+            self.changed.insert(key);
+            self.index.add(key);
         }
-        *self.local.entry(place).or_insert(0) += 1;
+        *self.local.entry(key).or_insert(0) += 1;
     }
 
     /// Stops an entry from lingering, and returns whether it was.
-    fn end_lingering(&mut self, place: PresenceKey) -> bool {
-        let until = self.lingering.remove(&place);
-        until.is_some_and(|until| self.linger_ends.remove(&(until, place)))
+    fn end_lingering(&mut self, key: PresenceKey) -> bool {
+        let until = self.lingering.remove(&key);
+        until.is_some_and(|until| self.linger_ends.remove(&(until, key)))
     }
 
     /// Removes an entry that has no local session and is not lingering.
-    fn vacate(&mut self, place: PresenceKey) {
-        self.changed.insert(place);
-        self.index.remove(place);
+    fn vacate(&mut self, key: PresenceKey) {
+        self.changed.insert(key);
+        self.index.remove(key);
     }
 
     /// Removes a local session's presence. If the connection was lost, not closed, the entry stays
     /// visible until `linger`.
     pub fn leave(&mut self, account: AccountId, room: Option<RoomId>, linger: Option<Time>) {
-        let place = (account, room);
-        let Some(count) = self.local.get_mut(&place) else { return };
+        let key = (account, room);
+        let Some(count) = self.local.get_mut(&key) else { return };
         *count -= 1;
         if *count > 0 {
             return;
         }
-        self.local.remove(&place);
+        self.local.remove(&key);
         // A user who is already attached elsewhere does not linger here.
-        match linger.filter(|_| !self.is_on_linked_server(&place)) {
+        match linger.filter(|_| !self.is_on_linked_server(&key)) {
             Some(until) => {
-                if let Some(before) = self.lingering.insert(place, until) {
-                    self.linger_ends.remove(&(before, place));
+                if let Some(before) = self.lingering.insert(key, until) {
+                    self.linger_ends.remove(&(before, key));
                 }
-                self.linger_ends.insert((until, place));
+                self.linger_ends.insert((until, key));
             }
-            None => self.vacate(place),
+            None => self.vacate(key),
         }
     }
 
     /// Handles a new link. Entries from an earlier run of that server are dropped.
-    pub fn link_up(&mut self, slot: &Slot, origin: Origin) {
-        match self.remote.get_mut(slot) {
+    pub fn link_up(&mut self, server_name: &Slot, origin: Origin) {
+        match self.remote.get_mut(server_name) {
             Some(remote) if remote.origin == origin => remote.away_since = None,
             _ => {
                 let remote = RemotePresence { origin, entries: BTreeSet::new(), away_since: None };
-                let before = self.remote.insert(slot.clone(), remote);
-                let places = before.into_iter().flat_map(|remote| remote.entries);
-                places.for_each(|place| self.index.remove(place));
+                let before = self.remote.insert(server_name.clone(), remote);
+                let keys = before.into_iter().flat_map(|remote| remote.entries);
+                keys.for_each(|key| self.index.remove(key));
             }
         }
     }
 
     /// Handles a lost link. Its users stay visible for the grace period.
-    pub fn link_down(&mut self, now: Now, slot: &Slot) {
-        if let Some(remote) = self.remote.get_mut(slot) {
+    pub fn link_down(&mut self, now: Now, server_name: &Slot) {
+        if let Some(remote) = self.remote.get_mut(server_name) {
             remote.away_since = Some(now.time);
         }
     }
 
     /// Applies another server's update.
-    pub fn apply_remote(&mut self, slot: &Slot, update: PresenceUpdate) {
-        let Some(remote) = self.remote.get_mut(slot) else { return };
+    pub fn apply_remote(&mut self, server_name: &Slot, update: PresenceUpdate) {
+        let Some(remote) = self.remote.get_mut(server_name) else { return };
         if update.full {
             // Entries that remain must not count as changed.
             let here: BTreeSet<&PresenceKey> = update.here.iter().collect();
-            let over = remote.entries.iter().filter(|place| !here.contains(place));
-            over.for_each(|place| self.index.remove(*place));
-            remote.entries.retain(|place| here.contains(place));
+            let over = remote.entries.iter().filter(|key| !here.contains(key));
+            over.for_each(|key| self.index.remove(*key));
+            remote.entries.retain(|key| here.contains(key));
         }
-        for place in &update.gone {
-            if remote.entries.remove(place) {
-                self.index.remove(*place);
+        for key in &update.gone {
+            if remote.entries.remove(key) {
+                self.index.remove(*key);
             }
         }
-        for place in &update.here {
-            if remote.entries.len() < ENTRIES_PER_SERVER_MAX && remote.entries.insert(*place) {
-                self.index.add(*place);
+        for key in &update.here {
+            if remote.entries.len() < ENTRIES_PER_SERVER_MAX && remote.entries.insert(*key) {
+                self.index.add(*key);
             }
         }
-        for place in update.here {
+        for key in update.here {
             // A user who is attached elsewhere stops lingering here.
-            if self.end_lingering(place) {
-                self.vacate(place);
+            if self.end_lingering(key) {
+                self.vacate(key);
             }
         }
     }
 
     /// Removes expired entries.
     pub fn expire(&mut self, now: Now, grace: Duration) {
-        while let Some((until, place)) = self.linger_ends.first().copied()
+        while let Some((until, key)) = self.linger_ends.first().copied()
             && until <= now.time
         {
-            self.end_lingering(place);
-            self.vacate(place);
+            self.end_lingering(key);
+            self.vacate(key);
         }
         let index = &mut self.index;
         self.remote.retain(|_, remote| {
             let stays = remote.away_since.is_none_or(|since| now.time.since(since) < grace);
             if !stays {
-                remote.entries.iter().for_each(|place| index.remove(*place));
+                remote.entries.iter().for_each(|key| index.remove(*key));
             }
             stays
         });
@@ -177,7 +177,7 @@ impl Presence {
     pub fn changes(&mut self) -> Vec<PresenceUpdate> {
         let changed = std::mem::take(&mut self.changed);
         let (here, gone): (Vec<PresenceKey>, Vec<PresenceKey>) =
-            changed.into_iter().partition(|place| self.is_local(place));
+            changed.into_iter().partition(|key| self.is_local(key));
         updates(&here, &gone, false)
     }
 
@@ -221,11 +221,11 @@ impl Presence {
     /// Panics unless the local entries match this server's sessions exactly.
     pub fn assert_invariants(&self, sessions: impl Iterator<Item = (AccountId, Option<RoomId>)>) {
         let mut counted: BTreeMap<PresenceKey, u32> = BTreeMap::new();
-        for place in sessions {
-            *counted.entry(place).or_insert(0) += 1;
+        for key in sessions {
+            *counted.entry(key).or_insert(0) += 1;
         }
         assert_eq!(self.local, counted, "who is here is who has a session");
-        let ends = self.linger_ends.iter().map(|(until, place)| (*place, *until));
+        let ends = self.linger_ends.iter().map(|(until, key)| (*key, *until));
         assert_eq!(ends.collect::<BTreeMap<_, _>>(), self.lingering, "who lingers has an end");
         let here = self.local.keys().chain(self.lingering.keys());
         let remote = self.remote.values().flat_map(|remote| remote.entries.iter());
@@ -233,28 +233,28 @@ impl Presence {
         self.gone.assert_invariants();
     }
 
-    fn is_local(&self, place: &PresenceKey) -> bool {
-        self.local.contains_key(place) || self.lingering.contains_key(place)
+    fn is_local(&self, key: &PresenceKey) -> bool {
+        self.local.contains_key(key) || self.lingering.contains_key(key)
     }
 
     /// Whether a linked server reports this entry.
-    fn is_on_linked_server(&self, place: &PresenceKey) -> bool {
-        self.remote.values().any(|r| r.away_since.is_none() && r.entries.contains(place))
+    fn is_on_linked_server(&self, key: &PresenceKey) -> bool {
+        self.remote.values().any(|r| r.away_since.is_none() && r.entries.contains(key))
     }
 
     /// The servers on which an account has a room open, or is attached; `me` is this one. An
     /// unreachable server counts only for users who have not reconnected elsewhere.
     pub fn servers(&self, account: AccountId, room: Option<RoomId>, me: &Slot) -> Vec<Slot> {
-        let place = (account, room);
-        let is_back = self.is_local(&place) || self.is_on_linked_server(&place);
+        let key = (account, room);
+        let is_back = self.is_local(&key) || self.is_on_linked_server(&key);
         let mut servers: Vec<Slot> = self
             .remote
             .iter()
             .filter(|(_, remote)| remote.away_since.is_none() || !is_back)
-            .filter(|(_, remote)| remote.entries.contains(&place))
-            .map(|(slot, _)| slot.clone())
+            .filter(|(_, remote)| remote.entries.contains(&key))
+            .map(|(server_name, _)| server_name.clone())
             .collect();
-        if self.is_local(&place) {
+        if self.is_local(&key) {
             servers.push(me.clone());
         }
         servers.sort();

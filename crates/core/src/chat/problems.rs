@@ -45,8 +45,8 @@ impl Problems {
 
     fn event(&self) -> RawEphemeral {
         let (account, room) = (AccountId::new(0), RoomId::new(0));
-        let what = crate::types::to_bytes(&self.own);
-        RawEphemeral { account, room, number: PROBLEMS_EVENT, what }
+        let payload = crate::types::to_bytes(&self.own);
+        RawEphemeral { account, room, number: PROBLEMS_EVENT, what: payload }
     }
 
     /// Handles another server's event.

@@ -87,7 +87,8 @@ enum MarkerState {
 
 impl ReadMarkers {
     /// An account's read state in a room, stored and buffered.
-    pub(crate) fn read_state(&self, rooms: &Rooms, (account, room): MarkerKey) -> ReadState {
+    pub(crate) fn read_state(&self, rooms: &Rooms, marker: MarkerKey) -> ReadState {
+        let (account, room) = marker;
         let mut seen = ReadState::with_legacy_marks(rooms, room, account);
         if let Some(held) = self.held.get(&(account, room)) {
             seen.merge(&held.read);
@@ -96,59 +97,60 @@ impl ReadMarkers {
     }
 
     /// The read state without what was only received from another server.
-    fn announced(&self, rooms: &Rooms, (account, room): MarkerKey) -> ReadState {
-        let mut told = ReadState::with_legacy_marks(rooms, room, account);
+    fn announced(&self, rooms: &Rooms, marker: MarkerKey) -> ReadState {
+        let (account, room) = marker;
+        let mut announced = ReadState::with_legacy_marks(rooms, room, account);
         let held = self.held.get(&(account, room));
         if let Some(held) = held.filter(|held| held.state == MarkerState::Announced) {
-            told.merge(&held.read);
+            announced.merge(&held.read);
         }
-        told
+        announced
     }
 
     /// When this server writes a marker received now, unless another server does first.
     fn write_at(&self, node: &Node, now: Now) -> Time {
         // First-release servers ignore marker events.
-        let is_told = node.links.values().any(|peer| peer.minor >= CHANGES_FROM);
-        let is_safe = is_told && self.held.len() < LONG_HELD_MAX;
+        let is_announced = node.links.values().any(|peer| peer.minor >= CHANGES_FROM);
+        let is_safe = is_announced && self.held.len() < LONG_HELD_MAX;
         staggered_deadline(node, now, if is_safe { Duration::MAX } else { WRITE_SOON })
     }
 
     /// Buffers a marker. Returns false if the buffer is full.
-    fn hold(&mut self, whose: MarkerKey, read: &ReadState, state: MarkerState, at: Time) -> bool {
-        if self.held.len() >= HELD_MAX && !self.held.contains_key(&whose) {
+    fn hold(&mut self, marker: MarkerKey, read: &ReadState, state: MarkerState, at: Time) -> bool {
+        if self.held.len() >= HELD_MAX && !self.held.contains_key(&marker) {
             return false;
         }
         let mut held =
-            self.take(whose).unwrap_or(BufferedMarker { read: ReadState::default(), state, at });
+            self.take(marker).unwrap_or(BufferedMarker { read: ReadState::default(), state, at });
         // Further reading does not postpone the write.
         held.at = if held.state == MarkerState::Written { at } else { at.min(held.at) };
         held.state = state;
         held.read.merge(read);
-        self.put(whose, held);
+        self.put(marker, held);
         true
     }
 
-    fn put(&mut self, whose: MarkerKey, held: BufferedMarker) {
-        self.deadlines.insert((held.at, whose));
-        self.held.insert(whose, held);
+    fn put(&mut self, marker: MarkerKey, held: BufferedMarker) {
+        self.deadlines.insert((held.at, marker));
+        self.held.insert(marker, held);
     }
 
-    fn take(&mut self, whose: MarkerKey) -> Option<BufferedMarker> {
-        let held = self.held.remove(&whose)?;
-        self.deadlines.remove(&(held.at, whose));
+    fn take(&mut self, marker: MarkerKey) -> Option<BufferedMarker> {
+        let held = self.held.remove(&marker)?;
+        self.deadlines.remove(&(held.at, marker));
         Some(held)
     }
 
     /// Drops the persisted part of a marker and restarts the delay for the rest. Otherwise each
     /// server would write shortly after the previous one for a user who keeps reading.
-    fn written(&mut self, rooms: &Rooms, whose: MarkerKey, at: Time) {
-        let Some(held) = self.take(whose) else { return };
-        let read = held.read.difference(&ReadState::with_legacy_marks(rooms, whose.1, whose.0));
+    fn written(&mut self, rooms: &Rooms, marker: MarkerKey, at: Time) {
+        let Some(held) = self.take(marker) else { return };
+        let read = held.read.difference(&ReadState::with_legacy_marks(rooms, marker.1, marker.0));
         if !read.is_empty() {
             // This server may be shutting down.
             let is_due = held.at == Time::default();
             let at = if is_due || held.state == MarkerState::Written { held.at } else { at };
-            self.put(whose, BufferedMarker { read, at, ..held });
+            self.put(marker, BufferedMarker { read, at, ..held });
         }
     }
 
@@ -156,10 +158,10 @@ impl ReadMarkers {
     /// stop soon.
     pub(crate) fn write_soon(&mut self) {
         let all = self.held.iter().filter(|(_, held)| held.state != MarkerState::Written);
-        let all: Vec<MarkerKey> = all.map(|(whose, _)| *whose).collect();
-        for whose in all {
-            if let Some(held) = self.take(whose) {
-                self.put(whose, BufferedMarker { at: Time::default(), ..held });
+        let all: Vec<MarkerKey> = all.map(|(marker, _)| *marker).collect();
+        for marker in all {
+            if let Some(held) = self.take(marker) {
+                self.put(marker, BufferedMarker { at: Time::default(), ..held });
             }
         }
     }
@@ -167,17 +169,17 @@ impl ReadMarkers {
     /// The events for a new link: markers that are in no log yet.
     pub(crate) fn unwritten(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
         let all = self.held.iter().filter(|(_, held)| held.state != MarkerState::Written);
-        all.map(|(whose, held)| read_event(*whose, &held.read))
+        all.map(|(marker, held)| read_event(*marker, &held.read))
     }
 
     /// Defers a marker until the room's recent history is loaded. Returns false if too many are
     /// waiting.
     fn defer_until_loaded(&mut self, room: RoomId, account: AccountId, key: Key) -> bool {
-        let whose = (room, account);
+        let marker = (room, account);
         let is_held =
-            self.unresolved.len() < UNRESOLVED_MAX || self.unresolved.contains_key(&whose);
+            self.unresolved.len() < UNRESOLVED_MAX || self.unresolved.contains_key(&marker);
         if is_held {
-            let last = self.unresolved.entry(whose).or_insert(key);
+            let last = self.unresolved.entry(marker).or_insert(key);
             *last = key.max(*last);
         }
         is_held
@@ -201,7 +203,7 @@ impl ReadMarkers {
         assert!(self.held.len() <= HELD_MAX, "marks held over their bound");
         assert!(self.unresolved.len() <= UNRESOLVED_MAX, "marks that wait over their bound");
         let ends =
-            self.held.iter().all(|(whose, held)| self.deadlines.contains(&(held.at, *whose)));
+            self.held.iter().all(|(marker, held)| self.deadlines.contains(&(held.at, *marker)));
         assert!(ends && self.deadlines.len() == self.held.len(), "each mark held has its end");
     }
 }
@@ -213,7 +215,8 @@ pub(super) fn staggered_deadline(node: &Node, now: Now, wait: Duration) -> Time 
     now.time + wait + WRITE_STAGGER * u32::try_from(node.members().index()).unwrap_or(0)
 }
 
-fn read_event((account, room): MarkerKey, read: &ReadState) -> RawEphemeral {
+fn read_event(marker: MarkerKey, read: &ReadState) -> RawEphemeral {
+    let (account, room) = marker;
     RawEphemeral { account, room, number: READ_EVENT, what: crate::types::to_bytes(read) }
 }
 
@@ -240,8 +243,8 @@ impl Chat {
         self.load_histories(node);
     }
 
-    fn mark_room(&mut self, node: &mut Node, now: Now, whose: MarkerKey, keys: &[Key]) {
-        let (account, room) = whose;
+    fn mark_room(&mut self, node: &mut Node, now: Now, marker: MarkerKey, keys: &[Key]) {
+        let (account, room) = marker;
         let Some(last) = keys.iter().max().copied() else { return };
         let messages = self.rooms.sum(room).messages;
         if !self.tails.want(room, messages) && self.marks.defer_until_loaded(room, account, last) {
@@ -251,19 +254,19 @@ impl Chat {
         let tail = self.tails.get(room);
         let mut read = tail.map_or_else(ReadState::default, |tail| tail.upto(last, long_ago));
         keys.iter().for_each(|key| read.add(*key));
-        let known = self.marks.read_state(&self.rooms, whose);
-        let told = self.marks.announced(&self.rooms, whose);
-        if read.difference(&told).is_empty() {
+        let known = self.marks.read_state(&self.rooms, marker);
+        let announced = self.marks.announced(&self.rooms, marker);
+        if read.difference(&announced).is_empty() {
             return;
         }
         let is_news = !read.difference(&known).is_empty();
         // The server that sent the rest may have died before reaching all the others.
         read.merge(&known);
-        let read = read.difference(&told);
-        self.ephemeral_outbox.push(read_event(whose, &read));
+        let read = read.difference(&announced);
+        self.ephemeral_outbox.push(read_event(marker, &read));
         let at = self.marks.write_at(node, now);
-        if !self.marks.hold(whose, &read, MarkerState::Announced, at) && node.writable().is_ok() {
-            write(node, now, &self.rooms, whose, &read);
+        if !self.marks.hold(marker, &read, MarkerState::Announced, at) && node.writable().is_ok() {
+            write(node, now, &self.rooms, marker, &read);
         }
         if is_news {
             self.changed_for(now, account, room);
@@ -278,39 +281,39 @@ impl Chat {
     }
 
     /// Handles a read marker from another server.
-    pub(crate) fn on_remote_read(&mut self, node: &Node, now: Now, word: &RawEphemeral) {
-        let Ok(read) = postcard::from_bytes::<ReadState>(&word.what) else { return };
-        let whose = (word.account, word.room);
-        let known = self.marks.read_state(&self.rooms, whose);
+    pub(crate) fn on_remote_read(&mut self, node: &Node, now: Now, event: &RawEphemeral) {
+        let Ok(read) = postcard::from_bytes::<ReadState>(&event.what) else { return };
+        let marker = (event.account, event.room);
+        let known = self.marks.read_state(&self.rooms, marker);
         if read.len() > LOGS_MAX || read.difference(&known).is_empty() {
             return;
         }
         let at = self.marks.write_at(node, now);
-        if self.marks.hold(whose, &read, MarkerState::Received, at) {
-            self.changed_for(now, word.account, word.room);
+        if self.marks.hold(marker, &read, MarkerState::Received, at) {
+            self.changed_for(now, event.account, event.room);
         }
     }
 
     /// Writes the markers that are due. This runs at the end of a tick, because the callers that
     /// make them due have no clock.
     pub(crate) fn write_marks(&mut self, node: &mut Node, now: Now) {
-        while let Some((at, whose)) = self.marks.deadlines.first().copied()
+        while let Some((at, marker)) = self.marks.deadlines.first().copied()
             && self.marks.paused_until.max(at) <= now.time
         {
             if node.writable().is_err() {
                 self.marks.paused_until = now.time + RETRY_DELAY;
                 return;
             }
-            let Some(held) = self.marks.take(whose) else { return };
-            let (account, room) = whose;
+            let Some(held) = self.marks.take(marker) else { return };
+            let (account, room) = marker;
             let read =
                 held.read.difference(&ReadState::with_legacy_marks(&self.rooms, room, account));
             if held.state == MarkerState::Written || read.is_empty() {
                 continue;
             }
-            write(node, now, &self.rooms, whose, &read);
+            write(node, now, &self.rooms, marker, &read);
             let (state, at) = (MarkerState::Written, now.time + HOLD_FOR);
-            self.marks.put(whose, BufferedMarker { state, at, ..held });
+            self.marks.put(marker, BufferedMarker { state, at, ..held });
         }
     }
 }

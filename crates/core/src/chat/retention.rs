@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use crate::chat::Chat;
 use crate::chat::rooms::imported::RoomDefault;
+use crate::chat::sessions::request::write::Author;
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
@@ -41,7 +42,7 @@ pub(crate) struct RetentionState {
     /// Whether a message changed position since a count began, so that it may be counted twice.
     pub(crate) moved: bool,
     /// Cutoffs that are on a majority of disks.
-    floors: RetentionCutoffs,
+    cutoffs: RetentionCutoffs,
     /// Whether messages before them are being erased.
     sweeping: bool,
     /// Whether superseded register writes are being erased.
@@ -60,7 +61,7 @@ impl RetentionState {
             rooms: VecDeque::new(),
             reading: None,
             moved: false,
-            floors: Arc::new(BTreeMap::new()),
+            cutoffs: Arc::new(BTreeMap::new()),
             sweeping: false,
             compacting: false,
             compact_again: false,
@@ -70,7 +71,7 @@ impl RetentionState {
 
     /// Whether a disk query belongs to a count.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
-        self.reading.is_some_and(|(asked, _)| asked == token)
+        self.reading.is_some_and(|(pending_token, _)| pending_token == token)
     }
 
     /// Makes the periodic check due.
@@ -132,27 +133,27 @@ impl Chat {
 
     /// Adopts the cutoffs that have reached a majority, and erases what precedes them.
     fn adopt_replicated_cutoffs(&mut self, node: &mut Node, now: Now) {
-        let mut floors = (*self.retention.floors).clone();
+        let mut cutoffs = (*self.retention.cutoffs).clone();
         self.erase_deleted(node);
         let mut waiting = !self.retention.deletions.is_empty();
         for (room, ms, key) in self.rooms.cutoffs() {
             let event = key.event();
-            if floors.get(&room).is_some_and(|held| *held >= ms) {
+            if cutoffs.get(&room).is_some_and(|held| *held >= ms) {
                 continue;
             }
             if node.broadcast.replicated_upto(event.log) >= event.seq {
-                floors.insert(room, ms);
+                cutoffs.insert(room, ms);
             } else {
                 waiting = true;
             }
         }
-        if floors != *self.retention.floors {
+        if cutoffs != *self.retention.cutoffs {
             if self.retention.sweeping {
                 waiting = true; // another sweep follows the one that is under way
             } else {
-                self.retention.floors = Arc::new(floors);
+                self.retention.cutoffs = Arc::new(cutoffs);
                 self.retention.sweeping = true;
-                node.broadcast.sweep(self.retention.floors.clone(), None);
+                node.broadcast.sweep(self.retention.cutoffs.clone(), None);
             }
         }
         self.retention.replication_check_at = waiting.then(|| now.time + REPLICATION_CHECK);
@@ -161,7 +162,7 @@ impl Chat {
     /// Handles a completed sweep step.
     pub(crate) fn on_swept(&mut self, node: &mut Node, swept: Swept) {
         match swept {
-            Swept::Upto(last) => node.broadcast.sweep(self.retention.floors.clone(), Some(last)),
+            Swept::Upto(last) => node.broadcast.sweep(self.retention.cutoffs.clone(), Some(last)),
             Swept::All => self.retention.sweeping = false,
         }
     }
@@ -191,13 +192,13 @@ impl Chat {
             let Retention { age_ms, messages } = keep;
             if age_ms > 0 {
                 let now_ms = node.clock.client_time_ms(now);
-                let floor = if self.rooms.is_deleted(room) {
+                let cutoff = if self.rooms.is_deleted(room) {
                     now_ms
                 } else {
                     node.time.expired_upto_ms(now.time, now_ms, age_ms)
                 };
                 // Advance the cutoff in steps of a fraction of the age, not for every message.
-                self.set_cutoff(node, now, room, floor, age_ms / 64);
+                self.set_cutoff(node, now, room, cutoff, age_ms / 64);
             }
             // Allow some slack above the message limit.
             if messages > 0
@@ -243,8 +244,8 @@ impl Chat {
                     self.set_cutoff(node, now, room, ms.saturating_sub(1), 0);
                 }
             }
-            Rows::Failed(why) => {
-                node.log(Severity::Error, format!("could not apply retention in {room}: {why}"));
+            Rows::Failed(error) => {
+                node.log(Severity::Error, format!("could not apply retention in {room}: {error}"));
             }
             _ => {}
         }
@@ -255,11 +256,11 @@ impl Chat {
     pub(super) fn is_cutoff_setter(&self, node: &Node, now: Now, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
-        let here = members.voters().filter(|slot| node.is_reachable(slot));
-        let score = |slot: &Slot| {
+        let here = members.voters().filter(|server_name| node.is_reachable(server_name));
+        let score = |server_name: &Slot| {
             let mut hasher = blake3::Hasher::new();
             hasher.update(&room.to_bytes());
-            hasher.update(slot.as_str().as_bytes());
+            hasher.update(server_name.as_str().as_bytes());
             first_eight(&hasher.finalize())
         };
         node.has_quorum()
@@ -268,7 +269,7 @@ impl Chat {
             && !node.is_expiry_suspended(now.time)
             && node.refuses_writes().is_none()
             && !node.broadcast.is_own_log_forked()
-            && here.max_by_key(|slot| score(slot)) == Some(me)
+            && here.max_by_key(|server_name| score(server_name)) == Some(me)
     }
 
     /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.
@@ -279,8 +280,8 @@ impl Chat {
         if ms <= self.rooms.cutoff_ms(room).saturating_add(step_ms) {
             return;
         }
-        if let Err(why) = write_cutoff(node, now, room, ms) {
-            node.log(Severity::Error, why);
+        if let Err(error) = write_cutoff(node, now, room, ms) {
+            node.log(Severity::Error, error);
         }
     }
 }
@@ -298,7 +299,7 @@ pub(crate) fn erase_now(chat: &mut Chat, node: &mut Node, now: Now) {
 /// The events of the cutoffs for which no sweep has started.
 pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
     let is_pending = |(room, ms, _): &(RoomId, u64, Key)| {
-        chat.retention.floors.get(room).is_none_or(|adopted| adopted < ms)
+        chat.retention.cutoffs.get(room).is_none_or(|adopted| adopted < ms)
     };
     chat.rooms.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
 }
@@ -315,16 +316,16 @@ fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
     let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
     for room in rooms {
         if !chat.rooms.imported_topic(room).is_empty() {
-            let by = (AccountId::new(0), None, Hlc::default());
+            let by = Author::without_session(AccountId::new(0));
             match chat.write_change(node, now, by, RoomDefault::Topic.of(room), Merge::Last, &"") {
                 Ok(key) => chat.erase_when_replicated(now, key.event()),
-                Err((_, why)) => node.log(Severity::Error, why),
+                Err((_, reason)) => node.log(Severity::Error, reason),
             }
         }
         let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) else { continue };
         match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
             Ok(key) => chat.erase_when_replicated(now, key.event()),
-            Err(why) => node.log(Severity::Error, why),
+            Err(reason) => node.log(Severity::Error, reason),
         }
     }
 }

@@ -16,7 +16,9 @@ use super::rooms::imported::{IdentityProfile, RoomDefault};
 use super::rooms::rules::{Door, JOIN_POLICY, RoomRules};
 use super::sessions::messages::send::RAISE_LIMIT_HINT;
 use crate::bugs::bug;
+use crate::chat::sessions::request::write::Author;
 use crate::node::{Node, Unwritable};
+use crate::store::register::FeatureKey;
 use crate::types::event::{Body, Merge, RoomCreate};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::name::{check_direction, composed, fold};
@@ -152,7 +154,8 @@ impl Importer<'_> {
         if rooms.identity(identity).is_some() || rooms.is_account_deleted(identity) {
             return Ok(false);
         }
-        let invalid = |why| ImportError::Refused(format!("can't import user {:?}: {why}", user.id));
+        let invalid =
+            |reason| ImportError::Refused(format!("can't import user {:?}: {reason}", user.id));
         check_nick(&user.name).map_err(invalid)?;
         preview.identities += 1;
         check_limit(rooms.identity_count() + preview.identities, IDENTITIES_MAX, "imported users")?;
@@ -182,9 +185,9 @@ impl Importer<'_> {
         let was_chosen = rooms.feature(ROOM, id, JOIN_POLICY).is_some();
         let is_public_there = room.kind == ImportedRoomKind::Public;
         if is_public && !is_public_there && !was_chosen && !bug!(PrivateImportedInPublic) {
-            let why = "the room is private in the export, but was imported as public before; make \
+            let reason = "the room is private in the export, but was imported as public before; make \
                        it private and import again";
-            return without_members(RoomOutcome::Skipped(why.into()));
+            return without_members(RoomOutcome::Skipped(reason.into()));
         }
         let pending = self.chat.sessions.uncommitted.importing.get(&id);
         let outcome = match (rooms.name(id), pending) {
@@ -215,10 +218,10 @@ impl Importer<'_> {
         preview: &mut ImportPreview,
     ) -> Result<String, ImportError> {
         let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
-        let most = self.node.config.limits.rooms;
-        if self.chat.rooms.count() + pending >= most {
-            let why = format!("the import exceeds the limit of {most} rooms; {RAISE_LIMIT_HINT}");
-            return Err(ImportError::Refused(why));
+        let max = self.node.config.limits.rooms;
+        if self.chat.rooms.count() + pending >= max {
+            let reason = format!("the import exceeds the limit of {max} rooms; {RAISE_LIMIT_HINT}");
+            return Err(ImportError::Refused(reason));
         }
         let name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
         let taken = || format!("can't import room {:?}: too many rooms have its name", room.id);
@@ -272,12 +275,12 @@ fn is_valid(name: &str) -> bool {
     check_room(name).is_ok() && check_direction(name).is_ok()
 }
 
-fn check_limit(count: usize, most: usize, what: &str) -> Result<(), ImportError> {
-    if count <= most {
+fn check_limit(count: usize, max: usize, label: &str) -> Result<(), ImportError> {
+    if count <= max {
         return Ok(());
     }
     Err(ImportError::Refused(format!(
-        "the import exceeds the limit of {most} {what}; remove some from the export"
+        "the import exceeds the limit of {max} {label}; remove some from the export"
     )))
 }
 
@@ -304,8 +307,8 @@ pub(crate) fn import_user(
         source_id: shortened(&user.id, SOURCE_BYTES_MAX).into(),
         is_bot: user.is_bot,
     };
-    let register = (IMPORTED_USER, RoomId::own(identity), 0);
-    write(chat, node, now, (identity, Merge::First), register, &profile)?;
+    let register = FeatureKey::new(IMPORTED_USER, RoomId::own(identity), 0);
+    write(chat, node, now, identity, Merge::First, register, &profile)?;
     Ok(true)
 }
 
@@ -325,14 +328,22 @@ pub(crate) fn import_room(
     }
     for list in members.chunks(MEMBERS_PER_EVENT) {
         let about = first_sixteen(&blake3::hash(&to_bytes(&list)));
-        write(chat, node, now, (NOBODY, Merge::First), (IMPORTED_MEMBERS, id, about), &list)?;
+        write(
+            chat,
+            node,
+            now,
+            NOBODY,
+            Merge::First,
+            FeatureKey::new(IMPORTED_MEMBERS, id, about),
+            &list,
+        )?;
     }
     let RoomOutcome::Created(name) = &outcome else { return Ok(outcome) };
     let is_public = room.kind == ImportedRoomKind::Public;
-    write(chat, node, now, (NOBODY, Merge::First), RoomDefault::IsPublic.of(id), &is_public)?;
+    write(chat, node, now, NOBODY, Merge::First, RoomDefault::IsPublic.of(id), &is_public)?;
     if !room.topic.is_empty() {
         let topic = shortened(&room.topic, TOPIC_BYTES_MAX);
-        write(chat, node, now, (NOBODY, Merge::Last), RoomDefault::Topic.of(id), &topic)?;
+        write(chat, node, now, NOBODY, Merge::Last, RoomDefault::Topic.of(id), &topic)?;
     }
     // A room's creator can read it, so one who had left it must not get it back.
     let is_member = |owner: &&String| {
@@ -365,14 +376,15 @@ fn write(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
-    (actor, merge): (AccountId, Merge),
-    register: (u16, RoomId, u128),
+    actor: AccountId,
+    merge: Merge,
+    register: FeatureKey,
     value: &impl Serialize,
 ) -> Result<(), ImportError> {
-    let by = (actor, None, Hlc::default());
+    let by = Author::without_session(actor);
     match chat.write_change(node, now, by, register, merge, value) {
         Ok(_) => Ok(()),
         Err(_) if node.writable() == Err(Unwritable::Behind) => Err(ImportError::Busy),
-        Err((_, why)) => Err(ImportError::Refused(why)),
+        Err((_, reason)) => Err(ImportError::Refused(reason)),
     }
 }

@@ -184,7 +184,7 @@ impl Rooms {
             (RegisterKey::Feature(BANS, room, account), _) => {
                 let account = AccountId::new(account);
                 self.reindex_member(room, account);
-                self.address_bans.replace((room, account), before, value);
+                self.address_bans.replace(room, account, before, value);
             }
             (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
                 self.masks.update(room, subkey, value);
@@ -229,13 +229,13 @@ impl Rooms {
                 }
             }
             (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { key, value, by, .. }) => {
-                let asked = match self.registers.get(&RegisterKey::Nick(*by)) {
+                let requested_nick = match self.registers.get(&RegisterKey::Nick(*by)) {
                     Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
                     _ => None,
                 };
                 let before = before.and_then(Register::winner);
                 applied.renamed =
-                    self.names.on_account_change(*by, asked, about, (before, *key, value));
+                    self.names.on_account_change(*by, requested_nick, about, before, *key, value);
             }
             (RegisterKey::Feature(IMPORTED_USER, ..), Register::Feature { by, .. }) => {
                 self.identities.known.insert(*by);
@@ -595,11 +595,11 @@ mod tests {
         rooms.set_sum(second, RoomChecksum { messages: 2, digest: 5 });
         assert_eq!((rooms.sum(second).digest, rooms.sum(first)), (5, RoomChecksum::default()));
         assert_eq!(rooms.sums_len(), 1);
-        let kept = rooms.without_empty_conversations();
-        assert!(!kept.has_direct(first) && kept.has_direct(second));
-        assert_eq!(kept.directs(ann).collect::<Vec<_>>(), [second]);
-        assert_eq!(kept.directs.len(), 2, "bob has none left");
-        assert_eq!((kept.count(), kept.name(ROOM)), (1, Some("Tea")));
+        let retained = rooms.without_empty_conversations();
+        assert!(!retained.has_direct(first) && retained.has_direct(second));
+        assert_eq!(retained.directs(ann).collect::<Vec<_>>(), [second]);
+        assert_eq!(retained.directs.len(), 2, "bob has none left");
+        assert_eq!((retained.count(), retained.name(ROOM)), (1, Some("Tea")));
         rooms.set_sum(second, RoomChecksum::default());
         assert_eq!((rooms.sums_len(), rooms.sums().count()), (0, 0), "all of it was erased");
     }
@@ -614,8 +614,8 @@ mod tests {
         let other = Register::Floor { ms: 5, key: key(3) };
         rooms.write(RegisterKey::Floor(RoomId::new(1)), other);
         assert_eq!((rooms.retention(ROOM), rooms.cutoff_ms(ROOM)), (Some(keep), 77));
-        let floors: Vec<_> = rooms.cutoffs().collect();
-        assert_eq!(floors, [(RoomId::new(1), 5, key(3)), (ROOM, 77, key(2))]);
+        let cutoffs: Vec<_> = rooms.cutoffs().collect();
+        assert_eq!(cutoffs, [(RoomId::new(1), 5, key(3)), (ROOM, 77, key(2))]);
     }
 
     #[test]

@@ -55,7 +55,7 @@ use crate::wire::session::Line;
 
 /// The maximum number of withheld entries. Beyond it only their rooms are remembered, to be reread
 /// later.
-const LINES_MAX: usize = 10_000;
+const ENTRIES_MAX: usize = 10_000;
 /// The maximum number of rooms whose latest access changes are cached. For others they are looked
 /// up on the next message.
 const ROOMS_MAX: usize = 4096;
@@ -72,7 +72,7 @@ pub(crate) struct Withheld {
     /// The withheld entries, by log and position.
     logs: BTreeMap<Log, BTreeMap<Position, WithheldEntry>>,
     /// The total number of withheld entries.
-    lines: usize,
+    entry_count: usize,
     /// Rooms with withheld entries that did not fit, and the lowest key of those.
     overflow: BTreeMap<RoomId, Key>,
     /// Access changes that are on disk but still being applied.
@@ -97,14 +97,14 @@ pub(crate) struct Withheld {
 /// update of its thread.
 type Position = (u64, bool);
 
-fn position_of(line: &Line) -> Position {
-    (line.event.seq, line.event.kind != SECOND_UPDATE)
+fn position_of(entry: &Line) -> Position {
+    (entry.event.seq, entry.event.kind != SECOND_UPDATE)
 }
 
 /// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct WithheldEntry {
-    line: Line,
+    entry: Line,
     /// Its previous position, if it moved.
     from: Option<Key>,
 }
@@ -144,10 +144,10 @@ impl Withheld {
     }
 
     /// Whether an entry is withheld, including one that did not fit.
-    pub(crate) fn has(&self, node: &Node, line: &Line) -> bool {
-        let event = line.key().event();
-        self.logs.get(&event.log).is_some_and(|lines| lines.contains_key(&position_of(line)))
-            || (!self.overflow.is_empty() && self.lacks(node, line))
+    pub(crate) fn has(&self, node: &Node, entry: &Line) -> bool {
+        let event = entry.key().event();
+        self.logs.get(&event.log).is_some_and(|entries| entries.contains_key(&position_of(entry)))
+            || (!self.overflow.is_empty() && self.lacks(node, entry))
     }
 
     /// Starts applying a persisted batch. Its access changes count once the whole batch is applied.
@@ -167,8 +167,8 @@ impl Withheld {
     }
 
     /// Whether an entry names a change that is not in effect here yet.
-    fn lacks(&self, node: &Node, line: &Line) -> bool {
-        !self.has_all(node, &line.event.access_dependencies())
+    fn lacks(&self, node: &Node, entry: &Line) -> bool {
+        !self.has_all(node, &entry.event.access_dependencies())
     }
 
     /// Whether these annotations can be shown.
@@ -192,16 +192,16 @@ impl Withheld {
     }
 
     /// Withholds an entry if it cannot be shown yet, and returns whether it did.
-    pub(crate) fn withhold(&mut self, node: &Node, line: &Line, from: Option<Key>) -> bool {
-        let event = line.key().event();
-        let first = self.logs.get(&event.log).and_then(|lines| lines.keys().next());
-        let is_behind = first.is_some_and(|first| *first < position_of(line));
-        if line.event.is_update() && !is_behind && self.withhold_annotations(node, line) {
+    pub(crate) fn withhold(&mut self, node: &Node, entry: &Line, from: Option<Key>) -> bool {
+        let event = entry.key().event();
+        let first = self.logs.get(&event.log).and_then(|entries| entries.keys().next());
+        let is_behind = first.is_some_and(|first| *first < position_of(entry));
+        if entry.event.is_update() && !is_behind && self.withhold_annotations(node, entry) {
             return true;
         }
-        let waits = self.lacks(node, line) || (is_behind && self.lines < LINES_MAX);
+        let waits = self.lacks(node, entry) || (is_behind && self.entry_count < ENTRIES_MAX);
         if waits {
-            self.put(line, from);
+            self.put(entry, from);
         }
         waits
     }
@@ -209,16 +209,16 @@ impl Withheld {
     /// If an entry lacks nothing itself but its annotations do, withholds those and returns true.
     /// They wait in the log of the annotation that named the change, so that the entry's own log is
     /// not held up.
-    fn withhold_annotations(&mut self, node: &Node, line: &Line) -> bool {
-        let (Some(annotations), own) = line.event.annotations_and_access() else { return false };
-        let (Some(message), Some((key, _))) = (line.event.subject(), &annotations.access) else {
+    fn withhold_annotations(&mut self, node: &Node, entry: &Line) -> bool {
+        let (Some(annotations), own) = entry.event.annotations_and_access() else { return false };
+        let (Some(message), Some((key, _))) = (entry.event.subject(), &annotations.access) else {
             return false;
         };
         if self.allows(node, &annotations) || !self.has_all(node, &own) {
             return false;
         }
         let mut waiting =
-            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.line.event);
+            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
         if !waiting.any(|event| event.is_update() && event.subject() == Some(message)) {
             let key = *key;
             let event = MessageUpdate::new(message, annotations).to_event(SECOND_UPDATE, key);
@@ -230,39 +230,39 @@ impl Withheld {
     /// Applies the annotations that `current` has for the withheld entries.
     pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
         for entry in self.logs.values_mut().flat_map(BTreeMap::values_mut) {
-            entry.line.refresh(&current);
+            entry.entry.refresh(&current);
         }
     }
 
     /// Stores a withheld entry, or only its position if it does not fit.
-    fn put(&mut self, line: &Line, from: Option<Key>) {
-        let key = line.key();
-        if self.lines >= LINES_MAX {
-            let since = self.overflow.entry(line.event.room).or_insert(key);
+    fn put(&mut self, entry: &Line, from: Option<Key>) {
+        let key = entry.key();
+        if self.entry_count >= ENTRIES_MAX {
+            let since = self.overflow.entry(entry.event.room).or_insert(key);
             *since = key.min(*since);
             return;
         }
         let log = self.logs.entry(key.event().log).or_default();
-        if let Entry::Vacant(vacant) = log.entry(position_of(line)) {
-            vacant.insert(WithheldEntry { line: line.clone(), from });
-            self.lines += 1;
+        if let Entry::Vacant(vacant) = log.entry(position_of(entry)) {
+            vacant.insert(WithheldEntry { entry: entry.clone(), from });
+            self.entry_count += 1;
             (self.converged_since, self.shown_cache) = (None, None);
         }
     }
 
     /// Filters entries read from disk down to those that can be shown, and withholds the rest.
-    pub(crate) fn filter_visible(&mut self, node: &Node, mut lines: Vec<Line>) -> Vec<Line> {
-        lines.retain_mut(|line| {
-            if self.withhold_annotations(node, line) {
-                line.event = Arc::new(line.event.with_annotations_withheld());
+    pub(crate) fn filter_visible(&mut self, node: &Node, mut entries: Vec<Line>) -> Vec<Line> {
+        entries.retain_mut(|entry| {
+            if self.withhold_annotations(node, entry) {
+                entry.event = Arc::new(entry.event.with_annotations_withheld());
             }
-            let lacks = self.lacks(node, line) && !bug!(WithheldRead);
+            let lacks = self.lacks(node, entry) && !bug!(WithheldRead);
             if lacks {
-                self.put(line, None);
+                self.put(entry, None);
             }
             !lacks
         });
-        lines
+        entries
     }
 
     /// The vector that clients can be told they have: the durable one, up to each log's first
@@ -292,9 +292,9 @@ impl Withheld {
         let has_all = all_here.is_some_and(|since| now.time.since(since) >= LOST_AFTER);
         let (durable, lost) = (node.broadcast.durable(), &mut self.lost);
         let mut ready = Vec::new();
-        for lines in self.logs.values_mut() {
-            while let Some(first) = lines.first_entry() {
-                let mut missing = first.get().line.event.access_dependencies();
+        for entries in self.logs.values_mut() {
+            while let Some(first) = entries.first_entry() {
+                let mut missing = first.get().entry.event.access_dependencies();
                 missing.retain(|event| !durable.covers(*event) && !lost.covers(*event));
                 if !missing.is_empty() && !has_all {
                     break;
@@ -302,12 +302,12 @@ impl Withheld {
                 for event in missing {
                     lost.raise(event.log, event.seq);
                 }
-                let WithheldEntry { line, from } = first.remove();
-                self.lines -= 1;
-                ready.push((line, from));
+                let WithheldEntry { entry, from } = first.remove();
+                self.entry_count -= 1;
+                ready.push((entry, from));
             }
         }
-        self.logs.retain(|_, lines| !lines.is_empty());
+        self.logs.retain(|_, entries| !entries.is_empty());
         if !ready.is_empty() {
             self.shown_cache = None;
         }
@@ -389,10 +389,13 @@ impl Withheld {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        let lines: usize = self.logs.values().map(BTreeMap::len).sum();
-        assert_eq!(lines, self.lines, "lines that wait are counted");
-        assert!(lines <= LINES_MAX, "lines that wait over their bound");
-        assert!(self.logs.values().all(|lines| !lines.is_empty()), "a log that waits has a line");
+        let count: usize = self.logs.values().map(BTreeMap::len).sum();
+        assert_eq!(count, self.entry_count, "lines that wait are counted");
+        assert!(count <= ENTRIES_MAX, "lines that wait over their bound");
+        assert!(
+            self.logs.values().all(|entries| !entries.is_empty()),
+            "a log that waits has a line"
+        );
         assert!(self.changes.len() <= ROOMS_MAX, "changes of rooms over their bound");
         assert!(self.own.len() <= OWN_MAX, "own lines that wait over their bound");
         assert!(self.applying.is_empty(), "what came is taken in");
@@ -415,10 +418,10 @@ impl Chat {
         if self.withheld.is_empty() {
             return;
         }
-        for (line, from) in self.withheld.take_ready(node, now) {
-            let room = line.event.room;
-            self.on_update_released(&line);
-            self.show_released(node, now, (line, from));
+        for (entry, from) in self.withheld.take_ready(node, now) {
+            let room = entry.event.room;
+            self.on_update_released(&entry);
+            self.show_released(node, now, entry, from);
             self.tails.invalidate(room);
             self.changed(now, room);
         }
@@ -447,7 +450,7 @@ mod tests {
     const LOG: Log = Log::of(Origin::new(1));
 
     /// The entry with this sequence number.
-    fn line(seq: u64, body: Vec<u8>) -> Line {
+    fn timeline_entry(seq: u64, body: Vec<u8>) -> Line {
         let (room, actor, mid) = (RoomId::new(1), AccountId::new(1), Mid::new(seq.into()));
         let (hlc, kind) = (Hlc::from_bits(seq), Msg::KIND);
         let event = Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body };
@@ -458,14 +461,14 @@ mod tests {
     fn clients_share_one_vector_while_an_entry_is_withheld() {
         let (mut withheld, durable) =
             (Withheld::default(), Arc::new([(LOG, 9)].into_iter().collect()));
-        let mut told = Vec::new();
+        let mut shown = Vec::new();
         for seq in [5, 3] {
-            withheld.put(&line(seq, Vec::new()), None);
+            withheld.put(&timeline_entry(seq, Vec::new()), None);
             let [one, other] = [withheld.shown(&durable), withheld.shown(&durable)];
             assert!(Arc::ptr_eq(&one, &other));
-            told.push(one.upto(LOG));
+            shown.push(one.upto(LOG));
         }
-        assert_eq!(told, [4, 2]);
+        assert_eq!(shown, [4, 2]);
     }
 
     fn node() -> (Node, Now) {
@@ -475,22 +478,24 @@ mod tests {
 
     /// A message with these dependencies.
     fn names(access: Vec<EventId>) -> Line {
-        let said = Body::Msg(Msg { nick: "zoe".into(), text: "he is gone".into() });
+        let body = Body::Msg(Msg { nick: "zoe".into(), text: "he is gone".into() });
         let besides = Besides { access, ..Besides::default() };
-        line(5, [said.encode(), besides.encode()].concat())
+        timeline_entry(5, [body.encode(), besides.encode()].concat())
     }
 
     #[test]
     fn overflowing_entry_is_still_withheld() {
         let (node, _) = node();
-        let (ban, mut full) =
-            (EventId { log: LOG, seq: 4 }, Withheld { lines: LINES_MAX, ..Withheld::default() });
+        let (ban, mut full) = (
+            EventId { log: LOG, seq: 4 },
+            Withheld { entry_count: ENTRIES_MAX, ..Withheld::default() },
+        );
         // An earlier entry of its log is withheld.
         full.logs.insert(
             LOG,
-            [((3, true), WithheldEntry { line: names(vec![ban]), from: None })].into(),
+            [((3, true), WithheldEntry { entry: names(vec![ban]), from: None })].into(),
         );
-        let mut waits = |line: Line| [full.withhold(&node, &line, None), full.has(&node, &line)];
+        let mut waits = |entry: Line| [full.withhold(&node, &entry, None), full.has(&node, &entry)];
         assert_eq!(waits(names(vec![ban])), [true; 2]);
         assert_eq!(waits(names(Vec::new())), [false; 2]);
     }
@@ -535,6 +540,6 @@ mod tests {
     #[test]
     #[should_panic(expected = "lines that wait are counted")]
     fn miscounted_entries_violate_invariant() {
-        Withheld { lines: 1, ..Withheld::default() }.assert_invariants();
+        Withheld { entry_count: 1, ..Withheld::default() }.assert_invariants();
     }
 }

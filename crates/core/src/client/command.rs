@@ -1,7 +1,7 @@
 //! Handles the application's commands and decides when they are sent to the server.
 
 use super::io::{ClientEvent, Command, Failure, Ticket};
-use super::outbox::SendStep;
+use super::outbox::{Destination, SendStep};
 use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::chat::features::Feature;
@@ -15,24 +15,26 @@ impl Client {
     pub(super) fn on_command(&mut self, now: Time, command: Command) {
         match command {
             Command::Send { ticket, to, text, level } => {
-                self.submit(now, ticket, (to, text, level), Extras::default());
+                self.submit(now, ticket, to, text, level, Extras::default());
             }
-            Command::Ask { ticket, mut ask } => {
+            Command::Ask { ticket, ask: mut legacy_request } => {
                 if matches!(self.phase, Phase::Ended) {
                     return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
                 }
                 let request = self.request_id();
-                let room = ask.room_mut().and_then(|name| self.rooms.resolve(name));
-                let wish = if ask.has_change_id() {
-                    OutgoingRequest::Change(ask, self.new_mid(now))
+                let room = legacy_request.room_mut().and_then(|name| self.rooms.resolve(name));
+                let outgoing = if legacy_request.has_change_id() {
+                    OutgoingRequest::Change(legacy_request, self.new_mid(now))
                 } else {
-                    OutgoingRequest::Ask(ask)
+                    OutgoingRequest::Ask(legacy_request)
                 };
                 let deadline = now + self.config.timing.patience;
-                if let Err(failure) = self.asks.submit(request, ticket, (wish, room), deadline) {
+                if let Err(failure) =
+                    self.requests.submit(request, ticket, outgoing, room, deadline)
+                {
                     return self.emit(ClientEvent::Failed { ticket, failure });
                 }
-                self.asks.order_after_messages(request, self.outbox.last_submitted());
+                self.requests.order_after_messages(request, self.outbox.last_submitted());
             }
             Command::Detach => return self.on_detach(now),
         }
@@ -61,7 +63,8 @@ impl Client {
         message: (Target, String, Level),
         extras: Extras,
     ) {
-        self.submit(now, ticket, message, extras);
+        let (to, text, level) = message;
+        self.submit(now, ticket, to, text, level, extras);
         self.pump(now);
         self.flush_journal();
     }
@@ -70,7 +73,9 @@ impl Client {
         &mut self,
         now: Time,
         ticket: Ticket,
-        (mut to, text, level): (Target, String, Level),
+        mut to: Target,
+        text: String,
+        level: Level,
         extras: Extras,
     ) {
         if matches!(self.phase, Phase::Ended) {
@@ -81,7 +86,9 @@ impl Client {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,
         };
-        if let Err(failure) = self.outbox.submit(now, ticket, (to, room), text, level, extras) {
+        if let Err(failure) =
+            self.outbox.submit(now, ticket, Destination { to, room }, text, level, extras)
+        {
             self.emit(ClientEvent::Failed { ticket, failure });
         }
     }
@@ -92,13 +99,13 @@ impl Client {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
         let mid = self.new_mid(now);
-        let (request, wish) = (self.request_id(), OutgoingRequest::feature(feature, mid));
+        let (request, outgoing) = (self.request_id(), OutgoingRequest::feature(feature, mid));
         let deadline = now + self.config.timing.patience;
-        if let Err(failure) = self.asks.submit(request, ticket, (wish, None), deadline) {
+        if let Err(failure) = self.requests.submit(request, ticket, outgoing, None, deadline) {
             return self.emit(ClientEvent::Failed { ticket, failure });
         }
         if F::FOLLOWS_MESSAGES {
-            self.asks.order_after_messages(request, self.outbox.last_submitted());
+            self.requests.order_after_messages(request, self.outbox.last_submitted());
         }
         self.pump(now);
     }
@@ -111,23 +118,23 @@ impl Client {
             return;
         }
         let (conn, minor) = (session.conn, session.minor);
-        let unknown = self.asks.take_unsupported(minor);
+        let unknown = self.requests.take_unsupported(minor);
         if !unknown.is_empty() {
             let server = &session.server;
-            let why =
+            let cause =
                 format!("{server} does not support that: it runs an older version; upgrade it");
             for (ticket, doubtful) in unknown {
-                let failure = Failure::refused(Code::Unknown, why.clone(), doubtful);
+                let failure = Failure::refused(Code::Unknown, cause.clone(), doubtful);
                 self.fail(ticket, failure, Some(Why::UnknownRequest));
             }
         }
-        self.asks.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
-        for request in self.asks.due(now, minor) {
+        self.requests.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
+        for request in self.requests.due(now, minor) {
             self.send(conn, request);
         }
         for room in self.rereads.due(now) {
             let request = self.request_id();
-            if let Some(history) = self.rereads.ask(room, request, minor) {
+            if let Some(history) = self.rereads.next_request(room, request, minor) {
                 self.send(conn, history.into());
             }
         }
@@ -150,8 +157,8 @@ impl Client {
                             self.send(conn, SendFile::request(send, reply, *file));
                         }
                         (_, file) => {
-                            let what = if file.is_some() { "files" } else { "replies" };
-                            let reason = format!("this server is too old for {what}; upgrade it");
+                            let label = if file.is_some() { "files" } else { "replies" };
+                            let reason = format!("this server is too old for {label}; upgrade it");
                             let code = Code::Unknown;
                             self.on_refused(now, Refused { request, code, reason, retry_ms: 0 });
                         }

@@ -89,14 +89,14 @@ impl Client {
         }
     }
 
-    pub(super) fn on_disconnected(&mut self, now: Time, conn: Conn, why: String) {
+    pub(super) fn on_disconnected(&mut self, now: Time, conn: Conn, reason: String) {
         let current = match &self.phase {
             Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => Some(*conn),
             Phase::Attached(session) => Some(session.conn),
             Phase::Disconnected | Phase::Ended => None,
         };
         if current == Some(conn) {
-            self.fail_over(now, LostWhy::Closed(why));
+            self.fail_over(now, LostWhy::Closed(reason));
         } else {
             self.dialer.take(conn);
         }
@@ -105,7 +105,7 @@ impl Client {
     /// Handles a server that cannot prove that it belongs to this cluster. A client that was
     /// attached before keeps trying, because impostors will not replace all servers forever. A
     /// client that was never attached has the wrong fingerprint or addresses.
-    pub(super) fn on_untrusted_server(&mut self, now: Time, conn: Conn, why: String) {
+    pub(super) fn on_untrusted_server(&mut self, now: Time, conn: Conn, reason: String) {
         let (addr, has_turn) = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => (addr.clone(), true),
             _ => match self.dialer.take(conn) {
@@ -116,39 +116,39 @@ impl Client {
         self.dialer.mark_untrusted(&addr);
         if self.account.is_some() || !self.dialer.all_untrusted() {
             if has_turn {
-                self.fail_over(now, LostWhy::Closed(why));
+                self.fail_over(now, LostWhy::Closed(reason));
                 self.dialer.mark_untrusted(&addr);
             }
             return;
         }
         self.outputs.push_back(Output::Hangup(conn));
-        let why = format!(
-            "none of the given servers belongs to this cluster ({why}); the URL or folder is for \
+        let reason = format!(
+            "none of the given servers belongs to this cluster ({reason}); the URL or folder is for \
              another cluster: use the one that this cluster's `up` printed"
         );
-        self.end(Some(Failure::Refused(Code::Invalid, why)));
+        self.end(Some(Failure::Refused(Code::Invalid, reason)));
     }
 
     /// Abandons this server and dials the next one, immediately if one is available.
-    pub(super) fn fail_over(&mut self, now: Time, why: LostWhy) {
+    pub(super) fn fail_over(&mut self, now: Time, reason: LostWhy) {
         match std::mem::replace(&mut self.phase, Phase::Disconnected) {
             Phase::Dialing { conn, addr, since, .. } => {
-                if matches!(why, LostWhy::Silent) {
+                if matches!(reason, LostWhy::Silent) {
                     self.dialer.move_to_background(&addr, conn, since + self.config.timing.dial);
                 } else {
                     self.outputs.push_back(Output::Hangup(conn));
                 }
                 self.dialer.failed(now, &addr, &mut self.rng);
-                self.emit(ClientEvent::Unreachable { addr, why });
+                self.emit(ClientEvent::Unreachable { addr, why: reason });
             }
             Phase::Attaching { conn, addr, .. } => {
                 self.outputs.push_back(Output::Hangup(conn));
-                if matches!(why, LostWhy::Silent) {
+                if matches!(reason, LostWhy::Silent) {
                     self.dialer.on_attach_timeout(&addr);
                 }
                 self.dialer.failed(now, &addr, &mut self.rng);
-                if !matches!(why, LostWhy::Leaving) {
-                    self.emit(ClientEvent::Unreachable { addr, why });
+                if !matches!(reason, LostWhy::Leaving) {
+                    self.emit(ClientEvent::Unreachable { addr, why: reason });
                 }
             }
             Phase::Attached(session) => {
@@ -162,14 +162,14 @@ impl Client {
                 // each one.
                 let looks = self.hold_reported
                     && self.outbox.len() > 0
-                    && matches!(why, LostWhy::Unable(..));
-                let why = if looks { LostWhy::Looking } else { why };
+                    && matches!(reason, LostWhy::Unable(..));
+                let reason = if looks { LostWhy::Looking } else { reason };
                 self.lost_at = (!looks).then_some(now);
-                if !matches!(why, LostWhy::Leaving) {
-                    self.emit(ClientEvent::Lost { server: session.server, why });
+                if !matches!(reason, LostWhy::Leaving) {
+                    self.emit(ClientEvent::Lost { server: session.server, why: reason });
                 }
                 self.outbox.lost();
-                self.asks.lost();
+                self.requests.lost();
                 self.rereads.lost();
             }
             Phase::Disconnected => {}
@@ -198,11 +198,11 @@ impl Client {
         self.account = Some(welcome.account);
         self.token = welcome.token;
         self.tip.learn(now, welcome.clock_ms, Duration::ZERO);
-        self.asks.set_timestamps(welcome.clock_ms);
+        self.requests.set_timestamps(welcome.clock_ms);
         self.dialer.welcome(&addr, &welcome.server, &welcome.servers, welcome.account);
         self.cancel_background_dials(Time::from_micros(u64::MAX));
-        let server = (welcome.server.clone(), welcome.minor);
-        self.phase = Phase::Attached(Session::new(now, conn, addr.clone(), server));
+        let server = welcome.server.clone();
+        self.phase = Phase::Attached(Session::new(now, conn, addr.clone(), server, welcome.minor));
         let outage = self.lost_at.take().map(|at| now.since(at));
         let is_behind = !welcome.stale.is_empty();
         self.emit(ClientEvent::Attached(Attached {
@@ -221,15 +221,15 @@ impl Client {
         if welcome.minor >= crate::wire::session::ANNOTATIONS_SINCE {
             self.check_for_missed_updates(is_behind, !repairs.is_empty());
         }
-        for (room, ask) in repairs {
+        for (room, legacy_request) in repairs {
             // This server may not know a room yet and may have opened another room with the same
             // name. Close that one, except on an older server, which identifies rooms only by name
             // and would confuse the two.
-            if matches!(ask, Ask::Close { .. }) && welcome.minor < IDS_SINCE {
+            if matches!(legacy_request, Ask::Close { .. }) && welcome.minor < IDS_SINCE {
                 continue;
             }
             let request = self.request_id();
-            self.asks.submit_internal(request, (ask, room));
+            self.requests.submit_internal(request, legacy_request, room);
         }
         // Measure the round trip before a hint needs it.
         self.ping(now);
@@ -243,8 +243,8 @@ impl Client {
         let is_anothers = left.and_then(Journal::account).is_some_and(|of| of != account);
         if is_anothers {
             self.outputs.push_back(Output::Hangup(conn));
-            let why = "the unsent messages from last time belong to another account".to_owned();
-            self.end(Some(Failure::Refused(Code::Conflict, why)));
+            let reason = "the unsent messages from last time belong to another account".to_owned();
+            self.end(Some(Failure::Refused(Code::Conflict, reason)));
         }
         is_anothers
     }
@@ -258,8 +258,8 @@ impl Client {
                 session.detach = Some((request, until));
                 let (conn, minor) = (session.conn, session.minor);
                 // Nothing is sent after this, so send pending requests to leave rooms now.
-                self.asks.release_flushed(|_, _| true);
-                for request in self.asks.due(now, minor) {
+                self.requests.release_flushed(|_, _| true);
+                for request in self.requests.due(now, minor) {
                     self.send(conn, request);
                 }
                 self.send(conn, Request::Detach(Plain { request }));
@@ -276,7 +276,7 @@ impl Client {
 
     /// Answers requests to delete this account, if that is the reason why its token was refused.
     fn confirm_account_deletion(&mut self, reason: &str) {
-        for (request, deletion) in self.asks.of_feature::<DeleteAccount>() {
+        for (request, deletion) in self.requests.of_feature::<DeleteAccount>() {
             if Some(deletion.account) == self.account && deletion.is_confirmed_by(reason) {
                 self.answer(request, Answer::Done);
             }
@@ -284,19 +284,19 @@ impl Client {
     }
 
     /// Ends the client permanently and fails everything that is pending.
-    pub(super) fn end(&mut self, why: Option<Failure>) {
+    pub(super) fn end(&mut self, cause: Option<Failure>) {
         self.phase = Phase::Ended;
         self.cancel_background_dials(Time::from_micros(u64::MAX));
-        if let Some(Failure::Refused(Code::BadToken, reason)) = &why {
+        if let Some(Failure::Refused(Code::BadToken, reason)) = &cause {
             self.confirm_account_deletion(reason);
         }
-        for (ticket, doubtful) in self.asks.drain().into_iter().chain(self.outbox.drain()) {
-            let failure = match why.clone().unwrap_or(Failure::Ended) {
+        for (ticket, doubtful) in self.requests.drain().into_iter().chain(self.outbox.drain()) {
+            let failure = match cause.clone().unwrap_or(Failure::Ended) {
                 Failure::Refused(code, reason) => Failure::refused(code, reason, doubtful),
                 other => other,
             };
             self.emit(ClientEvent::Failed { ticket, failure });
         }
-        self.emit(ClientEvent::Ended(why));
+        self.emit(ClientEvent::Ended(cause));
     }
 }

@@ -25,11 +25,11 @@ pub(super) struct DeliveredSet {
 impl DeliveredSet {
     /// Records an entry and returns whether it is new. Entries beyond `remembered` are evicted if
     /// the cursor covers them, since no server sends those again.
-    pub(super) fn insert(&mut self, line: &Line, remembered: usize, cursor: &Vector) -> bool {
-        let event = line.event.id(Log::of(line.origin));
-        let (source, id) = match line.identity() {
+    pub(super) fn insert(&mut self, entry: &Line, remembered: usize, cursor: &Vector) -> bool {
+        let event = entry.event.id(Log::of(entry.origin));
+        let (source, id) = match entry.identity() {
             Some(identity) => (identity.account.bits(), identity.mid.bits()),
-            None => (line.origin.bits(), event.seq.into()),
+            None => (entry.origin.bits(), event.seq.into()),
         };
         let ids = self.sources.get_or_default(source);
         let found = if ids.back() < Some(&id) { Err(ids.len()) } else { ids.binary_search(&id) };
@@ -64,11 +64,11 @@ mod tests {
     use crate::types::rng::Rng;
     use crate::types::time::Hlc;
 
-    fn line(seq: u64) -> Line {
-        line_of(seq, &Body::from(Msg { nick: "ann".into(), text: "hi".into() }))
+    fn timeline_entry(seq: u64) -> Line {
+        timeline_entry_of(seq, &Body::from(Msg { nick: "ann".into(), text: "hi".into() }))
     }
 
-    fn line_of(seq: u64, body: &Body) -> Line {
+    fn timeline_entry_of(seq: u64, body: &Body) -> Line {
         let event = Event {
             seq,
             hlc: Hlc::at_ms(seq),
@@ -90,22 +90,22 @@ mod tests {
     fn only_what_the_cursor_covers_is_forgotten() {
         let mut seen = DeliveredSet::default();
         for seq in 1..=10 {
-            assert!(seen.insert(&line(seq), 4, &upto(3)));
+            assert!(seen.insert(&timeline_entry(seq), 4, &upto(3)));
         }
         assert_eq!(seen.order.len(), 7, "lines 4 to 10 may come again after a fail-over");
-        seen.insert(&line(11), 4, &upto(11));
+        seen.insert(&timeline_entry(11), 4, &upto(11));
         assert_eq!(seen.order.len(), 4);
-        assert!(!seen.insert(&line(9), 4, &upto(11)), "still remembered");
+        assert!(!seen.insert(&timeline_entry(9), 4, &upto(11)), "still remembered");
     }
 
     #[test]
     fn memory_is_bounded_also_when_no_token_ever_comes() {
         let mut seen = DeliveredSet::default();
         let left = Body::Leave(Leave { nick: "ann".into() });
-        let lines = u64::try_from(SEEN_MAX).unwrap() + 100;
-        for seq in (1..=lines).step_by(2) {
-            seen.insert(&line(seq), 4, &Vector::new());
-            seen.insert(&line_of(seq + 1, &left), 4, &Vector::new());
+        let count = u64::try_from(SEEN_MAX).unwrap() + 100;
+        for seq in (1..=count).step_by(2) {
+            seen.insert(&timeline_entry(seq), 4, &Vector::new());
+            seen.insert(&timeline_entry_of(seq + 1, &left), 4, &Vector::new());
         }
         assert_eq!(seen.order.len(), SEEN_MAX);
         assert_eq!(Vec::from_iter(seen.sources.values().map(VecDeque::len)), [SEEN_MAX / 2; 2]);
@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn longest_refetch_delivers_exactly_the_gap() {
         let (mut seen, gap) = (DeliveredSet::default(), 20_000..30_000);
-        let mut insert = |seq| seen.insert(&line(seq), 4, &Vector::new());
+        let mut insert = |seq| seen.insert(&timeline_entry(seq), 4, &Vector::new());
         assert!((1..=50_000).filter(|seq| !gap.contains(seq)).all(&mut insert));
         assert!((1..=50_000).all(|seq| insert(seq) == gap.contains(&seq)));
     }
@@ -126,7 +126,7 @@ mod tests {
         for _ in 0..2000 {
             let seq = 1 + rng.below(40);
             let is_new = !model.contains(&seq);
-            assert_eq!(seen.insert(&line(seq), 16, &upto(40)), is_new);
+            assert_eq!(seen.insert(&timeline_entry(seq), 16, &upto(40)), is_new);
             model.extend(is_new.then_some(seq));
             model.drain(..model.len().saturating_sub(16));
         }

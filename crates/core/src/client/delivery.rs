@@ -24,11 +24,11 @@ impl Client {
     }
 
     pub(super) fn on_shown(&mut self, now: Time, shown: Shown) {
-        let line = shown.line;
-        let (event, key) = (line.event.clone(), line.key());
+        let entry = shown.line;
+        let (event, key) = (entry.event.clone(), entry.key());
         self.note_direct(&event);
         self.note_name(&event, key);
-        self.deliver(now, line);
+        self.deliver(now, entry);
         self.advance_cursor(now, key);
     }
 
@@ -57,17 +57,17 @@ impl Client {
     }
 
     /// Delivers an entry unless it is a duplicate.
-    pub(super) fn deliver(&mut self, now: Time, line: Line) {
+    pub(super) fn deliver(&mut self, now: Time, entry: Line) {
         // A server that lacked the event when this client attached has now received it.
-        if self.rooms.was_delivered(line.event.room, line.key().event(), &self.attached_with)
-            || self.updates.is_deleted(&line)
+        if self.rooms.was_delivered(entry.event.room, entry.key().event(), &self.attached_with)
+            || self.updates.is_deleted(&entry)
             // A refetch reads the history, which includes imported messages.
-            || line.origin.is_import()
+            || entry.origin.is_import()
         {
             return;
         }
         let horizon = self.tip.clock_ms(now).saturating_add(SKEW_MAX_MS);
-        if let Some(event) = self.rooms.deliver(line, horizon, &self.base) {
+        if let Some(event) = self.rooms.deliver(entry, horizon, &self.base) {
             self.emit(event);
         }
     }

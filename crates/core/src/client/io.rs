@@ -225,7 +225,7 @@ pub enum LostWhy {
 impl std::fmt::Display for LostWhy {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Closed(why) => write!(f, "connection lost: {why}"),
+            Self::Closed(cause) => write!(f, "connection lost: {cause}"),
             Self::Silent => f.write_str("not responding"),
             Self::Dead => f.write_str("its process has exited"),
             Self::Unable(_, reason) => f.write_str(reason),

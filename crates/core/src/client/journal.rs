@@ -141,11 +141,11 @@ impl Journal {
                     to = recipient;
                     self.extras.insert(nth, extras);
                 }
-                if let Target::Room(said) = &mut to
-                    && let (Some(room), name) = id_and_name(said)
+                if let Target::Room(room_ref) = &mut to
+                    && let (Some(room), name) = id_and_name(room_ref)
                 {
                     self.rooms.insert(nth, room);
-                    *said = name.to_owned();
+                    *room_ref = name.to_owned();
                 }
                 self.messages.insert(nth, Waiting { to, text, level, mid: None });
             }
@@ -224,7 +224,7 @@ impl FromIterator<Note> for Journal {
 mod tests {
     use super::*;
 
-    fn said(nth: u64) -> Note {
+    fn submitted(nth: u64) -> Note {
         let (to, text) = (Target::Nick("bob".into()), format!("text {nth}"));
         Note::Said { nth, to, text, level: Level::Stored }
     }
@@ -233,12 +233,12 @@ mod tests {
     fn journal_round_trips_through_minimal_records() {
         let account = AccountId::new(7);
         let all = [
-            said(1),
-            said(2),
+            submitted(1),
+            submitted(2),
             Note::Account(account),
             Note::Named { nth: 1, mid: Mid::new(5) },
             Note::Named { nth: 9, mid: Mid::new(6) },
-            said(3),
+            submitted(3),
             Note::Done { nth: 2 },
             Note::Meant { nth: 3, account },
             Note::Done { nth: 9 },
@@ -251,7 +251,7 @@ mod tests {
             level: Level::Stored,
         };
         let fewest =
-            [Note::Account(account), said(1), Note::Named { nth: 1, mid: Mid::new(5) }, meant];
+            [Note::Account(account), submitted(1), Note::Named { nth: 1, mid: Mid::new(5) }, meant];
         assert_eq!(journal.notes(), fewest);
         assert_eq!(journal.notes().into_iter().collect::<Journal>(), journal);
         assert_eq!((journal.account(), journal.is_empty()), (Some(account), false));

@@ -54,7 +54,7 @@ impl Client {
     }
 
     fn authenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
-        let refused = |code, why: &str| Err(Failure::Refused(code, why.into()));
+        let refused = |code, reason: &str| Err(Failure::Refused(code, reason.into()));
         if self.outbox.len() > 0 && !self.waits_for_login() {
             return refused(
                 Code::Busy,
@@ -65,22 +65,22 @@ impl Client {
             Phase::Ended => return Err(Failure::Ended),
             Phase::Attached(session) if session.minor < FEATURES_SINCE => {
                 let server = &session.server;
-                let why = format!(
+                let reason = format!(
                     "{server} does not support passwords: it runs an older version; upgrade it"
                 );
-                return refused(Code::Unknown, &why);
+                return refused(Code::Unknown, &reason);
             }
             Phase::Attached(session) => Some(session.conn),
             Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => Some(*conn),
             Phase::Disconnected => None,
         };
         // The id stays the same at each server, so that a reset is recognised when it is retried.
-        let (mid, what) = (self.new_mid(now), crate::types::to_bytes(feature));
-        self.login = Some(Asked { request: RequestId(0), mid, number: F::NUMBER, what });
+        let (mid, payload) = (self.new_mid(now), crate::types::to_bytes(feature));
+        self.login = Some(Asked { request: RequestId(0), mid, number: F::NUMBER, what: payload });
         self.checks_name = false;
         if let Some(conn) = conn {
             self.outputs.push_back(Output::Hangup(conn));
-            self.asks.lost();
+            self.requests.lost();
             self.rereads.lost();
             self.phase = Phase::Disconnected;
             self.dial(now);
@@ -105,8 +105,8 @@ impl Client {
     }
 
     /// Handles an update that arrives before the attach.
-    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, fact: &Fact) {
-        let Some(LoggedIn { account, token }) = LoggedIn::read(fact) else { return };
+    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, update: &Fact) {
+        let Some(LoggedIn { account, token }) = LoggedIn::read(update) else { return };
         if self.login.take().is_none() || self.end_if_journal_is_foreign(conn, account) {
             return;
         }
@@ -124,7 +124,7 @@ impl Client {
         if self.account.is_some() {
             self.outbox.note_account(account);
             // Requests of the previous account must not be applied to this one.
-            for (ticket, _) in self.asks.drain() {
+            for (ticket, _) in self.requests.drain() {
                 self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
             }
         }
@@ -134,7 +134,7 @@ impl Client {
             *cursor = Vector::new();
         }
         self.named_at = None;
-        self.called = String::new();
+        self.assigned_nick = String::new();
     }
 
     /// Handles a login that was rejected or could not be checked.

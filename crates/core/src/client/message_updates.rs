@@ -45,8 +45,8 @@ impl SeenUpdates {
     }
 
     /// Whether this is a message whose deletion was reported.
-    pub(super) fn is_deleted(&self, line: &Line) -> bool {
-        line.identity().is_some_and(|message| self.knows_deletion(&message))
+    pub(super) fn is_deleted(&self, entry: &Line) -> bool {
+        entry.identity().is_some_and(|message| self.knows_deletion(&message))
     }
 
     /// Records an update, and removes what was reported before or precedes a reported deletion.
@@ -67,15 +67,17 @@ const fn erasure_of(account: AccountId) -> Identity {
 
 impl Client {
     /// Passes a fact on to the application.
-    pub(super) fn tell(&mut self, mut fact: Fact) {
-        if let Some(mut update) = MessageUpdate::read(&fact) {
+    pub(super) fn emit_update(&mut self, mut raw_update: Fact) {
+        if let Some(mut update) = MessageUpdate::read(&raw_update) {
             self.updates.deduplicate(&mut update);
             self.rereads.apply(&update);
-            fact = update.to_fact();
-        } else if let Some(account) = MessagesStale::read(&fact).and_then(|stale| stale.erased) {
+            raw_update = update.to_fact();
+        } else if let Some(account) =
+            MessagesStale::read(&raw_update).and_then(|stale| stale.erased)
+        {
             self.updates.insert(erasure_of(account));
         }
-        self.outputs.push_back(Output::Tell(fact));
+        self.outputs.push_back(Output::Tell(raw_update));
     }
 
     /// Reports that shown messages may be outdated after a failover. A server that was behind may

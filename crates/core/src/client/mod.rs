@@ -101,7 +101,7 @@ pub struct Client {
     /// The key of the newest name change seen.
     named_at: Option<Key>,
     /// The name assigned by the servers, as last reported to the application.
-    called: String,
+    assigned_nick: String,
     /// Everything delivered in the open rooms, as far as entries and responses prove it. A server
     /// must have these events before it takes over the session, and need not deliver them again.
     cursor: Vector,
@@ -113,7 +113,7 @@ pub struct Client {
     attached_with: Vector,
     rooms: Rooms,
     outbox: Outbox,
-    asks: PendingRequests,
+    requests: PendingRequests,
     rereads: Refetches,
     updates: SeenUpdates,
     /// The detailed reason for the next rejection.
@@ -151,13 +151,13 @@ impl Client {
             checks_name: false,
             nick: config.nick.clone(),
             named_at: None,
-            called: String::new(),
+            assigned_nick: String::new(),
             cursor: Vector::new(),
             base: Vector::new(),
             attached_with: Vector::new(),
             rooms: Rooms::new(config.remembered),
             outbox,
-            asks: PendingRequests::default(),
+            requests: PendingRequests::default(),
             rereads: Refetches::default(),
             updates: SeenUpdates::default(),
             refused_for: None,
@@ -216,7 +216,7 @@ impl Client {
 
     /// The account's name, as far as it is known.
     pub fn called(&self) -> &str {
-        &self.called
+        &self.assigned_nick
     }
 
     /// The servers' clock in Unix milliseconds, or 0 before the first server has answered.
@@ -290,11 +290,11 @@ impl Client {
         match input {
             Input::Command(command) => self.on_command(now, command),
             Input::Connected(conn) => self.on_connected(now, conn),
-            Input::Disconnected(conn, why) => self.on_disconnected(now, conn, why),
-            Input::Stranger(conn, why) => self.on_untrusted_server(now, conn, why),
+            Input::Disconnected(conn, reason) => self.on_disconnected(now, conn, reason),
+            Input::Stranger(conn, reason) => self.on_untrusted_server(now, conn, reason),
             Input::Heard(conn) => {
                 if let Some(session) = self.session(conn) {
-                    session.hear(now);
+                    session.record_traffic(now);
                 }
             }
             Input::Acknowledged(conn) => {
@@ -312,9 +312,9 @@ impl Client {
                 }
                 self.pump(now);
             }
-            Input::Unkept(why) => {
+            Input::Unkept(reason) => {
                 self.outbox.on_journal_failed();
-                self.emit(ClientEvent::Unkept(why));
+                self.emit(ClientEvent::Unkept(reason));
                 self.pump(now);
             }
         }
@@ -348,7 +348,7 @@ impl Client {
             Phase::Attached(_) => self.on_session_timeout(now),
             Phase::Ended => {}
         }
-        for ticket in self.asks.expire(now) {
+        for ticket in self.requests.expire(now) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
         self.pump(now);
@@ -368,7 +368,7 @@ impl Client {
             Phase::Attached(session) => [
                 Some(session.next_deadline(&self.config.timing)),
                 self.outbox.next_deadline(),
-                self.asks.retry_at(),
+                self.requests.retry_at(),
                 self.rereads.retry_at(),
             ]
             .into_iter()
@@ -376,7 +376,7 @@ impl Client {
             .min(),
             Phase::Ended => return None,
         };
-        [phase, self.asks.deadline()].into_iter().flatten().min()
+        [phase, self.requests.deadline()].into_iter().flatten().min()
     }
 
     fn emit(&mut self, event: ClientEvent) {
@@ -417,7 +417,7 @@ impl Client {
         let Phase::Attached(session) = &mut self.phase else { return };
         session.add_grace(now, timing, ran_at);
         if now.since(ran_at) > timing.silence / 2 {
-            session.hear(now);
+            session.record_traffic(now);
             self.ping(now);
         }
     }
@@ -449,9 +449,9 @@ impl Client {
                         self.attach_now(now, conn);
                     }
                     Item::Token(token) => self.token = token.token,
-                    Item::Fact(fact) => {
-                        self.rooms.on_update(&fact);
-                        self.on_update_before_attach(now, conn, &fact);
+                    Item::Fact(update) => {
+                        self.rooms.on_update(&update);
+                        self.on_update_before_attach(now, conn, &update);
                     }
                     Item::Leaving(moving) => self.on_leaving(now, &moving),
                     _ => {}
@@ -460,7 +460,7 @@ impl Client {
             return;
         }
         let Some(session) = self.session(conn) else { return };
-        session.hear(now);
+        session.record_traffic(now);
         self.on_session_item(now, item);
     }
 }

@@ -14,22 +14,23 @@ impl Client {
         match &self.nick {
             // The client had the requested name and nobody else took it. So the account has changed
             // its name since, which the server reports next.
-            Some(wish) if self.called == *wish && !nick.starts_with(&format!("{wish}~")) => {}
-            Some(wish) if *wish != nick && self.called != nick => {
-                let taken = Some(wish.clone());
+            Some(wanted)
+                if self.assigned_nick == *wanted && !nick.starts_with(&format!("{wanted}~")) => {}
+            Some(wanted) if *wanted != nick && self.assigned_nick != nick => {
+                let taken = Some(wanted.clone());
                 self.emit(ClientEvent::Named { nick: nick.clone(), taken });
             }
             Some(_) => {}
             // A name with a suffix is a substitute for a taken one and cannot be requested.
             None => self.nick = check_nick(&nick).is_ok().then(|| nick.clone()),
         }
-        self.called = nick;
+        self.assigned_nick = nick;
     }
 
     pub(super) fn on_named(&mut self, named: Named) {
         // After a failover, request the preferred name again in case it has become free.
         self.nick = Some(named.taken.clone().unwrap_or_else(|| named.nick.clone()));
-        self.called.clone_from(&named.nick);
+        self.assigned_nick.clone_from(&named.nick);
         if named.request == RequestId(0) {
             self.emit(ClientEvent::Named { nick: named.nick, taken: named.taken });
         } else {

@@ -128,6 +128,13 @@ pub(super) struct Outbox {
     notes: JournalQueue,
 }
 
+/// Where a message is sent.
+pub(super) struct Destination {
+    pub(super) to: Target,
+    /// The room that `to` names, if the client knows it.
+    pub(super) room: Option<RoomId>,
+}
+
 impl Outbox {
     pub(super) fn new() -> Self {
         Self {
@@ -148,12 +155,12 @@ impl Outbox {
     }
 
     pub(super) fn ticket_of(&self, mid: Mid) -> Option<Ticket> {
-        self.retained.get(&mid).map(|kept| kept.ticket)
+        self.retained.get(&mid).map(|message| message.ticket)
     }
 
     /// What a message has besides its text.
     pub(super) fn extras_of(&self, mid: Mid) -> Extras {
-        self.retained.get(&mid).map(|kept| kept.extras.clone()).unwrap_or_default()
+        self.retained.get(&mid).map(|message| message.extras.clone()).unwrap_or_default()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -177,10 +184,11 @@ impl Outbox {
     /// Whether this server has accepted all messages for `room`, or for any room, up to number
     /// `upto`, including resent ones.
     pub(super) fn is_flushed(&self, room: Option<RoomRef<'_>>, upto: u64) -> bool {
-        let is_it =
-            |kept: &OutboxMessage| kept.nth <= upto && room.is_none_or(|room| kept.is_for(room));
-        let being_kept = self.notes.flushing.values().chain([&self.notes.waits]);
-        let waits = being_kept.flat_map(|waits| &waits.named).chain(&self.unsent);
+        let is_it = |message: &OutboxMessage| {
+            message.nth <= upto && room.is_none_or(|room| message.is_for(room))
+        };
+        let being_stored = self.notes.flushing.values().chain([&self.notes.waits]);
+        let waits = being_stored.flat_map(|waits| &waits.named).chain(&self.unsent);
         let mut waits = waits.chain(self.in_flight.values()).chain(self.postponed.keys());
         !self.drafts.iter().any(is_it)
             && !waits.any(|mid| self.retained.get(mid).is_some_and(is_it))
@@ -196,11 +204,12 @@ impl Outbox {
         &mut self,
         at: Time,
         ticket: Ticket,
-        (to, room): (Target, Option<RoomId>),
+        destination: Destination,
         text: String,
         wanted: Level,
         extras: Extras,
     ) -> Result<(), Failure> {
+        let Destination { to, room } = destination;
         if self.drafts.len() >= DRAFTS_MAX {
             let reason = "too many unsent messages; wait until they are acknowledged".into();
             return Err(Failure::Refused(Code::Busy, reason));
@@ -266,15 +275,15 @@ impl Outbox {
     /// The next message in order, encoded for a server of version `minor`.
     pub(super) fn next(&mut self, now: Time, request: RequestId, minor: u16) -> Option<Send> {
         let mid = self.unsent.pop_first()?;
-        let kept = self.retained.get(&mid)?;
+        let message = self.retained.get(&mid)?;
         self.burst_ready_at = self.burst_ready_at.max(now) + BURST / MESSAGES_PER_SECOND;
         self.in_flight.insert(request, mid);
         Some(Send {
             request,
-            to: encode_target(&kept.to, kept.room, minor),
+            to: encode_target(&message.to, message.room, minor),
             mid,
-            text: kept.text.clone(),
-            level: kept.wanted,
+            text: message.text.clone(),
+            level: message.wanted,
         })
     }
 
@@ -282,9 +291,9 @@ impl Outbox {
     fn remove(&mut self, mid: Mid) -> Option<OutboxMessage> {
         self.unsent.remove(&mid);
         self.postponed.remove(&mid);
-        let kept = self.retained.remove(&mid)?;
-        self.notes.add(|| Note::Done { nth: kept.nth });
-        Some(kept)
+        let message = self.retained.remove(&mid)?;
+        self.notes.add(|| Note::Done { nth: message.nth });
+        Some(message)
     }
 
     pub(super) fn expects(&self, request: RequestId) -> bool {
@@ -295,9 +304,9 @@ impl Outbox {
     pub(super) fn sent(&mut self, sent: &Sent) -> Option<MessageProgress> {
         let mid = self.in_flight.remove(&sent.request)?;
         self.window = (self.window + 1).min(WINDOW_MAX);
-        let kept = self.retained.get_mut(&mid)?;
-        kept.room = Some(sent.room);
-        kept.key = Some(sent.key);
+        let message = self.retained.get_mut(&mid)?;
+        message.room = Some(sent.room);
+        message.key = Some(sent.key);
         self.reached(mid, sent.level, sent.replicas)
     }
 
@@ -307,15 +316,15 @@ impl Outbox {
 
     /// Records a durability level. Each is reported once, and the last one removes the message.
     fn reached(&mut self, mid: Mid, level: Level, replicas: u16) -> Option<MessageProgress> {
-        let kept = self.retained.get_mut(&mid)?;
-        if kept.reached.is_some_and(|reached| reached >= level) {
+        let message = self.retained.get_mut(&mid)?;
+        if message.reached.is_some_and(|reached| reached >= level) {
             return None;
         }
-        if kept.reached.is_none() {
+        if message.reached.is_none() {
             self.unanswered -= 1;
         }
-        kept.reached = Some(level);
-        let (ticket, room, key, at) = (kept.ticket, kept.room, kept.key, kept.at);
+        message.reached = Some(level);
+        let (ticket, room, key, at) = (message.ticket, message.room, message.key, message.at);
         if level == Level::Replicated {
             self.remove(mid);
         }
@@ -325,8 +334,8 @@ impl Outbox {
     /// Handles a lost connection by queueing all unreplicated messages again.
     pub(super) fn lost(&mut self) {
         for mid in std::mem::take(&mut self.in_flight).into_values() {
-            if let Some(kept) = self.retained.get_mut(&mid) {
-                kept.maybe_accepted = true;
+            if let Some(message) = self.retained.get_mut(&mid) {
+                message.maybe_accepted = true;
             }
         }
         self.postponed.clear();
@@ -348,11 +357,11 @@ impl Outbox {
     /// Resolves a message's nick to an account, so that a retry does not go to the nick's next
     /// holder.
     pub(super) fn resolve(&mut self, mid: Mid, account: AccountId) {
-        if let Some(kept) = self.retained.get_mut(&mid)
-            && matches!(kept.to, Target::Nick(_))
+        if let Some(message) = self.retained.get_mut(&mid)
+            && matches!(message.to, Target::Nick(_))
         {
-            kept.to = Target::Account(account);
-            let nth = kept.nth;
+            message.to = Target::Account(account);
+            let nth = message.nth;
             self.notes.add(|| Note::Meant { nth, account });
         }
     }
@@ -360,14 +369,14 @@ impl Outbox {
     /// Empties the outbox and returns the tickets that have not been answered.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
         for mid in self.in_flight.values() {
-            if let Some(kept) = self.retained.get_mut(mid) {
-                kept.maybe_accepted = true;
+            if let Some(message) = self.retained.get_mut(mid) {
+                message.maybe_accepted = true;
             }
         }
-        let kept = std::mem::take(&mut self.retained).into_values();
+        let retained = std::mem::take(&mut self.retained).into_values();
         let drafts = std::mem::take(&mut self.drafts);
-        let owed = kept.filter(|kept| kept.reached.is_none()).chain(drafts);
-        let tickets = owed.map(|kept| (kept.ticket, kept.maybe_accepted)).collect();
+        let owed = retained.filter(|message| message.reached.is_none()).chain(drafts);
+        let tickets = owed.map(|message| (message.ticket, message.maybe_accepted)).collect();
         let notes = std::mem::take(&mut self.notes);
         *self = Self { notes, ..Self::new() };
         tickets

@@ -34,7 +34,7 @@ enum RequestStage {
 struct PendingRequest {
     /// `None` for the client's internal requests.
     ticket: Option<Ticket>,
-    wish: OutgoingRequest,
+    outgoing: OutgoingRequest,
     /// The room that the request refers to, if it was open under the name in the request.
     room: Option<RoomId>,
     /// Internal requests have no deadline: a room that is open for the application must be opened
@@ -76,35 +76,42 @@ impl PendingRequests {
         &mut self,
         request: RequestId,
         ticket: Ticket,
-        wish: (OutgoingRequest, Option<RoomId>),
+        outgoing: OutgoingRequest,
+        room: Option<RoomId>,
         deadline: Time,
     ) -> Result<(), Failure> {
         if self.open.len() >= PENDING_MAX {
             let reason = "too many pending requests".into();
             return Err(Failure::Refused(Code::Busy, reason));
         }
-        self.insert(request, Some(ticket), wish, Some(deadline));
+        self.insert(request, Some(ticket), outgoing, room, Some(deadline));
         Ok(())
     }
 
     /// Queues an internal request, whose response is not reported.
-    pub(super) fn submit_internal(&mut self, request: RequestId, (ask, room): (Ask, RoomId)) {
-        self.insert(request, None, (OutgoingRequest::Ask(ask), Some(room)), None);
+    pub(super) fn submit_internal(
+        &mut self,
+        request: RequestId,
+        legacy_request: Ask,
+        room: RoomId,
+    ) {
+        self.insert(request, None, OutgoingRequest::Ask(legacy_request), Some(room), None);
     }
 
     fn insert(
         &mut self,
         request: RequestId,
         ticket: Option<Ticket>,
-        (wish, room): (OutgoingRequest, Option<RoomId>),
+        outgoing: OutgoingRequest,
+        room: Option<RoomId>,
         deadline: Option<Time>,
     ) {
         self.waiting += 1;
         let (stage, behind, parts) = (RequestStage::Unsent, None, None);
         let (was_sent, doubtful) = (false, false);
-        let asked = PendingRequest {
+        let pending = PendingRequest {
             ticket,
-            wish,
+            outgoing,
             room,
             deadline,
             stage,
@@ -113,57 +120,61 @@ impl PendingRequests {
             maybe_applied: doubtful,
             parts,
         };
-        self.open.insert(request, asked);
+        self.open.insert(request, pending);
     }
 
     /// Sets the timestamp of changes that were never sent, once a server has reported the time.
     /// With an earlier timestamp a change would look like a retry, which does not override later
     /// changes by others. Without one, it could not be looked up on disk.
     pub(super) fn set_timestamps(&mut self, clock_ms: u64) {
-        let unsent = self.open.values_mut().filter(|asked| !asked.was_sent);
-        unsent.for_each(|asked| asked.wish.set_timestamp(clock_ms));
+        let unsent = self.open.values_mut().filter(|pending| !pending.was_sent);
+        unsent.for_each(|pending| pending.outgoing.set_timestamp(clock_ms));
     }
 
-    /// If the request leaves a room, makes it wait for that room's messages up to number `said`. A
+    /// If the request leaves a room, makes it wait for that room's messages up to number `last_submitted`. A
     /// rejoin made meanwhile is ordered after the leave. A feature request waits for all rooms.
-    pub(super) fn order_after_messages(&mut self, request: RequestId, said: u64) {
-        let behind = self.open.get(&request).and_then(|asked| match asked.wish.ask() {
-            None | Some(Ask::Close { mode: CloseMode::Leave, .. }) => Some(said),
-            Some(Ask::Open { room, .. }) => self.pending_leave_barrier(asked.room_ref(room)),
-            _ => None,
-        });
-        if let Some(asked) = self.open.get_mut(&request) {
-            asked.behind = behind;
-            asked.stage = asked.first_stage();
+    pub(super) fn order_after_messages(&mut self, request: RequestId, last_submitted: u64) {
+        let behind =
+            self.open.get(&request).and_then(|pending| match pending.outgoing.as_legacy() {
+                None | Some(Ask::Close { mode: CloseMode::Leave, .. }) => Some(last_submitted),
+                Some(Ask::Open { room, .. }) => self.pending_leave_barrier(pending.room_ref(room)),
+                _ => None,
+            });
+        if let Some(pending) = self.open.get_mut(&request) {
+            pending.behind = behind;
+            pending.stage = pending.first_stage();
         }
     }
 
     /// The last message that a pending leave of `room` waits for.
     fn pending_leave_barrier(&self, room: RoomRef<'_>) -> Option<u64> {
-        self.open.values().rev().find_map(|asked| match asked.wish.ask()? {
-            Ask::Close { room: left, .. } if asked.room_ref(left).is_same_room(room) => {
-                asked.behind
+        self.open.values().rev().find_map(|pending| match pending.outgoing.as_legacy()? {
+            Ask::Close { room: left, .. } if pending.room_ref(left).is_same_room(room) => {
+                pending.behind
             }
             _ => None,
         })
     }
 
     /// Releases the requests whose preceding messages the server has accepted.
-    pub(super) fn release_flushed(&mut self, is_said: impl Fn(Option<RoomRef<'_>>, u64) -> bool) {
+    pub(super) fn release_flushed(
+        &mut self,
+        is_flushed: impl Fn(Option<RoomRef<'_>>, u64) -> bool,
+    ) {
         if self.waiting == 0 {
             return;
         }
-        for asked in
-            self.open.values_mut().filter(|asked| asked.stage == RequestStage::AfterMessages)
+        for pending in
+            self.open.values_mut().filter(|pending| pending.stage == RequestStage::AfterMessages)
         {
-            let room = match asked.wish.ask() {
+            let room = match pending.outgoing.as_legacy() {
                 Some(Ask::Close { room, .. } | Ask::Open { room, .. }) => {
-                    Some(asked.room_ref(room))
+                    Some(pending.room_ref(room))
                 }
                 _ => None,
             };
-            if asked.behind.is_some_and(|behind| is_said(room, behind)) {
-                asked.stage = RequestStage::Unsent;
+            if pending.behind.is_some_and(|behind| is_flushed(room, behind)) {
+                pending.stage = RequestStage::Unsent;
             }
         }
     }
@@ -174,16 +185,16 @@ impl PendingRequests {
         if minor >= FEATURES_SINCE || self.waiting == 0 {
             return Vec::new();
         }
-        let is_unknown = |asked: &PendingRequest| {
-            matches!(asked.wish, OutgoingRequest::Feature { .. })
-                && asked.stage != RequestStage::InFlight
+        let is_unknown = |pending: &PendingRequest| {
+            matches!(pending.outgoing, OutgoingRequest::Feature { .. })
+                && pending.stage != RequestStage::InFlight
         };
         let unknown: Vec<RequestId> = (self.open.iter())
-            .filter(|(_, asked)| is_unknown(asked))
+            .filter(|(_, pending)| is_unknown(pending))
             .map(|(request, _)| *request)
             .collect();
         let taken = unknown.into_iter().filter_map(|request| self.remove(request));
-        taken.filter_map(|asked| Some((asked.ticket?, asked.maybe_applied))).collect()
+        taken.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
     }
 
     /// The requests that can be sent now to a server of version `minor`, oldest first.
@@ -192,17 +203,17 @@ impl PendingRequests {
         if self.waiting == 0 {
             return due;
         }
-        for (request, asked) in &mut self.open {
-            let ready = match asked.stage {
+        for (request, pending) in &mut self.open {
+            let ready = match pending.stage {
                 RequestStage::Unsent => true,
                 RequestStage::Later(at) => at <= now,
                 RequestStage::AfterMessages | RequestStage::InFlight => false,
             };
             if ready {
-                asked.stage = RequestStage::InFlight;
-                asked.was_sent = true;
+                pending.stage = RequestStage::InFlight;
+                pending.was_sent = true;
                 self.waiting -= 1;
-                due.push(asked.wish.request(*request, asked.room, minor));
+                due.push(pending.outgoing.request(*request, pending.room, minor));
             }
         }
         due
@@ -210,9 +221,9 @@ impl PendingRequests {
 
     /// The pending requests of one feature.
     pub(super) fn of_feature<F: Feature>(&self) -> Vec<(RequestId, F)> {
-        let decode = |(request, asked): (&RequestId, &PendingRequest)| match &asked.wish {
-            OutgoingRequest::Feature { number, what, .. } if *number == F::NUMBER => {
-                Some((*request, postcard::from_bytes(what).ok()?))
+        let decode = |(request, pending): (&RequestId, &PendingRequest)| match &pending.outgoing {
+            OutgoingRequest::Feature { number, payload, .. } if *number == F::NUMBER => {
+                Some((*request, postcard::from_bytes(payload).ok()?))
             }
             _ => None,
         };
@@ -225,14 +236,14 @@ impl PendingRequests {
     }
 
     pub(super) fn deadline(&self) -> Option<Time> {
-        self.open.values().filter_map(|asked| asked.deadline).min()
+        self.open.values().filter_map(|pending| pending.deadline).min()
     }
 
     pub(super) fn retry_at(&self) -> Option<Time> {
         if self.waiting == 0 {
             return None;
         }
-        let later = |asked: &PendingRequest| match asked.stage {
+        let later = |pending: &PendingRequest| match pending.stage {
             RequestStage::Later(at) => Some(at),
             RequestStage::AfterMessages | RequestStage::Unsent | RequestStage::InFlight => None,
         };
@@ -241,8 +252,8 @@ impl PendingRequests {
 
     /// Stores a non-final part of a response.
     pub(super) fn part(&mut self, request: RequestId, part: Answer) {
-        if let Some(asked) = self.open.get_mut(&request) {
-            match &mut asked.parts {
+        if let Some(pending) = self.open.get_mut(&request) {
+            match &mut pending.parts {
                 Some(parts) => parts.extend(part),
                 none => *none = Some(part),
             }
@@ -251,7 +262,7 @@ impl PendingRequests {
 
     /// Combines the final part with the earlier ones.
     pub(super) fn whole(&mut self, request: RequestId, last: Answer) -> Answer {
-        match self.open.get_mut(&request).and_then(|asked| asked.parts.take()) {
+        match self.open.get_mut(&request).and_then(|pending| pending.parts.take()) {
             Some(mut whole) => {
                 whole.extend(last);
                 whole
@@ -262,7 +273,7 @@ impl PendingRequests {
 
     /// Whether an earlier server may have applied the request without responding.
     pub(super) fn may_be_applied(&self, request: RequestId) -> bool {
-        self.open.get(&request).is_some_and(|asked| asked.maybe_applied)
+        self.open.get(&request).is_some_and(|pending| pending.maybe_applied)
     }
 
     /// The room that a request refers to, if it was open at the time.
@@ -272,15 +283,15 @@ impl PendingRequests {
 
     /// Removes an answered request and returns it with its ticket.
     pub(super) fn answered(&mut self, request: RequestId) -> Option<(Ticket, OutgoingRequest)> {
-        let asked = self.remove(request)?;
-        Some((asked.ticket?, asked.wish))
+        let pending = self.remove(request)?;
+        Some((pending.ticket?, pending.outgoing))
     }
 
     /// Whether a pending request closes the room.
     pub(super) fn closes(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
-        let closes = |asked: &PendingRequest| match asked.wish.ask() {
+        let closes = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
             Some(Ask::Close { room: name, .. }) => {
-                asked.room.unwrap_or_else(|| id_of(name)) == room
+                pending.room.unwrap_or_else(|| id_of(name)) == room
             }
             _ => false,
         };
@@ -289,8 +300,10 @@ impl PendingRequests {
 
     /// Whether a pending request opens the room.
     pub(super) fn opens(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
-        let opens = |asked: &PendingRequest| match asked.wish.ask() {
-            Some(Ask::Open { room: name, .. }) => asked.room.unwrap_or_else(|| id_of(name)) == room,
+        let opens = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
+            Some(Ask::Open { room: name, .. }) => {
+                pending.room.unwrap_or_else(|| id_of(name)) == room
+            }
             _ => false,
         };
         self.open.values().any(opens)
@@ -298,35 +311,35 @@ impl PendingRequests {
 
     /// Like [`Self::answered`], but includes internal requests.
     pub(super) fn take(&mut self, request: RequestId) -> Option<(Option<Ticket>, OutgoingRequest)> {
-        self.remove(request).map(|asked| (asked.ticket, asked.wish))
+        self.remove(request).map(|pending| (pending.ticket, pending.outgoing))
     }
 
     fn remove(&mut self, request: RequestId) -> Option<PendingRequest> {
-        let asked = self.open.remove(&request)?;
-        if asked.stage != RequestStage::InFlight {
+        let pending = self.open.remove(&request)?;
+        if pending.stage != RequestStage::InFlight {
             self.waiting -= 1;
         }
-        Some(asked)
+        Some(pending)
     }
 
     pub(super) fn busy(&mut self, request: RequestId, again: Time) {
-        if let Some(asked) = self.open.get_mut(&request) {
-            if asked.stage == RequestStage::InFlight {
+        if let Some(pending) = self.open.get_mut(&request) {
+            if pending.stage == RequestStage::InFlight {
                 self.waiting += 1;
             }
-            asked.stage = RequestStage::Later(again);
+            pending.stage = RequestStage::Later(again);
         }
     }
 
     /// Requeues all requests after a lost connection. Internal ones are dropped, because the next
     /// server reports which rooms it has open.
     pub(super) fn lost(&mut self) {
-        self.open.retain(|_, asked| asked.ticket.is_some());
-        for asked in self.open.values_mut() {
-            asked.maybe_applied |=
-                asked.stage == RequestStage::InFlight && asked.wish.is_mutation();
-            asked.stage = asked.first_stage();
-            asked.parts = None;
+        self.open.retain(|_, pending| pending.ticket.is_some());
+        for pending in self.open.values_mut() {
+            pending.maybe_applied |=
+                pending.stage == RequestStage::InFlight && pending.outgoing.is_mutation();
+            pending.stage = pending.first_stage();
+            pending.parts = None;
         }
         self.waiting = self.open.len();
     }
@@ -336,7 +349,7 @@ impl PendingRequests {
         let late: Vec<_> = self
             .open
             .iter()
-            .filter(|(_, asked)| asked.deadline.is_some_and(|deadline| deadline <= now))
+            .filter(|(_, pending)| pending.deadline.is_some_and(|deadline| deadline <= now))
             .map(|(request, _)| *request)
             .collect();
         late.into_iter().filter_map(|request| self.remove(request)?.ticket).collect()
@@ -347,7 +360,7 @@ impl PendingRequests {
         self.lost();
         self.waiting = 0;
         let open = std::mem::take(&mut self.open).into_values();
-        open.filter_map(|asked| Some((asked.ticket?, asked.maybe_applied))).collect()
+        open.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
     }
 }
 
@@ -371,86 +384,92 @@ mod tests {
         requests.iter().map(id).collect()
     }
 
-    fn asks(n: u64) -> PendingRequests {
-        let mut asks = PendingRequests::default();
+    fn pending_requests(n: u64) -> PendingRequests {
+        let mut requests = PendingRequests::default();
         for n in 1..=n {
-            let wish = (OutgoingRequest::Ask(Ask::Rooms), None);
-            asks.submit(RequestId(n), Ticket(n), wish, at(1000 * n)).unwrap();
+            let outgoing = OutgoingRequest::Ask(Ask::Rooms);
+            requests.submit(RequestId(n), Ticket(n), outgoing, None, at(1000 * n)).unwrap();
         }
-        asks
+        requests
     }
 
     #[test]
     fn request_is_sent_once_and_retried_when_busy() {
-        let mut asks = asks(3);
-        assert_eq!(asks.waiting, 3);
-        assert_eq!(ids(&asks.due(at(0), 0)), [1, 2, 3]);
-        assert_eq!((asks.waiting, ids(&asks.due(at(0), 0)), asks.retry_at()), (0, vec![], None));
-        asks.busy(RequestId(2), at(50));
-        asks.busy(RequestId(3), at(70));
-        asks.busy(RequestId(3), at(60));
-        asks.busy(RequestId(9), at(10));
-        assert_eq!((asks.waiting, asks.retry_at()), (2, Some(at(50))));
-        assert_eq!(ids(&asks.due(at(49), 0)), [] as [u64; 0]);
-        assert_eq!(ids(&asks.due(at(50), 0)), [2]);
-        assert_eq!((asks.waiting, asks.retry_at()), (1, Some(at(60))));
-        assert_eq!(asks.answered(RequestId(3)).map(|(ticket, _)| ticket), Some(Ticket(3)));
-        assert_eq!((asks.waiting, asks.retry_at()), (0, None));
-        asks.lost();
-        assert_eq!((asks.waiting, ids(&asks.due(at(0), 0))), (2, vec![1, 2]));
+        let mut requests = pending_requests(3);
+        assert_eq!(requests.waiting, 3);
+        assert_eq!(ids(&requests.due(at(0), 0)), [1, 2, 3]);
+        assert_eq!(
+            (requests.waiting, ids(&requests.due(at(0), 0)), requests.retry_at()),
+            (0, vec![], None)
+        );
+        requests.busy(RequestId(2), at(50));
+        requests.busy(RequestId(3), at(70));
+        requests.busy(RequestId(3), at(60));
+        requests.busy(RequestId(9), at(10));
+        assert_eq!((requests.waiting, requests.retry_at()), (2, Some(at(50))));
+        assert_eq!(ids(&requests.due(at(49), 0)), [] as [u64; 0]);
+        assert_eq!(ids(&requests.due(at(50), 0)), [2]);
+        assert_eq!((requests.waiting, requests.retry_at()), (1, Some(at(60))));
+        assert_eq!(requests.answered(RequestId(3)).map(|(ticket, _)| ticket), Some(Ticket(3)));
+        assert_eq!((requests.waiting, requests.retry_at()), (0, None));
+        requests.lost();
+        assert_eq!((requests.waiting, ids(&requests.due(at(0), 0))), (2, vec![1, 2]));
     }
 
     #[test]
     fn unanswered_request_times_out() {
-        let mut asks = asks(2);
-        asks.submit_internal(RequestId(3), (Ask::Rooms, RoomId::new(1)));
-        assert_eq!(asks.deadline(), Some(at(1000)), "the client's own has none");
-        assert_eq!(asks.expire(at(999)), []);
-        assert_eq!(asks.expire(at(1000)), [Ticket(1)]);
-        assert_eq!((asks.waiting, asks.drain(), asks.waiting), (2, vec![(Ticket(2), false)], 0));
-        assert_eq!((asks.deadline(), asks.waiting), (None, 0));
+        let mut requests = pending_requests(2);
+        requests.submit_internal(RequestId(3), Ask::Rooms, RoomId::new(1));
+        assert_eq!(requests.deadline(), Some(at(1000)), "the client's own has none");
+        assert_eq!(requests.expire(at(999)), []);
+        assert_eq!(requests.expire(at(1000)), [Ticket(1)]);
+        assert_eq!(
+            (requests.waiting, requests.drain(), requests.waiting),
+            (2, vec![(Ticket(2), false)], 0)
+        );
+        assert_eq!((requests.deadline(), requests.waiting), (None, 0));
     }
 
     #[test]
     fn pending_requests_are_bounded() {
-        let mut asks = asks(PENDING_MAX as u64);
+        let mut requests = pending_requests(PENDING_MAX as u64);
         let more =
-            asks.submit(RequestId(0), Ticket(0), (OutgoingRequest::Ask(Ask::Rooms), None), at(0));
+            requests.submit(RequestId(0), Ticket(0), OutgoingRequest::Ask(Ask::Rooms), None, at(0));
         assert!(matches!(more, Err(Failure::Refused(Code::Busy, _))));
     }
 
     #[test]
     fn feature_requests_fail_at_older_server() {
-        let mut asks = asks(1);
+        let mut requests = pending_requests(1);
         for (n, effect) in [(2_u64, Effect::Changes), (3, Effect::Reads)] {
-            let wish = OutgoingRequest::Feature {
+            let outgoing = OutgoingRequest::Feature {
                 number: 1,
                 mid: Mid::new(n.into()),
-                what: vec![],
+                payload: vec![],
                 effect,
             };
-            asks.submit(RequestId(n), Ticket(n), (wish, None), at(1000)).unwrap();
+            requests.submit(RequestId(n), Ticket(n), outgoing, None, at(1000)).unwrap();
         }
-        let mut unsent = asks.clone();
+        let mut unsent = requests.clone();
         assert!(unsent.take_unsupported(FEATURES_SINCE).is_empty());
         assert_eq!(unsent.take_unsupported(0), [(Ticket(2), false), (Ticket(3), false)]);
         assert_eq!(ids(&unsent.due(at(0), 0)), [1]);
 
-        asks.due(at(0), 0);
-        asks.lost();
-        assert_eq!(asks.take_unsupported(0), [(Ticket(2), true), (Ticket(3), false)]);
+        requests.due(at(0), 0);
+        requests.lost();
+        assert_eq!(requests.take_unsupported(0), [(Ticket(2), true), (Ticket(3), false)]);
     }
 
     #[test]
     fn change_keeps_its_id_and_omits_it_for_older_server() {
         let (room, text, mid) = ("lobby".to_owned(), Some("tea".to_owned()), Mid::new(5));
-        let wish =
+        let outgoing =
             OutgoingRequest::Change(Ask::Topic { room: room.clone(), text: text.clone() }, mid);
-        let mut asks = PendingRequests::default();
-        asks.submit(RequestId(1), Ticket(1), (wish, None), at(1000)).unwrap();
+        let mut requests = PendingRequests::default();
+        requests.submit(RequestId(1), Ticket(1), outgoing, None, at(1000)).unwrap();
         let mut sent = |minor| {
-            asks.lost();
-            asks.due(at(0), minor)
+            requests.lost();
+            requests.due(at(0), minor)
         };
         let topic = Topic { request: RequestId(1), room, text };
         let named = topic.with_mid(RequestId(1), mid);
@@ -466,8 +485,10 @@ mod tests {
         let leaves = Ask::Close { room: room(), mode: CloseMode::Leave };
         assert!(joins.has_change_id() && leaves.has_change_id());
         let sent = |minor| {
-            let asks = [joins.clone(), leaves.clone()];
-            asks.map(|ask| OutgoingRequest::Change(ask, mid).request(request, None, minor))
+            let requests = [joins.clone(), leaves.clone()];
+            requests.map(|legacy_request| {
+                OutgoingRequest::Change(legacy_request, mid).request(request, None, minor)
+            })
         };
         let open = features::Open { request, room: room(), last: 0, mode: Mode::Join };
         let close = Close { request, room: room(), mode: CloseMode::Leave };

@@ -28,11 +28,11 @@ impl Refusals {
     }
 
     /// Records the detailed reason for a rejection.
-    pub fn note(&mut self, ticket: Ticket, why: Why) {
+    pub fn note(&mut self, ticket: Ticket, code: Why) {
         if self.0.len() >= REFUSALS_MAX {
             self.0.pop_first();
         }
-        self.0.insert(ticket, why);
+        self.0.insert(ticket, code);
     }
 }
 
@@ -45,12 +45,12 @@ mod tests {
     fn unknown_or_evicted_reason_falls_back_to_code() {
         let mut refusals = Refusals::default();
         (0..=REFUSALS_MAX as u64).for_each(|n| refusals.note(Ticket(n), Why::Banned));
-        let why = |n, failure| refusals.why(Ticket(n), &failure);
+        let reason = |n, failure| refusals.why(Ticket(n), &failure);
         let kicked = || Failure::Refused(Code::Kicked, "out".into());
         assert_eq!(
-            [0, 1, 9999].map(|n| why(n, kicked())),
+            [0, 1, 9999].map(|n| reason(n, kicked())),
             [Why::Kicked, Why::Banned, Why::Kicked].map(Some)
         );
-        assert_eq!(why(1, Failure::TimedOut), None);
+        assert_eq!(reason(1, Failure::TimedOut), None);
     }
 }

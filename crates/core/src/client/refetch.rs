@@ -35,7 +35,7 @@ struct Refetch {
     of: Target,
     stage: RefetchStage,
     before: Option<Key>,
-    lines: Vec<Line>,
+    entries: Vec<Line>,
     pages: u32,
     /// Nothing before this key is missing.
     since: Key,
@@ -56,9 +56,9 @@ impl Refetches {
 
     /// Starts or restarts a refetch. Pages read before a second gap may lack what it dropped.
     pub(super) fn start(&mut self, room: RoomId, of: Target, since: Key) {
-        let since = self.rooms.get(&room).map_or(since, |reread| reread.since.min(since));
-        let (stage, before, lines) = (RefetchStage::Due, None, Vec::new());
-        let fresh = Refetch { of, stage, before, lines, pages: 0, since };
+        let since = self.rooms.get(&room).map_or(since, |refetch| refetch.since.min(since));
+        let (stage, before, entries) = (RefetchStage::Due, None, Vec::new());
+        let fresh = Refetch { of, stage, before, entries, pages: 0, since };
         self.rooms.insert(room, fresh);
     }
 
@@ -66,24 +66,29 @@ impl Refetches {
         if self.rooms.is_empty() {
             return Vec::new();
         }
-        let due = |reread: &Refetch| match reread.stage {
+        let due = |refetch: &Refetch| match refetch.stage {
             RefetchStage::Due => true,
             RefetchStage::Later(at) => at <= now,
             RefetchStage::Requested(_) => false,
         };
-        self.rooms.iter().filter(|(_, reread)| due(reread)).map(|(room, _)| *room).collect()
+        self.rooms.iter().filter(|(_, refetch)| due(refetch)).map(|(room, _)| *room).collect()
     }
 
     /// The request for a room's next page, encoded for a server of version `minor`.
-    pub(super) fn ask(&mut self, room: RoomId, request: RequestId, minor: u16) -> Option<History> {
-        let reread = self.rooms.get_mut(&room)?;
-        reread.stage = RefetchStage::Requested(request);
-        let (of, before) = (encode_target(&reread.of, Some(room), minor), reread.before);
+    pub(super) fn next_request(
+        &mut self,
+        room: RoomId,
+        request: RequestId,
+        minor: u16,
+    ) -> Option<History> {
+        let refetch = self.rooms.get_mut(&room)?;
+        refetch.stage = RefetchStage::Requested(request);
+        let (of, before) = (encode_target(&refetch.of, Some(room), minor), refetch.before);
         Some(History { request, of, before, limit: PAGE_LINES_MAX })
     }
 
     pub(super) fn retry_at(&self) -> Option<Time> {
-        let later = |reread: &Refetch| match reread.stage {
+        let later = |refetch: &Refetch| match refetch.stage {
             RefetchStage::Later(at) => Some(at),
             RefetchStage::Due | RefetchStage::Requested(_) => None,
         };
@@ -91,8 +96,8 @@ impl Refetches {
     }
 
     fn room_of(&self, request: RequestId) -> Option<RoomId> {
-        let asked = |reread: &Refetch| reread.stage == RefetchStage::Requested(request);
-        self.rooms.iter().find(|(_, reread)| asked(reread)).map(|(room, _)| *room)
+        let is_requested = |refetch: &Refetch| refetch.stage == RefetchStage::Requested(request);
+        self.rooms.iter().find(|(_, refetch)| is_requested(refetch)).map(|(room, _)| *room)
     }
 
     pub(super) fn expects(&self, request: RequestId) -> bool {
@@ -101,15 +106,15 @@ impl Refetches {
 
     pub(super) fn busy(&mut self, request: RequestId, again: Time) -> bool {
         let room = self.room_of(request);
-        let Some(reread) = room.and_then(|room| self.rooms.get_mut(&room)) else { return false };
-        reread.stage = RefetchStage::Later(again);
+        let Some(refetch) = room.and_then(|room| self.rooms.get_mut(&room)) else { return false };
+        refetch.stage = RefetchStage::Later(again);
         true
     }
 
     /// Abandons a refetch and returns a description of its conversation.
     pub(super) fn give_up(&mut self, request: RequestId) -> String {
-        let reread = self.room_of(request).and_then(|room| self.rooms.remove(&room));
-        match reread.map(|reread| reread.of) {
+        let refetch = self.room_of(request).and_then(|room| self.rooms.remove(&room));
+        match refetch.map(|refetch| refetch.of) {
             Some(Target::Room(name)) => name,
             Some(Target::Nick(_) | Target::Account(_)) | None => "a direct conversation".into(),
         }
@@ -119,9 +124,9 @@ impl Refetches {
     /// application ignores it. Delivery skips deleted messages.
     pub(super) fn apply(&mut self, update: &MessageUpdate) {
         let MessageUpdate { message, annotations, .. } = update;
-        let Some(reread) = self.rooms.get_mut(&message.room) else { return };
-        for line in &mut reread.lines {
-            line.refresh(|of| (of == message && !annotations.is_deleted).then_some(annotations));
+        let Some(refetch) = self.rooms.get_mut(&message.room) else { return };
+        for entry in &mut refetch.entries {
+            entry.refresh(|of| (of == message && !annotations.is_deleted).then_some(annotations));
         }
     }
 
@@ -143,30 +148,30 @@ impl Refetches {
 impl Client {
     pub(super) fn on_refetch_page(&mut self, now: Time, page: Page) {
         let Some(room) = self.rereads.room_of(page.request) else { return };
-        let Some(reread) = self.rereads.rooms.get_mut(&room) else { return };
-        let met = page.lines.first().is_none_or(|line| line.key() <= reread.since);
-        reread.pages += 1;
+        let Some(refetch) = self.rereads.rooms.get_mut(&room) else { return };
+        let met = page.lines.first().is_none_or(|entry| entry.key() <= refetch.since);
+        refetch.pages += 1;
         if let Some(first) = page.lines.first() {
-            reread.before = Some(first.key());
+            refetch.before = Some(first.key());
         }
-        let missing = page.lines.into_iter().filter(|line| !self.rooms.has(line, &self.base));
-        reread.lines.extend(missing);
-        let enough = reread.pages >= PAGES_MAX;
+        let missing = page.lines.into_iter().filter(|entry| !self.rooms.has(entry, &self.base));
+        refetch.entries.extend(missing);
+        let enough = refetch.pages >= PAGES_MAX;
         if !met && page.more && !enough {
-            reread.stage = RefetchStage::Due;
+            refetch.stage = RefetchStage::Due;
             return;
         }
         let cut = enough && !met && page.more;
-        let Some(reread) = self.rereads.rooms.remove(&room) else { return };
-        let mut lines = reread.lines;
-        lines.sort_by_key(Line::key);
+        let Some(refetch) = self.rereads.rooms.remove(&room) else { return };
+        let mut entries = refetch.entries;
+        entries.sort_by_key(Line::key);
         if cut {
             self.emit(ClientEvent::Notice(
                 "you missed more messages than are shown here: see the history".into(),
             ));
         }
-        for line in lines {
-            self.deliver(now, line);
+        for entry in entries {
+            self.deliver(now, entry);
         }
         self.resume_cursor();
     }

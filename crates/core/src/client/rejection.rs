@@ -100,13 +100,14 @@ impl Client {
     /// Whether the request was rejected because this server does not know a room that another may
     /// know.
     fn is_room_unknown_here(&self, request: RequestId) -> bool {
-        self.refused_for.is_some_and(|told| told.request == request && told.why == Why::NotHere)
+        self.refused_for
+            .is_some_and(|detail| detail.request == request && detail.why == Why::NotHere)
     }
 
     /// Schedules a retry of a request.
     fn postpone(&mut self, request: RequestId, again: Time) {
         if !(self.outbox.busy(request, again) || self.rereads.busy(request, again)) {
-            self.asks.busy(request, again);
+            self.requests.busy(request, again);
         }
     }
 
@@ -116,7 +117,7 @@ impl Client {
         let Phase::Attached(session) = &self.phase else { return };
         let server = session.server.clone();
         let Refused { request, code, reason, .. } = &refused;
-        let (request, why) = (*request, LostWhy::Unable(*code, reason.clone()));
+        let (request, error_code) = (*request, LostWhy::Unable(*code, reason.clone()));
         let soon = now + self.config.timing.backoff_min;
         let late = now + self.config.timing.backoff_max;
         let again = match &self.config.roam {
@@ -127,14 +128,14 @@ impl Client {
             Some(again) if again <= now => {
                 // The request is known not to have been executed.
                 self.postpone(request, now);
-                self.fail_over(now, why);
+                self.fail_over(now, error_code);
             }
             // Another server was left a moment ago and may accept it.
             Some(again) if again <= soon => self.postpone(request, again),
             Some(again) if self.outbox.expects(request) => {
                 self.outbox.hold(request, again);
                 if !std::mem::replace(&mut self.hold_reported, true) {
-                    self.emit(ClientEvent::Held { server, why });
+                    self.emit(ClientEvent::Held { server, why: error_code });
                 }
             }
             Some(again) if self.rereads.expects(request) => self.postpone(request, again),
@@ -145,14 +146,14 @@ impl Client {
 
     fn on_permanent_rejection(&mut self, refused: Refused) {
         let Refused { request, code, reason, .. } = refused;
-        let told = self.refused_for.take().filter(|told| told.request == request);
-        let why = told.map(|told| told.why);
+        let detail = self.refused_for.take().filter(|detail| detail.request == request);
+        let error_code = detail.map(|detail| detail.why);
         if request == RequestId(0) {
             self.emit(ClientEvent::Notice(reason));
         } else if self.outbox.expects(request) {
             match self.outbox.refused(request) {
                 Some(RejectedMessage::New(ticket, doubtful)) => {
-                    self.fail(ticket, Failure::refused(code, reason, doubtful), why);
+                    self.fail(ticket, Failure::refused(code, reason, doubtful), error_code);
                 }
                 // No warning if the message has expired, because it is then gone everywhere.
                 Some(RejectedMessage::Resent) if code == Code::Kicked => {
@@ -161,21 +162,23 @@ impl Client {
                 Some(RejectedMessage::Resent) | None => {}
             }
         } else if self.rereads.expects(request) {
-            let what = self.rereads.give_up(request);
+            let conversation = self.rereads.give_up(request);
             self.emit(ClientEvent::Notice(format!(
-                "some messages in {what} could not be reloaded: {reason}"
+                "some messages in {conversation} could not be reloaded: {reason}"
             )));
             self.resume_cursor();
         } else {
-            let (doubtful, room) = (self.asks.may_be_applied(request), self.asks.room_of(request));
-            let is_away = why == Some(Why::NotHere);
-            match self.asks.take(request) {
-                Some((Some(ticket), wish)) => {
-                    if let (Some(Ask::Open { .. }), Some(room), false) = (wish.ask(), room, is_away)
+            let (doubtful, room) =
+                (self.requests.may_be_applied(request), self.requests.room_of(request));
+            let is_away = error_code == Some(Why::NotHere);
+            match self.requests.take(request) {
+                Some((Some(ticket), outgoing)) => {
+                    if let (Some(Ask::Open { .. }), Some(room), false) =
+                        (outgoing.as_legacy(), room, is_away)
                     {
                         self.rooms.clear_unavailable(room);
                     }
-                    self.fail(ticket, Failure::refused(code, reason, doubtful), why);
+                    self.fail(ticket, Failure::refused(code, reason, doubtful), error_code);
                 }
                 // This was the client's own attempt to reopen a room after a failover.
                 Some((None, OutgoingRequest::Ask(Ask::Open { room: name, .. }))) => {
@@ -183,8 +186,8 @@ impl Client {
                     if is_away {
                         self.rooms.mark_unavailable(room, name.clone());
                     }
-                    let why = ClosedWhy::Kicked { by: String::new(), reason };
-                    self.on_room_closed(RoomClosed { room, name, why });
+                    let closed_reason = ClosedWhy::Kicked { by: String::new(), reason };
+                    self.on_room_closed(RoomClosed { room, name, why: closed_reason });
                 }
                 _ => {}
             }
@@ -192,9 +195,9 @@ impl Client {
     }
 
     /// Reports a failure to the application, and records the detailed reason if there is one.
-    pub(super) fn fail(&mut self, ticket: Ticket, failure: Failure, why: Option<Why>) {
-        if let Some(why) = why {
-            self.refusals.note(ticket, why);
+    pub(super) fn fail(&mut self, ticket: Ticket, failure: Failure, code: Option<Why>) {
+        if let Some(code) = code {
+            self.refusals.note(ticket, code);
         }
         self.emit(ClientEvent::Failed { ticket, failure });
     }

@@ -110,7 +110,7 @@ pub(super) enum OutgoingRequest {
         /// Which request; see [`Feature::NUMBER`].
         number: u16,
         mid: Mid,
-        what: Vec<u8>,
+        payload: Vec<u8>,
         effect: Effect,
     },
 }
@@ -119,8 +119,8 @@ pub(super) enum OutgoingRequest {
 impl fmt::Debug for OutgoingRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Ask(ask) => write!(f, "Ask({ask:?})"),
-            Self::Change(ask, mid) => write!(f, "Change({ask:?}, {mid})"),
+            Self::Ask(legacy_request) => write!(f, "Ask({legacy_request:?})"),
+            Self::Change(legacy_request, mid) => write!(f, "Change({legacy_request:?}, {mid})"),
             Self::Feature { number, mid, .. } => write!(f, "Feature({number}, {mid})"),
         }
     }
@@ -128,8 +128,8 @@ impl fmt::Debug for OutgoingRequest {
 
 impl OutgoingRequest {
     pub(super) fn feature<F: Feature>(feature: &F, mid: Mid) -> Self {
-        let what = crate::types::to_bytes(feature);
-        Self::Feature { number: F::NUMBER, mid, what, effect: F::EFFECT }
+        let payload = crate::types::to_bytes(feature);
+        Self::Feature { number: F::NUMBER, mid, payload, effect: F::EFFECT }
     }
 
     /// Sets the timestamp in the request's id.
@@ -142,14 +142,16 @@ impl OutgoingRequest {
     /// Encodes the request for a server of version `minor`, addressed to `room`.
     pub(super) fn request(&self, request: RequestId, room: Option<RoomId>, minor: u16) -> Request {
         match self {
-            Self::Ask(ask) => ask.with_room_id(room, minor).request(request, None),
-            Self::Change(ask, mid) => {
-                let mid = (minor >= ask.change_id_since()).then_some(*mid);
-                ask.with_room_id(room, minor).request(request, mid)
+            Self::Ask(legacy_request) => {
+                legacy_request.with_room_id(room, minor).request(request, None)
             }
-            Self::Feature { number, mid, what, .. } => {
-                let (number, mid, what) = (*number, *mid, what.clone());
-                Request::Feature(Asked { request, mid, number, what })
+            Self::Change(legacy_request, mid) => {
+                let mid = (minor >= legacy_request.change_id_since()).then_some(*mid);
+                legacy_request.with_room_id(room, minor).request(request, mid)
+            }
+            Self::Feature { number, mid, payload, .. } => {
+                let (number, mid, payload) = (*number, *mid, payload.clone());
+                Request::Feature(Asked { request, mid, number, what: payload })
             }
         }
     }
@@ -157,24 +159,24 @@ impl OutgoingRequest {
     pub(super) fn is_mutation(&self) -> bool {
         match self {
             Self::Feature { effect, .. } => *effect == Effect::Changes,
-            wish => wish.ask().is_some_and(Ask::is_mutation),
+            outgoing => outgoing.as_legacy().is_some_and(Ask::is_mutation),
         }
     }
 
     /// Returns the first-release request, if this is one.
-    pub(super) const fn ask(&self) -> Option<&Ask> {
+    pub(super) const fn as_legacy(&self) -> Option<&Ask> {
         match self {
-            Self::Ask(ask) | Self::Change(ask, _) => Some(ask),
+            Self::Ask(legacy_request) | Self::Change(legacy_request, _) => Some(legacy_request),
             Self::Feature { .. } => None,
         }
     }
 }
 
 /// Encodes a first-release change, with its id if the server accepts one.
-fn change(ask: impl LegacyRequest, request: RequestId, mid: Option<Mid>) -> Request {
+fn change(legacy_request: impl LegacyRequest, request: RequestId, mid: Option<Mid>) -> Request {
     match mid {
-        Some(mid) => ask.with_mid(request, mid),
-        None => ask.into(),
+        Some(mid) => legacy_request.with_mid(request, mid),
+        None => legacy_request.into(),
     }
 }
 
@@ -182,11 +184,11 @@ impl Ask {
     /// Returns a copy that identifies the room in the form that a server of version `minor`
     /// accepts.
     fn with_room_id(&self, room: Option<RoomId>, minor: u16) -> Self {
-        let mut ask = self.clone();
-        if let Some(name) = ask.room_mut() {
+        let mut legacy_request = self.clone();
+        if let Some(name) = legacy_request.room_mut() {
             *name = RoomRef { name: name.as_str(), room }.encode(minor);
         }
-        ask
+        legacy_request
     }
 
     fn request(self, request: RequestId, mid: Option<Mid>) -> Request {

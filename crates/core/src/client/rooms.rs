@@ -60,9 +60,9 @@ struct Room {
 
 impl Room {
     /// Whether an entry predates the opening of the room.
-    fn is_before(&self, line: &Line) -> bool {
+    fn is_before(&self, entry: &Line) -> bool {
         self.cover == CursorCoverage::Opening
-            && line.event.hlc.ms().saturating_add(BEFORE_MS) < self.since.ms()
+            && entry.event.hlc.ms().saturating_add(BEFORE_MS) < self.since.ms()
     }
 }
 
@@ -117,14 +117,14 @@ impl Rooms {
         self.name(room).or_else(|| self.closed.get(&room).map(|closed| closed.name.as_str()))
     }
 
-    /// Resolves the application's reference to a room and reduces `said` to the name. The reference
+    /// Resolves the application's reference to a room and reduces `room_ref` to the name. The reference
     /// may contain the id of a previously known room: see [`named`](super::named).
-    pub(super) fn resolve(&self, said: &mut String) -> Option<RoomId> {
-        let (by_id, name) = id_and_name(said);
+    pub(super) fn resolve(&self, room_ref: &mut String) -> Option<RoomId> {
+        let (by_id, name) = id_and_name(room_ref);
         if by_id.is_none() {
             return self.find_by_name(name);
         }
-        *said = name.to_owned();
+        *room_ref = name.to_owned();
         by_id
     }
 
@@ -159,27 +159,27 @@ impl Rooms {
 
     /// Resolves a name to a room, also trying the names that the application used to open rooms.
     pub(super) fn id_of(&self, name: &str) -> RoomId {
-        let asked = || {
+        let requested = || {
             let folded = fold(name);
             self.open
                 .iter()
                 .find(|(_, room)| fold(&room.requested_name) == folded)
                 .map(|(id, _)| *id)
         };
-        self.find_by_name(name).or_else(asked).unwrap_or_else(|| RoomId::public(name))
+        self.find_by_name(name).or_else(requested).unwrap_or_else(|| RoomId::public(name))
     }
 
     /// Records removals and room renames, so that the next attach uses the new names.
-    pub(super) fn on_update(&mut self, fact: &Fact) {
-        if let Some(Removed { room, rejoin }) = Removed::read(fact) {
+    pub(super) fn on_update(&mut self, update: &Fact) {
+        if let Some(Removed { room, rejoin }) = Removed::read(update) {
             if self.removed.len() >= CLOSED_MAX {
                 self.removed.pop_first();
             }
             self.removed.insert(room, rejoin);
         }
-        for told in ConversationsUpdate::read(fact).unwrap_or_default().conversations {
-            if let ConversationKind::Room { name, .. } = told.with
-                && let Some(room) = self.open.get_mut(&told.room)
+        for conversation in ConversationsUpdate::read(update).unwrap_or_default().conversations {
+            if let ConversationKind::Room { name, .. } = conversation.with
+                && let Some(room) = self.open.get_mut(&conversation.room)
             {
                 room.name = name;
             }
@@ -195,14 +195,14 @@ impl Rooms {
     /// Applies the rooms of a `Welcome`. Returns requests that first close the rooms that the
     /// server opened unexpectedly, then reopen the missing ones.
     pub(super) fn welcome(&mut self, rooms: &[OpenedRoom]) -> Vec<(RoomId, Ask)> {
-        let told: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
+        let welcomed: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
             if let Some(room) = self.open.get_mut(&opened.id) {
                 room.since = opened.since;
                 room.name.clone_from(&opened.name);
             }
         }
-        let missing = self.open.iter().filter(|(id, _)| !told.contains(id));
+        let missing = self.open.iter().filter(|(id, _)| !welcomed.contains(id));
         let open = |room: &Room| Ask::Open { room: room.name.clone(), last: 0, mode: room.mode };
         let others = rooms.iter().filter(|room| !self.open.contains_key(&room.id));
         let close = |room: &OpenedRoom| {
@@ -230,8 +230,9 @@ impl Rooms {
 
     /// Drops a room once its close request is answered. The request used the name if the id was
     /// unknown then.
-    pub(super) fn done(&mut self, ask: &Ask, room: Option<RoomId>) {
-        if let Ask::Close { room: name, mode: CloseMode::Leave | CloseMode::Keep } = ask {
+    pub(super) fn done(&mut self, legacy_request: &Ask, room: Option<RoomId>) {
+        if let Ask::Close { room: name, mode: CloseMode::Leave | CloseMode::Keep } = legacy_request
+        {
             self.close(room.unwrap_or_else(|| self.id_of(name)));
         }
     }
@@ -250,11 +251,11 @@ impl Rooms {
     }
 
     /// Whether the client has the entry or does not need it.
-    pub(super) fn has(&self, line: &Line, cursor: &Vector) -> bool {
-        let covered = cursor.covers(line.key().event());
-        match self.open.get(&line.event.room) {
+    pub(super) fn has(&self, entry: &Line, cursor: &Vector) -> bool {
+        let covered = cursor.covers(entry.key().event());
+        match self.open.get(&entry.event.room) {
             // Before the first token the cursor knows nothing of this room.
-            Some(room) if room.cover == CursorCoverage::Opening => room.is_before(line),
+            Some(room) if room.cover == CursorCoverage::Opening => room.is_before(entry),
             _ => covered,
         }
     }
@@ -269,25 +270,25 @@ impl Rooms {
     /// Records an entry and returns the event to deliver, if it is new.
     pub(super) fn deliver(
         &mut self,
-        line: Line,
+        entry: Line,
         horizon_ms: u64,
         cursor: &Vector,
     ) -> Option<ClientEvent> {
-        let key = line.key();
-        let (seen, newest) = match self.open.get_mut(&line.event.room) {
+        let key = entry.key();
+        let (seen, newest) = match self.open.get_mut(&entry.event.room) {
             Some(room) => {
-                if room.is_before(&line) {
+                if room.is_before(&entry) {
                     return None;
                 }
                 (&mut room.seen, &mut room.newest)
             }
-            None if matches!(line.event.kind, KIND_DIRECT | KIND_NICK) => {
-                return self.deliver_outside_rooms(line, horizon_ms, cursor);
+            None if matches!(entry.event.kind, KIND_DIRECT | KIND_NICK) => {
+                return self.deliver_outside_rooms(entry, horizon_ms, cursor);
             }
             // The entry was in flight when its room was closed.
             None => return None,
         };
-        if !seen.insert(&line, self.remembered, cursor) {
+        if !seen.insert(&entry, self.remembered, cursor) {
             return None;
         }
         // A clock that is far ahead would make all other entries late, as would one that was
@@ -297,22 +298,22 @@ impl Rooms {
         if key.hlc.ms() <= horizon_ms && newest.is_none_or(|newest| newest < key) {
             *newest = Some(key);
         }
-        Some(ClientEvent::Line { line, late })
+        Some(ClientEvent::Line { line: entry, late })
     }
 
     fn deliver_outside_rooms(
         &mut self,
-        line: Line,
+        entry: Line,
         horizon_ms: u64,
         cursor: &Vector,
     ) -> Option<ClientEvent> {
-        if !self.elsewhere.insert(&line, self.remembered, cursor) {
+        if !self.elsewhere.insert(&entry, self.remembered, cursor) {
             return None;
         }
-        if line.event.kind != KIND_DIRECT {
-            return Some(ClientEvent::Line { line, late: false });
+        if entry.event.kind != KIND_DIRECT {
+            return Some(ClientEvent::Line { line: entry, late: false });
         }
-        let (room, key) = (line.event.room, line.key());
+        let (room, key) = (entry.event.room, entry.key());
         let newest = self.elsewhere_newest.get(&room).copied();
         let newest = newest.filter(|newest| newest.hlc.ms() <= horizon_ms);
         let late = is_late(newest, key);
@@ -322,7 +323,7 @@ impl Rooms {
             }
             self.elsewhere_newest.insert(room, key);
         }
-        Some(ClientEvent::Direct { line, late })
+        Some(ClientEvent::Direct { line: entry, late })
     }
 
     fn opened_now(&mut self, opened: &RoomOpened, mode: Mode, cursor: &Vector) {
@@ -342,9 +343,9 @@ impl Rooms {
         room.name.clone_from(&opened.room.name);
         room.since = opened.room.since;
         room.mode = mode;
-        for line in &opened.lines {
-            room.seen.insert(line, self.remembered, cursor);
-            room.newest = room.newest.max(Some(line.key()));
+        for entry in &opened.lines {
+            room.seen.insert(entry, self.remembered, cursor);
+            room.newest = room.newest.max(Some(entry.key()));
         }
     }
 }
@@ -360,21 +361,22 @@ impl Client {
     }
 
     pub(super) fn on_room_opened(&mut self, opened: RoomOpened) {
-        let room = self.asks.room_of(opened.request);
+        let room = self.requests.room_of(opened.request);
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());
-        let taken = self.asks.take(opened.request);
+        let taken = self.requests.take(opened.request);
         // The client reopens only rooms that the application has open.
-        let Some((ticket, wish)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open) else {
+        let Some((ticket, outgoing)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open)
+        else {
             // The request was abandoned. Close the room on the server again, unless another request
             // opens it.
-            if self.asks.opens(opened.room.id, |name| self.rooms.id_of(name)) {
+            if self.requests.opens(opened.room.id, |name| self.rooms.id_of(name)) {
                 return;
             }
             let request = self.request_id();
             let close = Ask::Close { room: opened.room.name, mode: CloseMode::Keep };
-            return self.asks.submit_internal(request, (close, opened.room.id));
+            return self.requests.submit_internal(request, close, opened.room.id);
         };
-        let (mode, asked) = match wish {
+        let (mode, requested) = match outgoing {
             OutgoingRequest::Ask(Ask::Open { mode, room, .. })
             | OutgoingRequest::Change(Ask::Open { mode, room, .. }, _) => (mode, room),
             // For example, an invitation.
@@ -383,7 +385,7 @@ impl Client {
         };
         self.rooms.opened_now(&opened, mode, &self.base);
         if let Some(room) = self.rooms.open.get_mut(&opened.room.id) {
-            room.requested_name = asked;
+            room.requested_name = requested;
         }
         if let Some(ticket) = ticket {
             self.emit(ClientEvent::Answered { ticket, answer: Answer::Opened(opened) });
@@ -403,7 +405,7 @@ mod tests {
     const MS: u64 = 1_700_000_000_000;
     const LATER: u64 = u64::MAX;
 
-    fn line(seq: u64, at: u64, room: RoomId, kind: u16) -> Line {
+    fn timeline_entry(seq: u64, at: u64, room: RoomId, kind: u16) -> Line {
         let event = Event {
             seq,
             hlc: Hlc::at_ms(MS + at),
@@ -434,12 +436,12 @@ mod tests {
         rooms.opened_now(&opened, Mode::Join, &Vector::new());
     }
 
-    fn told(rooms: &mut Rooms, line: Line) -> Option<&'static str> {
-        told_within(rooms, line, LATER)
+    fn deliver(rooms: &mut Rooms, entry: Line) -> Option<&'static str> {
+        deliver_within(rooms, entry, LATER)
     }
 
-    fn told_within(rooms: &mut Rooms, line: Line, horizon: u64) -> Option<&'static str> {
-        rooms.deliver(line, horizon, &Vector::new()).map(|event| match event {
+    fn deliver_within(rooms: &mut Rooms, entry: Line, horizon: u64) -> Option<&'static str> {
+        rooms.deliver(entry, horizon, &Vector::new()).map(|event| match event {
             ClientEvent::Line { late: false, .. } => "line",
             ClientEvent::Line { late: true, .. } => "late line",
             ClientEvent::Direct { late: false, .. } => "direct",
@@ -451,31 +453,42 @@ mod tests {
     #[test]
     fn direct_messages_are_deduplicated_and_late_per_conversation() {
         let mut rooms = Rooms::new(100);
-        let direct = |seq, at| line(seq, at, ROOM, KIND_DIRECT);
-        assert_eq!(told(&mut rooms, direct(1, 5000)), Some("direct"));
-        assert_eq!(told(&mut rooms, direct(1, 5000)), None);
-        assert_eq!(told(&mut rooms, direct(2, 4000)), Some("direct"), "a second is not late");
-        assert_eq!(told(&mut rooms, direct(3, 3999)), Some("late direct"));
-        assert_eq!(told(&mut rooms, direct(4, 9000)), Some("direct"));
-        assert_eq!(told(&mut rooms, direct(5, 5000)), Some("late direct"));
-        assert_eq!(told(&mut rooms, line(6, 0, RoomId::new(2), KIND_DIRECT)), Some("direct"));
+        let direct = |seq, at| timeline_entry(seq, at, ROOM, KIND_DIRECT);
+        assert_eq!(deliver(&mut rooms, direct(1, 5000)), Some("direct"));
+        assert_eq!(deliver(&mut rooms, direct(1, 5000)), None);
+        assert_eq!(deliver(&mut rooms, direct(2, 4000)), Some("direct"), "a second is not late");
+        assert_eq!(deliver(&mut rooms, direct(3, 3999)), Some("late direct"));
+        assert_eq!(deliver(&mut rooms, direct(4, 9000)), Some("direct"));
+        assert_eq!(deliver(&mut rooms, direct(5, 5000)), Some("late direct"));
+        assert_eq!(
+            deliver(&mut rooms, timeline_entry(6, 0, RoomId::new(2), KIND_DIRECT)),
+            Some("direct")
+        );
         // A timestamp beyond the maximum clock skew makes nothing late.
-        assert_eq!(told_within(&mut rooms, direct(7, 20_000), MS + 19_999), Some("direct"));
-        assert_eq!(told(&mut rooms, direct(8, 10_000)), Some("direct"));
-        assert_eq!(told_within(&mut rooms, direct(9, 20_000), MS + 20_000), Some("direct"));
-        assert_eq!(told(&mut rooms, direct(10, 10_000)), Some("late direct"));
-        assert_eq!(told(&mut rooms, line(11, 0, ROOM, KIND_NICK)), Some("line"));
-        assert_eq!(told(&mut rooms, line(12, 0, ROOM, 2)), None, "a room that is not open");
+        assert_eq!(deliver_within(&mut rooms, direct(7, 20_000), MS + 19_999), Some("direct"));
+        assert_eq!(deliver(&mut rooms, direct(8, 10_000)), Some("direct"));
+        assert_eq!(deliver_within(&mut rooms, direct(9, 20_000), MS + 20_000), Some("direct"));
+        assert_eq!(deliver(&mut rooms, direct(10, 10_000)), Some("late direct"));
+        assert_eq!(deliver(&mut rooms, timeline_entry(11, 0, ROOM, KIND_NICK)), Some("line"));
+        assert_eq!(
+            deliver(&mut rooms, timeline_entry(12, 0, ROOM, 2)),
+            None,
+            "a room that is not open"
+        );
     }
 
     #[test]
     fn lateness_is_relative_to_newest_entry_in_room() {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 0);
-        assert_eq!(told(&mut rooms, line(1, 1000, ROOM, 2)), Some("line"));
-        assert_eq!(told(&mut rooms, line(2, 3000, ROOM, 2)), Some("line"));
-        assert_eq!(told(&mut rooms, line(3, 2000, ROOM, 2)), Some("line"), "a second is not late");
-        assert_eq!(told(&mut rooms, line(4, 1999, ROOM, 2)), Some("late line"));
+        assert_eq!(deliver(&mut rooms, timeline_entry(1, 1000, ROOM, 2)), Some("line"));
+        assert_eq!(deliver(&mut rooms, timeline_entry(2, 3000, ROOM, 2)), Some("line"));
+        assert_eq!(
+            deliver(&mut rooms, timeline_entry(3, 2000, ROOM, 2)),
+            Some("line"),
+            "a second is not late"
+        );
+        assert_eq!(deliver(&mut rooms, timeline_entry(4, 1999, ROOM, 2)), Some("late line"));
     }
 
     #[test]
@@ -484,8 +497,12 @@ mod tests {
             let mut rooms = Rooms::new(100);
             open(&mut rooms, ROOM, 0);
             let mut is_late = |seq, at, clock| {
-                let told = told_within(&mut rooms, line(seq, at, room, kind), MS + clock + 2000);
-                told.map(|told| told.starts_with("late"))
+                let reported = deliver_within(
+                    &mut rooms,
+                    timeline_entry(seq, at, room, kind),
+                    MS + clock + 2000,
+                );
+                reported.map(|reported| reported.starts_with("late"))
             };
             assert_eq!(is_late(8, 2000, 0), Some(false));
             assert_eq!(is_late(9, 999, 0), Some(true), "as far ahead as clocks may be it counts");
@@ -500,8 +517,8 @@ mod tests {
         let mut rooms = Rooms::new(100_000);
         for n in 1..=DIRECTS_MAX as u64 + 5 {
             let room = RoomId::new(n.into());
-            told(&mut rooms, line(n, n, room, KIND_DIRECT));
-            told(&mut rooms, line(100_000 + n, n + 1, room, KIND_DIRECT));
+            deliver(&mut rooms, timeline_entry(n, n, room, KIND_DIRECT));
+            deliver(&mut rooms, timeline_entry(100_000 + n, n + 1, room, KIND_DIRECT));
             rooms.note_direct(room, AccountId::new(n.into()));
             rooms.note_direct(room, AccountId::new(n.into()));
         }
@@ -520,29 +537,33 @@ mod tests {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 10_000);
         let covered: Vector = [(Log::of(Origin::new(1)), 5)].into_iter().collect();
-        let has = |rooms: &Rooms, seq, at| rooms.has(&line(seq, at, ROOM, 2), &covered);
-        assert_eq!(told(&mut rooms, line(1, 7999, ROOM, 2)), None);
-        assert_eq!(told(&mut rooms, line(2, 8000, ROOM, 2)), Some("line"), "clocks may differ");
+        let has = |rooms: &Rooms, seq, at| rooms.has(&timeline_entry(seq, at, ROOM, 2), &covered);
+        assert_eq!(deliver(&mut rooms, timeline_entry(1, 7999, ROOM, 2)), None);
+        assert_eq!(
+            deliver(&mut rooms, timeline_entry(2, 8000, ROOM, 2)),
+            Some("line"),
+            "clocks may differ"
+        );
         // Before the first token only the opening time counts. After it, only the cursor does.
         assert_eq!((has(&rooms, 3, 9000), has(&rooms, 9, 7000)), (false, true));
         rooms.covered();
         assert_eq!((has(&rooms, 3, 9000), has(&rooms, 9, 7000)), (true, false));
-        assert_eq!(told(&mut rooms, line(9, 6999, ROOM, 2)), Some("late line"));
+        assert_eq!(deliver(&mut rooms, timeline_entry(9, 6999, ROOM, 2)), Some("late line"));
     }
 
     #[test]
     fn reopened_room_does_not_redeliver() {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 1);
-        let first = line(3, 5, ROOM, 2);
-        assert_eq!(told(&mut rooms, first.clone()), Some("line"));
+        let first = timeline_entry(3, 5, ROOM, 2);
+        assert_eq!(deliver(&mut rooms, first.clone()), Some("line"));
         assert!(rooms.close(ROOM));
         open(&mut rooms, ROOM, 8);
         // Its server died, and it was resent to another.
         let event = Event { seq: 7, hlc: Hlc::at_ms(MS + 9), ..(*first.event).clone() };
         let again = Line { origin: Origin::new(2), event: Arc::new(event) };
-        assert_eq!(told(&mut rooms, again), None);
-        assert_eq!(told(&mut rooms, line(4, 9, ROOM, 2)), Some("line"));
+        assert_eq!(deliver(&mut rooms, again), None);
+        assert_eq!(deliver(&mut rooms, timeline_entry(4, 9, ROOM, 2)), Some("line"));
         assert_eq!(rooms.closed.len(), 0);
     }
 
@@ -551,13 +572,13 @@ mod tests {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 1);
         open(&mut rooms, RoomId::new(2), 2);
-        let told = OpenedRoom {
+        let opened = OpenedRoom {
             id: ROOM,
             name: "Lobby".into(),
             since: Hlc::at_ms(MS + 9),
             topic: String::new(),
         };
-        let missing = rooms.welcome(&[told]);
+        let missing = rooms.welcome(&[opened]);
         let anew = Ask::Open { room: "room 2".into(), last: 0, mode: Mode::Join };
         assert_eq!(missing, [(RoomId::new(2), anew)]);
         assert_eq!(rooms.name(ROOM), Some("Lobby"));
@@ -572,12 +593,12 @@ mod tests {
         open(&mut rooms, ROOM, 1);
         rooms.open.get_mut(&ROOM).unwrap().requested_name = "tea".into();
         assert_eq!(["TEA", "soup"].map(|name| rooms.id_of(name)), [ROOM, RoomId::public("soup")]);
-        let (door, rank, silence) = (Door::Open, Rank::Member, String::new());
-        let with = ConversationKind::Room { name: "soup".into(), door, rank, silence };
+        let (join_policy, rank, silence) = (Door::Open, Rank::Member, String::new());
+        let with = ConversationKind::Room { name: "soup".into(), door: join_policy, rank, silence };
         let (unread, mentions, first_unread, newest) = (0, 0, None, None);
-        let told = Conversation { room: ROOM, with, unread, mentions, first_unread, newest };
+        let update = Conversation { room: ROOM, with, unread, mentions, first_unread, newest };
         rooms.on_update(
-            &ConversationsUpdate { conversations: vec![told], ..ConversationsUpdate::default() }
+            &ConversationsUpdate { conversations: vec![update], ..ConversationsUpdate::default() }
                 .to_fact(),
         );
         assert_eq!((rooms.id_of("Soup"), rooms.name(ROOM)), (ROOM, Some("soup")));

@@ -64,7 +64,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(now: Time, conn: Conn, addr: String, (server, minor): (Slot, u16)) -> Self {
+    pub(super) fn new(now: Time, conn: Conn, addr: String, server: Slot, minor: u16) -> Self {
         Self {
             conn,
             addr,
@@ -85,7 +85,7 @@ impl Session {
     }
 
     /// Records that an item arrived.
-    pub(super) fn hear(&mut self, now: Time) {
+    pub(super) fn record_traffic(&mut self, now: Time) {
         (self.heard_at, self.grace) = (now, Duration::ZERO);
     }
 
@@ -203,7 +203,7 @@ impl Client {
                 }
             }
             Item::RoomOpened(mut opened) => {
-                opened.lines.retain(|line| !self.updates.is_deleted(line));
+                opened.lines.retain(|entry| !self.updates.is_deleted(entry));
                 self.on_room_opened(opened);
             }
             Item::RoomClosed(closed) => self.on_room_closed(closed),
@@ -213,15 +213,15 @@ impl Client {
                 if self.rereads.expects(page.request) {
                     self.on_refetch_page(now, page);
                 } else {
-                    page.lines.retain(|line| !self.updates.is_deleted(line));
+                    page.lines.retain(|entry| !self.updates.is_deleted(entry));
                     self.answer(page.request, Answer::Page(page));
                 }
             }
             Item::Rooms(list) => {
                 self.answer_part(list.request, list.more, Answer::Rooms(list));
             }
-            Item::Participants(people) => {
-                self.answer_part(people.request, people.more, Answer::Who(people));
+            Item::Participants(users) => {
+                self.answer_part(users.request, users.more, Answer::Who(users));
             }
             Item::Named(named) => self.on_named(named),
             Item::TopicIs(topic) => self.answer(topic.request, Answer::Topic(topic)),
@@ -233,11 +233,11 @@ impl Client {
             Item::Gap(gap) => self.on_gap(now, gap),
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
-            Item::Fact(fact) => match RefusalDetail::read(&fact) {
-                Some(told) => self.refused_for = Some(told),
+            Item::Fact(update) => match RefusalDetail::read(&update) {
+                Some(detail) => self.refused_for = Some(detail),
                 None => {
-                    self.rooms.on_update(&fact);
-                    self.tell(fact);
+                    self.rooms.on_update(&update);
+                    self.emit_update(update);
                 }
             },
             // Only requested without an account.
@@ -264,7 +264,7 @@ impl Client {
     }
 
     pub(super) fn answer(&mut self, request: RequestId, answer: Answer) {
-        if let Some((ticket, _)) = self.asks.answered(request) {
+        if let Some((ticket, _)) = self.requests.answered(request) {
             self.emit(ClientEvent::Answered { ticket, answer });
         }
     }
@@ -272,9 +272,9 @@ impl Client {
     /// Collects the parts of a long response.
     fn answer_part(&mut self, request: RequestId, more: bool, part: Answer) {
         if more {
-            self.asks.part(request, part);
+            self.requests.part(request, part);
         } else {
-            let whole = self.asks.whole(request, part);
+            let whole = self.requests.whole(request, part);
             self.answer(request, whole);
         }
     }
@@ -285,10 +285,10 @@ impl Client {
         {
             return self.finish_detach();
         }
-        let room = self.asks.room_of(done.request);
-        if let Some((ticket, wish)) = self.asks.answered(done.request) {
-            if let Some(ask) = wish.ask() {
-                self.rooms.done(ask, room);
+        let room = self.requests.room_of(done.request);
+        if let Some((ticket, outgoing)) = self.requests.answered(done.request) {
+            if let Some(legacy_request) = outgoing.as_legacy() {
+                self.rooms.done(legacy_request, room);
             }
             self.emit(ClientEvent::Answered { ticket, answer: Answer::Done });
         }
@@ -334,8 +334,9 @@ impl Client {
         // The application may have requested this at a server that died before answering. Then only
         // the request is answered and no event is emitted.
         let id_of = |name: &str| self.rooms.id_of(name);
-        let asked = closed.why == ClosedWhy::Left && self.asks.closes(closed.room, id_of);
-        if self.rooms.close(closed.room) && !asked {
+        let is_requested =
+            closed.why == ClosedWhy::Left && self.requests.closes(closed.room, id_of);
+        if self.rooms.close(closed.room) && !is_requested {
             self.emit(ClientEvent::RoomClosed(closed));
         }
     }

@@ -43,12 +43,12 @@ fn at(ms: u64) -> Time {
     Time::from_micros(ms * 1000)
 }
 
-fn slot(name: &str) -> Slot {
+fn server_name(name: &str) -> Slot {
     Slot::new(name).unwrap()
 }
 
 fn server(name: &str) -> ServerAddr {
-    ServerAddr { name: slot(name), addr: format!("{name}:1") }
+    ServerAddr { name: server_name(name), addr: format!("{name}:1") }
 }
 
 fn config() -> Config {
@@ -102,7 +102,7 @@ fn welcome(name: &str) -> Welcome {
     Welcome {
         minor: 0,
         cluster: ClusterId::new(1),
-        server: slot(name),
+        server: server_name(name),
         origin: Origin::new(1),
         servers: ["s1", "s2", "s3"].map(server).to_vec(),
         account: ME,
@@ -157,11 +157,14 @@ fn sent(send: &Send, level: Level) -> Item {
     Item::Sent(Sent { request, mid, room, key: Key::MIN, level, replicas: 1, to: None })
 }
 
-fn ask(client: &mut Client, ms: u64, ticket: u64, ask: Ask) {
-    client.handle(at(ms), Input::Command(Command::Ask { ticket: Ticket(ticket), ask }));
+fn submit(client: &mut Client, ms: u64, ticket: u64, legacy_request: Ask) {
+    client.handle(
+        at(ms),
+        Input::Command(Command::Ask { ticket: Ticket(ticket), ask: legacy_request }),
+    );
 }
 
-fn line(origin: u128, seq: u64, ms: u64, text: &str) -> Line {
+fn timeline_entry(origin: u128, seq: u64, ms: u64, text: &str) -> Line {
     let body = Body::from(Msg { nick: "bob".into(), text: text.into() });
     let event = Event {
         seq,
@@ -176,12 +179,12 @@ fn line(origin: u128, seq: u64, ms: u64, text: &str) -> Line {
     Line { origin: Origin::new(origin), event: Arc::new(event) }
 }
 
-fn shown(line: &Line) -> Item {
-    Item::Event(Shown { line: line.clone(), late: false })
+fn shown(entry: &Line) -> Item {
+    Item::Event(Shown { line: entry.clone(), late: false })
 }
 
-fn told(line: &Line) -> ClientEvent {
-    ClientEvent::Line { line: line.clone(), late: false }
+fn entry_event(entry: &Line) -> ClientEvent {
+    ClientEvent::Line { line: entry.clone(), late: false }
 }
 
 fn lobby() -> OpenedRoom {
@@ -194,14 +197,14 @@ fn lobby() -> OpenedRoom {
 }
 
 /// Opens the lobby and responds with these entries.
-fn open_lobby(client: &mut Client, conn: Conn, lines: Vec<Line>) {
+fn open_lobby(client: &mut Client, conn: Conn, entries: Vec<Line>) {
     let open = Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
-    ask(client, 2, 99, open);
+    submit(client, 2, 99, open);
     let [Request::Open(open)] = &requests(client)[..] else { panic!("no open") };
     let opened = RoomOpened {
         request: read::<Open>(open).request,
         room: lobby(),
-        lines,
+        lines: entries,
         complete: true,
         unreachable: vec![],
     };

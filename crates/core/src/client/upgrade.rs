@@ -13,7 +13,7 @@ impl Client {
         let Phase::Attached(session) = &self.phase else { return };
         let is_busy = session.detach.is_some()
             || self.outbox.len() > 0
-            || !self.asks.is_empty()
+            || !self.requests.is_empty()
             || !self.rereads.is_empty();
         if session.conn != conn || is_busy {
             return;

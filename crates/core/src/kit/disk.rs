@@ -148,7 +148,7 @@ impl Disk {
             Row::Slot(holder) => {
                 self.slots.insert(holder.slot.clone(), holder);
             }
-            Row::DiskHealth(standing) => self.standing = standing,
+            Row::DiskHealth(disk_health) => self.standing = disk_health,
             Row::Time(time) => self.time = Some(time),
         }
     }
@@ -236,15 +236,15 @@ impl View for Disk {
         upto_ms: u64,
         limit: usize,
     ) -> Result<Vec<(Identity, Vec<Key>)>, Infallible> {
-        let place = |identity: &Identity| (identity.mid, identity.account, identity.room);
+        let sort_key = |identity: &Identity| (identity.mid, identity.account, identity.room);
         let mut found: Vec<(Identity, Vec<Key>)> = self
             .keys
             .iter()
             .filter(|(identity, _)| identity.mid.unix_ms() <= upto_ms)
-            .filter(|(identity, _)| after.is_none_or(|after| place(identity) > place(after)))
+            .filter(|(identity, _)| after.is_none_or(|after| sort_key(identity) > sort_key(after)))
             .map(|(identity, keys)| (*identity, keys.clone()))
             .collect();
-        found.sort_by_key(|(identity, _)| place(identity));
+        found.sort_by_key(|(identity, _)| sort_key(identity));
         found.truncate(limit);
         Ok(found)
     }
@@ -275,8 +275,8 @@ impl View for Disk {
         Ok(self.sums.get(&room).copied().unwrap_or_default())
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, Infallible> {
-        Ok(self.slots.get(slot).cloned())
+    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, Infallible> {
+        Ok(self.slots.get(server_name).cloned())
     }
 }
 
@@ -296,8 +296,8 @@ fn infallible<T, E>(read: Result<T, Infallible>) -> Result<T, E> {
 impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_, F> {
     type Error = E;
 
-    fn events(&self, log: Log, from: u64, to: u64, most: usize) -> Result<Vec<Entry>, E> {
-        let Ok(entries) = self.disk.events(log, from, to, most);
+    fn events(&self, log: Log, from: u64, to: u64, max: usize) -> Result<Vec<Entry>, E> {
+        let Ok(entries) = self.disk.events(log, from, to, max);
         (self.events)(entries)
     }
 
@@ -342,7 +342,7 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_,
         infallible(self.disk.sum(room))
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, E> {
-        infallible(self.disk.slot(slot))
+    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, E> {
+        infallible(self.disk.slot(server_name))
     }
 }

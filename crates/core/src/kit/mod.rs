@@ -38,8 +38,8 @@ pub(crate) fn later(now: Now, time: Duration) -> Now {
 
 /// The name of server `n`: `s1`, `s2` and so on.
 pub fn slot(n: u8) -> Slot {
-    let Ok(slot) = Slot::new(format!("s{n}")) else { unreachable!("s{n} is a name") };
-    slot
+    let Ok(server_name) = Slot::new(format!("s{n}")) else { unreachable!("s{n} is a name") };
+    server_name
 }
 
 fn addr(n: u8) -> String {
@@ -97,25 +97,27 @@ pub fn unknown_event() -> Event {
 
 /// Builds a feature request with the idempotency id `mid`.
 pub fn feature_request<F: Feature>(request: RequestId, mid: Mid, feature: &F) -> Request {
-    let what = crate::types::to_bytes(feature);
-    Request::Feature(Asked { request, mid, number: F::NUMBER, what })
+    let payload = crate::types::to_bytes(feature);
+    Request::Feature(Asked { request, mid, number: F::NUMBER, what: payload })
 }
 
 /// Removes the trailing bytes that a request's feature does not read. A request that the feature
 /// cannot decode is unchanged.
-pub fn trim_request(asked: &Asked) -> Request {
+pub fn trim_request(feature_request: &Asked) -> Request {
     let upto = |end: usize| {
-        let what = asked.what[..end].to_vec();
-        Request::Feature(Asked { what, ..*asked })
+        let payload = feature_request.what[..end].to_vec();
+        Request::Feature(Asked { what: payload, ..*feature_request })
     };
-    let all = asked.what.len();
+    let all = feature_request.what.len();
     (0..=all).map(upto).find(|cut| feature(cut).is_some()).unwrap_or_else(|| upto(all))
 }
 
 /// Decodes a client's request to a feature.
-pub fn read<Ask: DeserializeOwned>(Raw(what): &Raw) -> Ask {
-    let Ok(ask) = postcard::from_bytes(what) else { unreachable!("clients ask what can be read") };
-    ask
+pub fn read<Ask: DeserializeOwned>(Raw(payload): &Raw) -> Ask {
+    let Ok(legacy_request) = postcard::from_bytes(payload) else {
+        unreachable!("clients ask what can be read")
+    };
+    legacy_request
 }
 
 /// A synchronous, deterministic stand-in for the server's password thread.
@@ -124,8 +126,8 @@ pub fn password(work: &PasswordWork) -> PasswordDone {
     match work {
         PasswordWork::Hash(new) => PasswordDone::Hashed(hash(new)),
         PasswordWork::Check { given, hashes } => {
-            let place = hashes.iter().position(|known| *known == hash(given));
-            place.map_or(PasswordDone::Wrong, PasswordDone::Matched)
+            let index = hashes.iter().position(|known| *known == hash(given));
+            index.map_or(PasswordDone::Wrong, PasswordDone::Matched)
         }
         PasswordWork::Change { given, hash: known, new } => {
             if *known == hash(given) {

@@ -135,7 +135,7 @@ impl Server {
     /// If an invariant of the core is violated or the server never becomes idle.
     pub fn run_until_idle(&mut self) {
         for _ in 0..ROUNDS_MAX {
-            let mut asked = Vec::new();
+            let mut requested = Vec::new();
             self.replica.flush(self.now);
             while let Some(output) = self.replica.poll_output() {
                 match output {
@@ -147,12 +147,12 @@ impl Server {
                             .extend(sessions.into_iter().map(|s| (s, item.clone(), cost)));
                     }
                     Output::CloseSession(id) | Output::DropSession(id) => self.closed.push(id),
-                    Output::Log(_, what) => self.logged.push(what),
+                    Output::Log(_, message) => self.logged.push(message),
                     Output::Send { links, frame, .. } => {
                         if let Frame::Settle(Settle { event }) = *frame
                             && self.settles
                         {
-                            asked.extend(links.iter().map(|link| (*link, event)));
+                            requested.extend(links.iter().map(|link| (*link, event)));
                         }
                         self.sent.push((links, frame));
                     }
@@ -160,11 +160,11 @@ impl Server {
                 }
             }
             self.replica.assert_invariants();
-            for (link, event) in &asked {
+            for (link, event) in &requested {
                 let settled = Frame::Settled(Settled { event: *event, own: 0 });
                 self.replica.handle(self.now, Input::Frame(*link, settled));
             }
-            if asked.is_empty() && !self.answer() {
+            if requested.is_empty() && !self.answer() {
                 return;
             }
         }

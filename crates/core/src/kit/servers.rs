@@ -116,8 +116,16 @@ impl Servers {
     }
 
     fn peer(&self, n: usize) -> Peer {
-        let ServerIdentity { slot, generation, server, origin, .. } = self.configs[n].me.clone();
-        Peer { slot, generation, server, origin, standing: Standing::Sound, minor: self.minor }
+        let ServerIdentity { slot: server_name, generation, server, origin, .. } =
+            self.configs[n].me.clone();
+        Peer {
+            slot: server_name,
+            generation,
+            server,
+            origin,
+            standing: Standing::Sound,
+            minor: self.minor,
+        }
     }
 
     /// Takes down the links that servers have closed, and removes those outputs from

@@ -90,13 +90,13 @@ impl Node {
         let is_starting = self.is_starting() && lag > 0;
         let Some(under_way) = &mut self.catch_up.progress else {
             if lag > far || is_starting && (lag >= NEAR_EVENTS || is_long) {
-                let (since, tell_at) = (now.time, now.time + REPORT_PERIOD);
+                let (since, report_at) = (now.time, now.time + REPORT_PERIOD);
                 self.catch_up.progress =
-                    Some(CatchUpProgress { since, report_at: tell_at, events: 0, bytes: 0 });
-                let what = format!(
+                    Some(CatchUpProgress { since, report_at, events: 0, bytes: 0 });
+                let message = format!(
                     "catching up: {lag} events behind; clients are sent to other servers meanwhile"
                 );
-                self.log(Severity::Info, what);
+                self.log(Severity::Info, message);
             }
             return;
         };
@@ -104,16 +104,17 @@ impl Node {
             let Some(CatchUpProgress { events, .. }) = self.catch_up.progress.take() else {
                 return;
             };
-            let what = format!("no server is connected to catch up from; {events} events so far");
-            self.log(Severity::Info, what);
+            let message =
+                format!("no server is connected to catch up from; {events} events so far");
+            self.log(Severity::Info, message);
         } else if !is_starting && lag <= far.min(NEAR_EVENTS) {
-            let what = format!("caught up: {}", under_way.so_far(now.time, lag));
+            let message = format!("caught up: {}", under_way.so_far(now.time, lag));
             self.catch_up.progress = None;
-            self.log(Severity::Info, what);
+            self.log(Severity::Info, message);
         } else if under_way.report_at <= now.time {
             under_way.report_at = now.time + REPORT_PERIOD;
-            let what = format!("catching up: {}", under_way.so_far(now.time, lag));
-            self.log(Severity::Info, what);
+            let message = format!("catching up: {}", under_way.so_far(now.time, lag));
+            self.log(Severity::Info, message);
         }
     }
 }

@@ -82,9 +82,9 @@ impl Node {
         }
         let was_logged = std::mem::replace(&mut self.date.logged_suspension, is_sole && has_jumped);
         if self.date.logged_suspension && !was_logged {
-            let what = "the date has jumped far ahead: no messages expire until you run \
+            let message = "the date has jumped far ahead: no messages expire until you run \
                         `chatty-server confirm-date`. If the date is wrong, correct the clock.";
-            self.log(Severity::Warn, what.into());
+            self.log(Severity::Warn, message.into());
         }
     }
 

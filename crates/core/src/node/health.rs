@@ -21,7 +21,7 @@ const STALL: Duration = Duration::from_secs(1);
 /// The health of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct LinkHealth {
-    slot: Slot,
+    server_name: Slot,
     heard: Time,
     ping_at: Time,
     /// The deadline for disproving the kernel's hint.
@@ -58,9 +58,9 @@ impl Health {
     }
 
     /// A link is up.
-    pub fn link_up(&mut self, now: Now, link: LinkId, slot: Slot) {
-        let pulse = LinkHealth {
-            slot,
+    pub fn link_up(&mut self, now: Now, link: LinkId, server_name: Slot) {
+        let health = LinkHealth {
+            server_name,
             heard: now.time,
             ping_at: now.time,
             probe_until: None,
@@ -68,7 +68,7 @@ impl Health {
             rtt_micros: 0,
             clock: None,
         };
-        self.links.insert(link, pulse);
+        self.links.insert(link, health);
     }
 
     /// A link is down.
@@ -83,31 +83,31 @@ impl Health {
         if gap <= STALL {
             return;
         }
-        for pulse in self.links.values_mut() {
-            pulse.heard = pulse.heard + gap;
-            pulse.probe_until = pulse.probe_until.map(|until| until + gap);
+        for health in self.links.values_mut() {
+            health.heard = health.heard + gap;
+            health.probe_until = health.probe_until.map(|until| until + gap);
         }
     }
 
     /// Records traffic on a link. Returns whether the link was suspect.
     pub fn heard(&mut self, now: Now, link: LinkId) -> bool {
-        let Some(pulse) = self.links.get_mut(&link) else { return false };
-        pulse.heard = now.time;
-        pulse.probe_until = None;
-        std::mem::take(&mut pulse.suspect)
+        let Some(health) = self.links.get_mut(&link) else { return false };
+        health.heard = now.time;
+        health.probe_until = None;
+        std::mem::take(&mut health.suspect)
     }
 
     /// Handles a pong and returns whether its clock reading was fresh. A slow pong means that one
     /// of the two servers stalled, so its reading is stale. The age of the reading in a ping is
     /// never known.
     pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
-        let Some(pulse) = self.links.get_mut(&link) else { return false };
+        let Some(health) = self.links.get_mut(&link) else { return false };
         let rtt = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
         let is_fresh = Duration::from_micros(rtt) <= STALL;
         if is_fresh {
-            pulse.clock = Some((pong.clock_ms, now.time));
+            health.clock = Some((pong.clock_ms, now.time));
         }
-        pulse.rtt_micros = match pulse.rtt_micros {
+        health.rtt_micros = match health.rtt_micros {
             0 => rtt,
             smoothed => (smoothed * 7 + rtt) / 8,
         };
@@ -119,23 +119,23 @@ impl Health {
     /// A forged hint costs only this ping.
     pub fn hint(&mut self, now: Now, link: LinkId) {
         let (timeout, unknown) = (self.timing.probe_timeout, self.timing.suspect_after);
-        if let Some(pulse) = self.links.get_mut(&link)
-            && pulse.probe_until.is_none()
+        if let Some(health) = self.links.get_mut(&link)
+            && health.probe_until.is_none()
         {
-            let wait = match pulse.rtt_micros {
+            let wait = match health.rtt_micros {
                 0 => unknown,
                 rtt => timeout.max(Duration::from_micros(rtt.saturating_mul(2))),
             };
-            pulse.probe_until = Some(now.time + wait);
-            pulse.ping_at = now.time;
+            health.probe_until = Some(now.time + wait);
+            health.ping_at = now.time;
         }
     }
 
     /// The state and round trip (microseconds, 0 if unknown) of a link.
     pub fn link(&self, link: LinkId) -> (LinkState, u64) {
-        self.links.get(&link).map_or((LinkState::Down, 0), |pulse| {
-            let state = if pulse.suspect { LinkState::Suspect } else { LinkState::Up };
-            (state, pulse.rtt_micros)
+        self.links.get(&link).map_or((LinkState::Down, 0), |health| {
+            let state = if health.suspect { LinkState::Suspect } else { LinkState::Up };
+            (state, health.rtt_micros)
         })
     }
 
@@ -144,8 +144,8 @@ impl Health {
     pub fn clocks(&self, now: Now, votes: impl Fn(&Slot) -> bool) -> Vec<u64> {
         self.links
             .values()
-            .filter(|pulse| votes(&pulse.slot))
-            .filter_map(|pulse| pulse.clock)
+            .filter(|health| votes(&health.server_name))
+            .filter_map(|health| health.clock)
             .map(|(ms, read)| ms.saturating_add(millis(now.time.since(read))))
             .collect()
     }
@@ -154,13 +154,13 @@ impl Health {
     pub fn next_deadline(&self) -> Option<Time> {
         self.links
             .values()
-            .flat_map(|pulse| {
-                let silent = if pulse.suspect {
-                    pulse.heard + self.timing.down_after
+            .flat_map(|health| {
+                let silent = if health.suspect {
+                    health.heard + self.timing.down_after
                 } else {
-                    pulse.heard + self.timing.suspect_after
+                    health.heard + self.timing.suspect_after
                 };
-                [Some(pulse.ping_at), Some(silent), pulse.probe_until]
+                [Some(health.ping_at), Some(silent), health.probe_until]
             })
             .flatten()
             .min()
@@ -168,26 +168,26 @@ impl Health {
 
     /// The actions that are due now.
     pub fn due(&mut self, now: Now) -> Vec<HealthAction> {
-        let mut care = Vec::new();
-        for (link, pulse) in &mut self.links {
-            let silence = now.time.since(pulse.heard);
-            let probed = pulse.probe_until.is_some_and(|until| until <= now.time);
+        let mut actions = Vec::new();
+        for (link, health) in &mut self.links {
+            let silence = now.time.since(health.heard);
+            let probed = health.probe_until.is_some_and(|until| until <= now.time);
             if silence >= self.timing.down_after || probed {
-                care.push(HealthAction::Close(*link));
-                pulse.probe_until = None;
-                pulse.heard = now.time; // close only once; the driver sends `LinkDown`
+                actions.push(HealthAction::Close(*link));
+                health.probe_until = None;
+                health.heard = now.time; // close only once; the driver sends `LinkDown`
                 continue;
             }
-            if silence >= self.timing.suspect_after && !pulse.suspect {
-                pulse.suspect = true;
-                care.push(HealthAction::Suspect(*link));
+            if silence >= self.timing.suspect_after && !health.suspect {
+                health.suspect = true;
+                actions.push(HealthAction::Suspect(*link));
             }
-            if pulse.ping_at <= now.time {
-                pulse.ping_at = now.time + self.timing.ping_period;
-                care.push(HealthAction::Ping(*link));
+            if health.ping_at <= now.time {
+                health.ping_at = now.time + self.timing.ping_period;
+                actions.push(HealthAction::Ping(*link));
             }
         }
-        care
+        actions
     }
 }
 
@@ -207,8 +207,8 @@ mod tests {
 
     fn linked() -> Health {
         let mut health = Health::new(Timing::default(), ms(0));
-        let Ok(slot) = Slot::new("s2") else { unreachable!() };
-        health.link_up(ms(0), LINK, slot);
+        let Ok(server_name) = Slot::new("s2") else { unreachable!() };
+        health.link_up(ms(0), LINK, server_name);
         assert_eq!(health.due(ms(0)), [HealthAction::Ping(LINK)]);
         health
     }
@@ -221,13 +221,13 @@ mod tests {
     }
 
     /// Ticks every 100 ms, as a healthy event loop does.
-    fn turn(health: &mut Health, from: u64, to: u64) -> Vec<(u64, HealthAction)> {
+    fn run_ticks(health: &mut Health, from: u64, to: u64) -> Vec<(u64, HealthAction)> {
         let mut seen = Vec::new();
         for t in (from..=to).step_by(100) {
             health.tick(ms(t));
-            let care = health.due(ms(t));
+            let actions = health.due(ms(t));
             seen.extend(
-                care.into_iter().filter(|c| *c != HealthAction::Ping(LINK)).map(|c| (t, c)),
+                actions.into_iter().filter(|c| *c != HealthAction::Ping(LINK)).map(|c| (t, c)),
             );
         }
         seen
@@ -236,7 +236,7 @@ mod tests {
     #[test]
     fn a_silent_link_is_suspected_then_closed() {
         let mut health = linked();
-        let seen = turn(&mut health, 100, 5000);
+        let seen = run_ticks(&mut health, 100, 5000);
         assert_eq!(seen, [(2000, HealthAction::Suspect(LINK)), (5000, HealthAction::Close(LINK))]);
     }
 
@@ -253,7 +253,7 @@ mod tests {
         health.hint(ms(100), LINK);
         assert_eq!(health.due(ms(100)), [HealthAction::Ping(LINK)]);
         health.heard(ms(110), LINK);
-        assert_eq!(turn(&mut health, 200, 600), []);
+        assert_eq!(run_ticks(&mut health, 200, 600), []);
     }
 
     #[test]
@@ -261,18 +261,18 @@ mod tests {
         let mut health = linked();
         health.pong(ms(300), LINK, Ping { sent_micros: 0, clock_ms: 300 });
         health.hint(ms(300), LINK);
-        assert_eq!(turn(&mut health, 300, 1000), [(900, HealthAction::Close(LINK))]);
+        assert_eq!(run_ticks(&mut health, 300, 1000), [(900, HealthAction::Close(LINK))]);
     }
 
     #[test]
     fn a_hint_that_nothing_disproves_closes_the_link() {
         let mut health = near();
         health.hint(ms(100), LINK);
-        assert_eq!(turn(&mut health, 100, 400), [(400, HealthAction::Close(LINK))]);
+        assert_eq!(run_ticks(&mut health, 100, 400), [(400, HealthAction::Close(LINK))]);
         // The peer may be far away, since it has never answered.
         let mut health = linked();
         health.hint(ms(100), LINK);
-        let seen = turn(&mut health, 100, 2100);
+        let seen = run_ticks(&mut health, 100, 2100);
         assert_eq!(seen.last(), Some(&(2100, HealthAction::Close(LINK))));
         assert_eq!(seen.len(), 2, "suspected before: {seen:?}");
     }
@@ -334,7 +334,10 @@ mod tests {
         assert_eq!(health.clocks(ms(0), |_| true), [] as [u64; 0], "never told");
         health.pong(ms(100), LINK, Ping { sent_micros: 0, clock_ms: 5000 });
         assert_eq!(health.clocks(ms(350), |_| true), [5250]);
-        assert_eq!(health.clocks(ms(350), |slot| slot.as_str() != "s2"), [] as [u64; 0]);
+        assert_eq!(
+            health.clocks(ms(350), |server_name| server_name.as_str() != "s2"),
+            [] as [u64; 0]
+        );
         health.pong(ms(400), LINK, Ping { sent_micros: 0, clock_ms: 6000 });
         assert_eq!(health.clocks(ms(400), |_| true), [6000]);
         health.pong(ms(1001), LINK, Ping { sent_micros: 0, clock_ms: 6000 });
@@ -352,6 +355,6 @@ mod tests {
         health.hint(ms(0), LINK);
         health.tick(ms(1001));
         assert_eq!(health.due(ms(1001)), [HealthAction::Ping(LINK)], "a probe waits as well");
-        assert_eq!(turn(&mut health, 1100, 1300), [(1300, HealthAction::Close(LINK))]);
+        assert_eq!(run_ticks(&mut health, 1100, 1300), [(1300, HealthAction::Close(LINK))]);
     }
 }

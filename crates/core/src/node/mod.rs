@@ -190,9 +190,9 @@ impl Node {
 
     /// Accepts a new link unless its server is not admitted. Returns whether it was accepted.
     pub(crate) fn link_up(&mut self, now: Now, link: LinkId, peer: &Peer) -> bool {
-        if let Err(why) = self.admits(peer) {
-            self.log(Severity::Error, format!("refused {} ({}): {why}", peer.slot, peer.server));
-            self.emit(Output::Close(link, why));
+        if let Err(error) = self.admits(peer) {
+            self.log(Severity::Error, format!("refused {} ({}): {error}", peer.slot, peer.server));
+            self.emit(Output::Close(link, error));
             return false;
         }
         self.health.link_up(now, link, peer.slot.clone());
@@ -218,8 +218,8 @@ impl Node {
     }
 
     /// Closes a link on this server's own initiative.
-    fn cut_off(&mut self, now: Now, link: LinkId, why: String) {
-        self.emit(Output::Close(link, why));
+    fn cut_off(&mut self, now: Now, link: LinkId, reason: String) {
+        self.emit(Output::Close(link, reason));
         let gone = self.link_down(now, link);
         self.cut_off.extend(gone.map(|peer| (link, peer)));
     }
@@ -230,12 +230,12 @@ impl Node {
     }
 
     /// Records traffic on a link and returns the peer's name.
-    pub(crate) fn hear(&mut self, now: Now, link: LinkId) -> Option<Slot> {
-        let slot = self.links.get(&link)?.slot.clone();
+    pub(crate) fn record_traffic(&mut self, now: Now, link: LinkId) -> Option<Slot> {
+        let server_name = self.links.get(&link)?.slot.clone();
         if self.health.heard(now, link) {
             self.update_link_health(now, link);
         }
-        Some(slot)
+        Some(server_name)
     }
 
     /// Handles a frame that is not about users.
@@ -248,8 +248,9 @@ impl Node {
             Frame::Pong(pong) => self.on_pong(now, link, pong.into()),
             Frame::TimePong(answer) => self.on_pong(now, link, answer),
             Frame::Leaving(_) => {
-                let slot = self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
-                self.log(Severity::Info, format!("{slot} is about to stop"));
+                let server_name =
+                    self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
+                self.log(Severity::Info, format!("{server_name} is about to stop"));
             }
             Frame::Settle(settle) => self.settling.add_waiter(now, link, settle),
             Frame::Settled(settled) => {
@@ -319,10 +320,10 @@ impl Node {
     }
 
     /// Records that disk writes fail until further notice. Returns whether that is new.
-    pub(crate) fn persist_failed(&mut self, why: &str) -> bool {
-        let what =
-            format!("the disk refused a write: {why}; writes are rejected until it recovers");
-        self.log(Severity::Error, what);
+    pub(crate) fn persist_failed(&mut self, reason: &str) -> bool {
+        let message =
+            format!("the disk refused a write: {reason}; writes are rejected until it recovers");
+        self.log(Severity::Error, message);
         !std::mem::replace(&mut self.disk_failing, true)
     }
 
@@ -330,9 +331,9 @@ impl Node {
     /// full.
     pub(crate) fn set_disk_space(&mut self, room: Result<(), String>) -> bool {
         match (std::mem::replace(&mut self.has_disk_space, room.is_ok()), room) {
-            (true, Err(why)) => {
-                let what = "client writes are rejected until there is free space (reads and replication continue)";
-                self.log(Severity::Error, format!("{why}; {what}"));
+            (true, Err(error)) => {
+                let message = "client writes are rejected until there is free space (reads and replication continue)";
+                self.log(Severity::Error, format!("{error}; {message}"));
                 true
             }
             (false, Ok(())) => {
@@ -424,8 +425,8 @@ impl Node {
 
     /// The other servers that respond, or all others if none does.
     pub(crate) fn other_servers(&self) -> Vec<ServerAddr> {
-        let answers = |slot: &Slot| {
-            let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *slot);
+        let answers = |server_name: &Slot| {
+            let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *server_name);
             links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up)
         };
         let is_other = |server: &&ServerAddr| server.name != self.members().me;
@@ -440,29 +441,29 @@ impl Node {
     pub(crate) fn unreachable(&self) -> Vec<Slot> {
         let servers = self.members().stages().filter(|(_, stage)| *stage != Stage::Joining);
         let names = servers.map(|(server, _)| &server.name);
-        names.filter(|slot| !self.is_reachable(slot)).cloned().collect()
+        names.filter(|server_name| !self.is_reachable(server_name)).cloned().collect()
     }
 
     /// Whether this server and its linked peers are a quorum.
     pub(crate) fn has_quorum(&self) -> bool {
-        self.members().is_quorum(|slot| self.is_reachable(slot))
+        self.members().is_quorum(|server_name| self.is_reachable(server_name))
     }
 
     /// Whether the server is this one, or linked.
-    pub(crate) fn is_reachable(&self, slot: &Slot) -> bool {
-        *slot == self.members().me || self.is_linked(slot)
+    pub(crate) fn is_reachable(&self, server_name: &Slot) -> bool {
+        *server_name == self.members().me || self.is_linked(server_name)
     }
 
-    pub(crate) fn is_linked(&self, slot: &Slot) -> bool {
-        self.links.values().any(|peer| peer.slot == *slot)
+    pub(crate) fn is_linked(&self, server_name: &Slot) -> bool {
+        self.links.values().any(|peer| peer.slot == *server_name)
     }
 
     pub(crate) fn emit(&mut self, output: Output) {
         self.out.push_back(output);
     }
 
-    pub(crate) fn log(&mut self, severity: Severity, what: String) {
-        self.emit(Output::Log(severity, what));
+    pub(crate) fn log(&mut self, severity: Severity, message: String) {
+        self.emit(Output::Log(severity, message));
     }
 
     pub(crate) fn send_control(&mut self, link: LinkId, frame: Frame) {
@@ -489,8 +490,9 @@ impl Node {
         {
             self.clock.rewind(ms);
         }
-        let mut clocks =
-            self.health.clocks(now, |slot| members.voters().any(|voter| voter == slot));
+        let mut clocks = self
+            .health
+            .clocks(now, |server_name| members.voters().any(|voter| voter == server_name));
         if let Some(estimate) = self.time.estimate_ms(now.time) {
             // Peers that report less are about to adopt it.
             clocks.iter_mut().for_each(|ms| *ms = estimate.max(*ms));
@@ -527,16 +529,16 @@ impl Node {
         let seconds = self.time.lead_ms(now.time) / 1000;
         match (std::mem::replace(&mut self.logged_behind, seconds > 0), seconds > 0) {
             (false, true) => {
-                let what = format!(
+                let message = format!(
                     "this server's clock is {seconds} s behind the cluster time, which it uses \
                      instead. Set the clock. If it is right, and the clocks were ahead before, see \
                      `chatty-server reset-clock --help`."
                 );
-                self.log(Severity::Warn, what);
+                self.log(Severity::Warn, message);
             }
             (true, false) => {
-                let what = "this server's clock is no longer behind the cluster time";
-                self.log(Severity::Info, what.into());
+                let message = "this server's clock is no longer behind the cluster time";
+                self.log(Severity::Info, message.into());
             }
             (false, false) | (true, true) => {}
         }
@@ -551,26 +553,26 @@ impl Node {
             Fence::Skewed => {
                 // Timestamps issued while the clock was ahead stay ahead. The next run starts
                 // without them.
-                let what = "this server's clock is off: it rejects writes until the clock is \
+                let message = "this server's clock is off: it rejects writes until the clock is \
                             fixed (reads and replication continue). If it was ahead and has been \
                             corrected, restart the server.";
-                self.log(Severity::Error, what.into());
+                self.log(Severity::Error, message.into());
             }
             Fence::Unverified => {
-                let what = "by this server's clock its certificate is not valid, and it reaches \
+                let message = "by this server's clock its certificate is not valid, and it reaches \
                             too few servers to check the clock: it rejects writes. Fix the clock \
                             if it is wrong; otherwise renew the certificate.";
-                self.log(Severity::Error, what.into());
+                self.log(Severity::Error, message.into());
             }
             Fence::Jumped => {
-                let what = "the date is far beyond the last one that the servers agreed on: this \
+                let message = "the date is far beyond the last one that the servers agreed on: this \
                             server rejects writes until it reaches a majority. If the date is \
                             right and the others stay off, run `chatty-server confirm-date`.";
-                self.log(Severity::Warn, what.into());
+                self.log(Severity::Warn, message.into());
             }
             Fence::Open if self.logged_behind => {
-                let what = "the servers agree on the cluster time: accepting writes";
-                self.log(Severity::Info, what.into());
+                let message = "the servers agree on the cluster time: accepting writes";
+                self.log(Severity::Info, message.into());
             }
             Fence::Open => {
                 self.log(Severity::Info, "the clock is correct again: accepting writes".into());

@@ -9,7 +9,7 @@ use super::Node;
 use super::import_log::ImportLog;
 use crate::bugs::bug;
 use crate::store::Entry;
-use crate::types::event::{Change, Event};
+use crate::types::event::{Change, EncodedBody, Event, Identity};
 use crate::types::time::{Hlc, Now};
 
 impl Node {
@@ -29,10 +29,10 @@ impl Node {
                 self.rewrite_imported(event);
                 continue;
             }
-            let about = (event.room, event.actor, event.mid);
-            let what = (event.kind, event.body.clone());
+            let identity = Identity { room: event.room, account: event.actor, mid: event.mid };
+            let body = EncodedBody(event.kind, event.body.clone());
             // Other servers have accepted this body before.
-            let _ = self.append_with_time(now, event.wall_ms, Hlc::default(), about, what);
+            let _ = self.append_with_time(now, event.wall_ms, Hlc::default(), identity, body);
         }
     }
 

@@ -39,8 +39,8 @@ impl Node {
         if batch.roster.is_none() {
             return;
         }
-        for (link, why) in self.membership.persisted(&mut self.broadcast, batch) {
-            self.cut_off(now, link, why);
+        for (link, reason) in self.membership.persisted(&mut self.broadcast, batch) {
+            self.cut_off(now, link, reason);
         }
         // The voters may have changed.
         self.judge_clock(now);

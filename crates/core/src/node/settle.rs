@@ -59,10 +59,10 @@ impl PendingSettle {
     /// Stops waiting for peers and returns whether anything is missing. Events of theirs that have
     /// arrived are on their way to disk.
     fn give_up(&mut self, broadcast: &Broadcast) -> bool {
-        let come = |(log, upto): (Log, u64)| (log, upto.min(broadcast.held_of(log)));
-        let come: Vector = self.need.iter().map(come).collect();
-        let is_short = !self.silent.is_empty() || come != self.need;
-        (self.until, self.need) = (None, come);
+        let received = |(log, upto): (Log, u64)| (log, upto.min(broadcast.held_of(log)));
+        let received: Vector = self.need.iter().map(received).collect();
+        let is_short = !self.silent.is_empty() || received != self.need;
+        (self.until, self.need) = (None, received);
         self.silent.clear();
         is_short
     }
@@ -70,7 +70,7 @@ impl PendingSettle {
 
 impl Settling {
     pub(super) fn next_deadline(&self) -> Option<Time> {
-        self.pending.values().filter_map(|asked| asked.until).min()
+        self.pending.values().filter_map(|pending| pending.until).min()
     }
 
     /// Records a peer's request to be notified when an event has arrived.
@@ -82,17 +82,17 @@ impl Settling {
 
     /// Handles a peer's confirmation of an event. `log` is the log of the peer's run.
     pub(super) fn answered(&mut self, link: LinkId, log: Log, Settled { event, own }: Settled) {
-        if let Some(asked) = self.pending.get_mut(&event)
-            && asked.silent.remove(&link)
+        if let Some(pending) = self.pending.get_mut(&event)
+            && pending.silent.remove(&link)
         {
-            asked.need.raise(log, own);
+            pending.need.raise(log, own);
         }
     }
 
     pub(super) fn link_down(&mut self, link: LinkId) {
         self.waiters.retain(|(of, _), _| *of != link);
-        for asked in self.pending.values_mut() {
-            self.provisional += u64::from(asked.silent.remove(&link));
+        for pending in self.pending.values_mut() {
+            self.provisional += u64::from(pending.silent.remove(&link));
         }
     }
 
@@ -133,16 +133,16 @@ impl Node {
     pub(crate) fn poll_settled(&mut self, now: Now) -> bool {
         self.answer_others(now);
         let (broadcast, durable) = (&self.broadcast, self.broadcast.durable());
-        let Settling { pending: asked, provisional: for_now, .. } = &mut self.settling;
-        let before = asked.len();
-        asked.retain(|event, asked| {
-            if asked.until.is_some_and(|until| until <= now.time) {
-                *for_now += u64::from(asked.give_up(broadcast));
+        let Settling { pending, provisional: for_now, .. } = &mut self.settling;
+        let before = pending.len();
+        pending.retain(|event, pending| {
+            if pending.until.is_some_and(|until| until <= now.time) {
+                *for_now += u64::from(pending.give_up(broadcast));
             }
-            let is_here = durable.covers(*event) && durable.covers_all(&asked.need);
-            !(asked.silent.is_empty() && is_here)
+            let is_here = durable.covers(*event) && durable.covers_all(&pending.need);
+            !(pending.silent.is_empty() && is_here)
         });
-        asked.len() < before
+        pending.len() < before
     }
 
     fn answer_others(&mut self, now: Now) {
@@ -214,22 +214,22 @@ mod tests {
     }
 
     /// Ends a tick, completes all writes and returns the settle frames sent.
-    fn turn(node: &mut Node, now: Now) -> Vec<(LinkId, Frame)> {
+    fn finish_tick(node: &mut Node, now: Now) -> Vec<(LinkId, Frame)> {
         node.poll_settled(now);
         node.broadcast.flush(now);
-        let mut said = Vec::new();
+        let mut sent = Vec::new();
         while let Some(output) = node.poll_output() {
             match output {
                 Output::Persist(token, _) => assert!(node.persisted(now, token).is_some()),
                 Output::Send { links, frame, .. }
                     if matches!(*frame, Frame::Settle(_) | Frame::Settled(_)) =>
                 {
-                    said.push((links[0], Frame::clone(&frame)));
+                    sent.push((links[0], Frame::clone(&frame)));
                 }
                 _ => {}
             }
         }
-        said
+        sent
     }
 
     #[test]
@@ -238,19 +238,19 @@ mod tests {
         let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
         node.append_kind(at(0), Hlc::default(), about, (60_000, Vec::new())).unwrap();
         node.settle(at(0), own);
-        turn(&mut node, at(0));
+        finish_tick(&mut node, at(0));
         for (n, accepted) in [(2, 1), (3, 0)] {
             let settled = Settled { event: own, own: accepted };
             node.frame(at(1), link(n), Frame::Settled(settled)).unwrap();
         }
-        turn(&mut node, at(1));
+        finish_tick(&mut node, at(1));
         assert!(!node.is_settled(own), "all have answered, and the event of s2 is not here");
         assert_eq!(node.settling.next_deadline(), Some(at(250).time));
         let mut late = node.clone();
 
         node.frame(at(249), link(2), pushed(2)).unwrap();
         assert!(!node.poll_settled(at(250)), "it is on its way to the disk");
-        turn(&mut node, at(251));
+        finish_tick(&mut node, at(251));
         assert!(node.poll_settled(at(251)));
         assert_eq!(node.settled_provisionally(), 0);
 
@@ -264,18 +264,18 @@ mod tests {
         for n in [2, 3] {
             node.frame(at(0), link(n), Frame::Settle(Settle { event: event(9, 1) })).unwrap();
         }
-        assert_eq!(turn(&mut node, at(599)), NOTHING);
+        assert_eq!(finish_tick(&mut node, at(599)), NOTHING);
         let mut late = node.clone();
 
         node.link_down(at(599), link(3));
         node.frame(at(599), link(2), pushed(9)).unwrap();
         let settled = Settled { event: event(9, 1), own: 0 };
-        assert_eq!(turn(&mut node, at(599)), [(link(2), Frame::Settled(settled))]);
-        assert_eq!(turn(&mut node, at(599)), NOTHING, "told once");
+        assert_eq!(finish_tick(&mut node, at(599)), [(link(2), Frame::Settled(settled))]);
+        assert_eq!(finish_tick(&mut node, at(599)), NOTHING, "told once");
 
-        assert_eq!(turn(&mut late, at(600)), NOTHING);
+        assert_eq!(finish_tick(&mut late, at(600)), NOTHING);
         late.frame(at(600), link(2), pushed(9)).unwrap();
-        assert_eq!(turn(&mut late, at(600)), NOTHING, "they have given up");
+        assert_eq!(finish_tick(&mut late, at(600)), NOTHING, "they have given up");
     }
 
     #[test]
@@ -285,7 +285,7 @@ mod tests {
             node.settle(at(0), event(1, seq));
             node.settle(at(0), event(1, seq));
         }
-        assert_eq!(turn(&mut node, at(0)).len(), 2 * PENDING_MAX, "each of both others");
+        assert_eq!(finish_tick(&mut node, at(0)).len(), 2 * PENDING_MAX, "each of both others");
         let settled = [0, 1].map(|more| node.is_settled(event(1, PENDING_MAX as u64 + more)));
         assert_eq!(settled, [false, true]);
     }

@@ -53,10 +53,10 @@ impl Node {
         }
         if let Startup::Fetching(target, lost) = &mut self.start {
             let (durable, broadcast) = (self.broadcast.durable(), &self.broadcast);
-            let comes =
+            let is_expected =
                 |(log, upto): (Log, u64)| durable.upto(log) < upto.min(broadcast.claims(log));
             let all_here = durable.covers_all(target);
-            if !all_here && target.iter().any(comes) {
+            if !all_here && target.iter().any(is_expected) {
                 *lost = None;
             } else if all_here || lost.is_some_and(|until| until <= now.time) {
                 self.start = Startup::Done;

@@ -36,9 +36,9 @@ impl ClusterVersion {
 
     /// The log message to emit if this server is too old.
     pub(super) fn advice(&self) -> Option<Output> {
-        let what = "this server runs an older version of chatty-server than this cluster needs: \
+        let message = "this server runs an older version of chatty-server than this cluster needs: \
                     it stores and forwards unknown events without applying them; upgrade it";
-        self.is_behind.then(|| Output::Log(Severity::Error, what.into()))
+        self.is_behind.then(|| Output::Log(Severity::Error, message.into()))
     }
 
     /// Checks that a server's version is new enough for this cluster.
@@ -100,11 +100,14 @@ impl Node {
             return Ok(());
         }
         let others = self.members().others().map(|server| &server.name);
-        let in_the_way = others.filter_map(|slot| match self.broadcast.last_minor_version(slot) {
-            Some(minor) if is_enough(minor, needed) => None,
-            Some(_) => Some(format!("{slot} runs an older version of chatty-server; upgrade it")),
-            None => Some(format!("{slot} has not been seen yet; start it")),
-        });
+        let in_the_way =
+            others.filter_map(|server_name| match self.broadcast.last_minor_version(server_name) {
+                Some(minor) if is_enough(minor, needed) => None,
+                Some(_) => Some(format!(
+                    "{server_name} runs an older version of chatty-server; upgrade it"
+                )),
+                None => Some(format!("{server_name} has not been seen yet; start it")),
+            });
         let in_the_way: Vec<String> = in_the_way.collect();
         if in_the_way.is_empty() { Ok(()) } else { Err(in_the_way.join(". ")) }
     }
@@ -139,9 +142,9 @@ impl Node {
         let refused =
             |(link, peer): (&LinkId, &Peer)| Some((*link, self.version.admits(peer).err()?));
         let refused: Vec<(LinkId, String)> = self.links.iter().filter_map(refused).collect();
-        for (link, why) in refused {
-            self.log(Severity::Error, format!("closed a link: {why}"));
-            self.cut_off(now, link, why);
+        for (link, reason) in refused {
+            self.log(Severity::Error, format!("closed a link: {reason}"));
+            self.cut_off(now, link, reason);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Appends events to this server's own log, and decides when client writes are rejected.
 
 use super::{Departure, Node};
-use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, Event};
+use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, EncodedBody, Event, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
@@ -39,8 +39,8 @@ impl Node {
         if self.broadcast.is_own_log_forked() {
             return Err(Unwritable::Forked);
         }
-        if let Some(why) = self.refuses_writes() {
-            return Err(Unwritable::Disk(why));
+        if let Some(reason) = self.refuses_writes() {
+            return Err(Unwritable::Disk(reason));
         }
         if self.broadcast.is_full() {
             return Err(Unwritable::Behind);
@@ -93,9 +93,11 @@ impl Node {
         now: Now,
         seen: Hlc,
         about: (RoomId, AccountId, Mid),
-        what: (u16, Vec<u8>),
+        payload: (u16, Vec<u8>),
     ) -> Result<Key, String> {
-        self.append_with_time(now, now.wall_ms, seen, about, what)
+        let ((room, account, mid), (kind, bytes)) = (about, payload);
+        let identity = Identity { room, account, mid };
+        self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
     }
 
     /// Appends an event that was first created at `wall_ms`.
@@ -107,8 +109,8 @@ impl Node {
         now: Now,
         wall_ms: u64,
         seen: Hlc,
-        about: (RoomId, AccountId, Mid),
-        what: (u16, Vec<u8>),
+        identity: Identity,
+        body: EncodedBody,
     ) -> Result<Key, String> {
         if self.broadcast.next_seq() == 1 {
             let me = &self.config.me;
@@ -119,11 +121,11 @@ impl Node {
                 prev: me.prev,
                 addr: me.addr.clone(),
             });
-            let nobody = (RoomId::new(0), AccountId::new(0), Mid::new(0));
-            let boot = (boot.kind(), boot.encode());
-            self.append_one(now, now.wall_ms, Hlc::default(), nobody, boot)?;
+            let nobody =
+                Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
+            self.append_one(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))?;
         }
-        self.append_one(now, wall_ms, seen, about, what)
+        self.append_one(now, wall_ms, seen, identity, body)
     }
 
     fn append_one(
@@ -131,9 +133,11 @@ impl Node {
         now: Now,
         wall_ms: u64,
         seen: Hlc,
-        (room, actor, mid): (RoomId, AccountId, Mid),
-        (kind, bytes): (u16, Vec<u8>),
+        identity: Identity,
+        body: EncodedBody,
     ) -> Result<Key, String> {
+        let Identity { room, account: actor, mid } = identity;
+        let EncodedBody(kind, bytes) = body;
         if bytes.len() > BODY_BYTES_MAX {
             let long = bytes.len();
             return Err(format!("it is {long} bytes long in total; the limit is {BODY_BYTES_MAX}"));

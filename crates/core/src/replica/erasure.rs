@@ -45,6 +45,9 @@ impl Replica {
     /// The linked servers that are not known to have all these events on disk.
     pub fn servers_behind(&self, events: &Vector) -> Vec<Slot> {
         let linked = self.node.links.values().map(|peer| &peer.slot);
-        linked.filter(|slot| self.node.broadcast.missing_on(slot, events) > 0).cloned().collect()
+        linked
+            .filter(|server_name| self.node.broadcast.missing_on(server_name, events) > 0)
+            .cloned()
+            .collect()
     }
 }

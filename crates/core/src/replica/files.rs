@@ -59,7 +59,7 @@ impl Replica {
         self.node.file_state(now.time, message)
     }
 
-    /// Checks that a ticket's holder may transfer its file now. `line` is the file's message, if
+    /// Checks that a ticket's holder may transfer its file now. `entry` is the file's message, if
     /// this disk has it.
     ///
     /// # Errors
@@ -68,8 +68,8 @@ impl Replica {
         &self,
         now: Now,
         ticket: &FileTicket,
-        line: Option<&Line>,
+        entry: Option<&Line>,
     ) -> Result<(), TransferRefusal> {
-        authorize_transfer(&self.chat, &self.node, self.time_ms(now), ticket, line)
+        authorize_transfer(&self.chat, &self.node, self.time_ms(now), ticket, entry)
     }
 }

@@ -10,9 +10,11 @@ use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::imported_messages::{ImportedMessage, to_events};
 use crate::chat::register_kinds::IMPORTS_USED;
+use crate::chat::sessions::request::write::Author;
 use crate::node::Unwritable;
 use crate::node::import_log::ImportLog;
 use crate::store::imports::ImportOutcome;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RequestId, RoomId, Slot};
 use crate::types::time::{Hlc, Now};
@@ -47,10 +49,12 @@ impl Replica {
         if node.broadcast.lag_with_imports() > node.broadcast.lag() {
             return Err(ImportBlocked::Disk);
         }
-        let (nobody, refused) = (AccountId::new(0), |(_, why)| ImportBlocked::Refused(why));
+        let (nobody, refused) = (AccountId::new(0), |(_, reason)| ImportBlocked::Refused(reason));
         if chat.rooms.feature(IMPORTS_USED, RoomId::cluster(), 0).is_none() {
-            let (by, marker) =
-                ((nobody, None, Hlc::default()), (IMPORTS_USED, RoomId::cluster(), 0));
+            let (by, marker) = (
+                Author::without_session(nobody),
+                FeatureKey::new(IMPORTS_USED, RoomId::cluster(), 0),
+            );
             chat.write_change(node, now, by, marker, Merge::First, &()).map_err(refused)?;
         }
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
@@ -73,8 +77,8 @@ impl Replica {
             _ => {}
         }
         Chat::check_writable(node, RequestId(0)).map_err(|rejection| {
-            let (_, why) = Refusal::from(rejection);
-            ImportBlocked::Refused(why)
+            let (_, reason) = Refusal::from(rejection);
+            ImportBlocked::Refused(reason)
         })?;
         node.check_feature(IMPORTS_USED).map_err(ImportBlocked::Refused)
     }

@@ -17,9 +17,9 @@ impl Replica {
         now: Now,
         seen: Hlc,
         about: (RoomId, AccountId, Mid),
-        what: (u16, Vec<u8>),
+        payload: (u16, Vec<u8>),
     ) -> Result<Key, String> {
-        self.node.append_kind(now, seen, about, what)
+        self.node.append_kind(now, seen, about, payload)
     }
 
     /// Appends a feature's change.

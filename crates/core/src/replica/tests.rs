@@ -74,13 +74,13 @@ fn pushed(seq: u64) -> Frame {
 
 /// How often the first client is redirected to other servers.
 fn leaving(replica: &mut Replica) -> usize {
-    let told = |output: &Output| match output {
+    let reported = |output: &Output| match output {
         Output::Deliver { sessions, item, .. } => {
             matches!(**item, Item::Leaving(_)) && *sessions == [SessionId(1)]
         }
         _ => false,
     };
-    outputs(replica).iter().filter(|output| told(output)).count()
+    outputs(replica).iter().filter(|output| reported(output)).count()
 }
 
 fn frames(outputs: &[Output]) -> Vec<(LinkId, Frame)> {
@@ -94,15 +94,15 @@ fn frames(outputs: &[Output]) -> Vec<(LinkId, Frame)> {
 fn logged(outputs: &[Output]) -> Vec<(Severity, &str)> {
     let all = outputs.iter();
     all.filter_map(|output| match output {
-        Output::Log(severity, what) => Some((*severity, what.as_str())),
+        Output::Log(severity, message) => Some((*severity, message.as_str())),
         _ => None,
     })
     .collect()
 }
 
 /// `s1` of three, of which `s3` is linked, or both.
-fn of_three(standing: Standing, links: &[u8]) -> Replica {
-    let loaded = LoadedState { disk_health: standing, ..LoadedState::default() };
+fn of_three(disk_health: Standing, links: &[u8]) -> Replica {
+    let loaded = LoadedState { disk_health, ..LoadedState::default() };
     let mut replica = Replica::new(config(1, 3), &loaded, 1, at(0));
     for n in links {
         let link = LinkId(u64::from(*n));

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::View;
-use super::execute_query::line;
+use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
 use crate::bugs::bug;
 use crate::types::annotation::{AnnotationKind, ERASED_ACCOUNT};
@@ -67,7 +67,7 @@ pub struct StoredReaction {
 type Superseded = (Key, Key);
 
 /// Whether one write beats another: by the greater ID, and among retries by the smaller key.
-fn beats((mid, key): (Mid, Key), (other_mid, other_key): (Mid, Key)) -> bool {
+fn beats(mid: Mid, key: Key, other_mid: Mid, other_key: Key) -> bool {
     if bug!(EditByStamp) {
         return key > other_key;
     }
@@ -94,7 +94,9 @@ impl AnnotationRecord {
                 self.react(StoredReaction { mid, key, account: event.actor, nick, emoji, added })
             }
             (_, None) => match self.edit {
-                Some(held) if !beats((mid, key), held) => vec![(key, held.1)],
+                Some((held_mid, held_key)) if !beats(mid, key, held_mid, held_key) => {
+                    vec![(key, held_key)]
+                }
                 _ => Vec::from_iter(self.edit.replace((mid, key)).map(|(_, lost)| (lost, key))),
             },
         }
@@ -106,7 +108,7 @@ impl AnnotationRecord {
         let mut lost = Vec::new();
         if let Some(at) = self.reactions.iter().position(is_same) {
             let held = &self.reactions[at];
-            if !beats((new.mid, key), (held.mid, held.key)) {
+            if !beats(new.mid, key, held.mid, held.key) {
                 return vec![(key, held.key)];
             }
             lost.push((self.reactions.remove(at).key, key));
@@ -210,7 +212,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     fn edit(&self, key: Key) -> Result<Option<Edit>, V::Error> {
         let event = match self.edits.get(&key) {
             Some(event) => Some(Arc::clone(event)),
-            None => line(self.view, key)?.map(|line| line.event),
+            None => entry_at(self.view, key)?.map(|entry| entry.event),
         };
         Ok(event.and_then(|event| match event.annotation()?.2.kind {
             AnnotationKind::Edit { text, .. } => {
@@ -244,11 +246,11 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     ///
     /// # Errors
     /// The read failed.
-    pub fn current(&mut self, line: Line) -> Result<Line, V::Error> {
-        let Some(message) = line.event.subject() else { return Ok(line) };
+    pub fn current(&mut self, entry: Line) -> Result<Line, V::Error> {
+        let Some(message) = entry.event.subject() else { return Ok(entry) };
         Ok(match self.annotations(&message)? {
-            Some(annotations) => line.refreshed(&annotations),
-            None => line,
+            Some(annotations) => entry.refreshed(&annotations),
+            None => entry,
         })
     }
 
@@ -260,6 +262,6 @@ impl<'a, V: View> AnnotationReader<'a, V> {
             let event = MessageUpdate::new(*message, Annotations::deleted()).to_event(UPDATE, key);
             return Ok(Some(Line { origin: key.origin, event }));
         }
-        self.view.keys(message)?.first().map_or(Ok(None), |key| line(self.view, *key))
+        self.view.keys(message)?.first().map_or(Ok(None), |key| entry_at(self.view, *key))
     }
 }

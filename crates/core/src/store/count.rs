@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::View;
-use super::execute_query::line;
+use super::execute_query::entry_at;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 
@@ -64,16 +64,16 @@ pub(super) fn advance<V: View>(
     room: RoomId,
     mut count: RetentionCount,
 ) -> Result<RetentionCount, V::Error> {
-    let places = view.keys_before(room, count.below, STEP_KEYS)?;
-    count.is_finished = places.len() < STEP_KEYS;
-    for key in places {
+    let keys = view.keys_before(room, count.below, STEP_KEYS)?;
+    count.is_finished = keys.len() < STEP_KEYS;
+    for key in keys {
         let newest_ms = key.hlc.ms().saturating_add(count.ahead_ms);
         if count.retained_from().is_some_and(|ms| ms > newest_ms) {
             count.is_finished = true;
             break;
         }
-        if let Some(line) = line(view, key)? {
-            count.take(line.event.mid.unix_ms());
+        if let Some(entry) = entry_at(view, key)? {
+            count.take(entry.event.mid.unix_ms());
         }
         count.below = key;
     }

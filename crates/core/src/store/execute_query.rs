@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::annotations::AnnotationReader;
-use super::selection::{lines_of, select};
+use super::selection::{entries_of, select};
 use super::{Query, Rows, View, count, cutoff_of, is_retained, search};
 use crate::bugs::bug;
 use crate::store::register::RegisterKey;
@@ -27,16 +27,16 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             Rows::Events(view.events(*log, *from, *to, *bytes_max)?)
         }
         Query::Page { room, before, limit, within } => {
-            let (lines, more) =
-                page(view, (*room, *room), *before, *limit, |key| within.covers(key.event()))?;
-            Rows::Page(lines, more)
+            let (entries, more) =
+                page(view, *room, *room, *before, *limit, |key| within.covers(key.event()))?;
+            Rows::Page(entries, more)
         }
-        Query::Lines(messages) => Rows::Page(lines_of(view, messages.iter().copied())?, false),
+        Query::Lines(messages) => Rows::Page(entries_of(view, messages.iter().copied())?, false),
         Query::Select { room, selection, within } => select(view, *room, selection, within)?,
         Query::Search(query) => Rows::Searched(search::scan(view, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
-            since(view, cursor, news, rooms, (*scan_max, *bytes_max))?
+            since(view, cursor, news, rooms, *scan_max, *bytes_max)?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
             let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
@@ -46,7 +46,7 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
                 let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
                 let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
                 let found = newest(view, *room, unseen, *limit, of, &mut left)?;
-                let others = found.lines.into_iter().filter(|line| line.event.actor != *account);
+                let others = found.lines.into_iter().filter(|entry| entry.event.actor != *account);
                 waiting.extend(others);
                 cut.extend(found.cut_above.map(|key| (*room, key)));
             }
@@ -64,7 +64,7 @@ pub(super) fn cutoff_ms<V: View>(view: &V, room: RoomId) -> Result<u64, V::Error
     Ok(cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref()))
 }
 
-pub(super) fn line<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
+pub(super) fn entry_at<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
     let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
     Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
 }
@@ -75,54 +75,55 @@ pub(super) fn line<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error
 /// of its threads.
 pub(super) fn page<V: View>(
     view: &V,
-    (room, timeline): (RoomId, RoomId),
+    room: RoomId,
+    timeline: RoomId,
     before: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
-    let (floor_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
-    let is_shown = |line: &Line| {
-        line.event.room == room && !line.event.is_update() && is_retained(&line.event, floor_ms)
+    let (cutoff, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let is_shown = |entry: &Line| {
+        entry.event.room == room && !entry.event.is_update() && is_retained(&entry.event, cutoff)
     };
-    let mut lines = Vec::new();
+    let mut entries = Vec::new();
     let mut below = before;
     for _ in 0..10 {
-        if lines.len() >= limit {
+        if entries.len() >= limit {
             break;
         }
-        let places = view.keys_before(timeline, below, limit)?;
-        let end = places.len() < limit;
-        for key in places {
-            if lines.len() >= limit {
+        let keys = view.keys_before(timeline, below, limit)?;
+        let end = keys.len() < limit;
+        for key in keys {
+            if entries.len() >= limit {
                 // This key does not fit in the page, so there is more.
-                lines.sort_by_key(Line::key);
-                return Ok((lines, true));
+                entries.sort_by_key(Line::key);
+                return Ok((entries, true));
             }
             below = key;
             let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
             if let Some(key) = here.filter(|key| *key < before)
-                && let Some(line) = line(view, key)?
+                && let Some(entry) = entry_at(view, key)?
             {
-                lines.extend(Some(annotations.current(line)?).filter(is_shown));
+                entries.extend(Some(annotations.current(entry)?).filter(is_shown));
             }
         }
         if end {
-            lines.sort_by_key(Line::key);
-            return Ok((lines, false));
+            entries.sort_by_key(Line::key);
+            return Ok((entries, false));
         }
     }
     let more = !view.keys_before(timeline, below, 1)?.is_empty();
-    lines.sort_by_key(Line::key);
-    Ok((lines, more))
+    entries.sort_by_key(Line::key);
+    Ok((entries, more))
 }
 
-/// The key that a message had before it moved to `place`: its smallest key that fits.
+/// The key that a message had before it moved to `position`: its smallest key that fits.
 fn previous_key<V: View>(
     view: &V,
-    place: Key,
+    position: Key,
     fits: impl Fn(Key) -> bool,
 ) -> Result<Option<Key>, V::Error> {
-    let identity = line(view, place)?.and_then(|line| line.identity());
+    let identity = entry_at(view, position)?.and_then(|entry| entry.identity());
     let Some(identity) = identity else { return Ok(None) };
     Ok(view.keys(&identity)?.into_iter().find(|key| fits(*key)))
 }
@@ -157,15 +158,15 @@ fn newest<V: View>(
     let mut found = RoomEntries { lines: Vec::new(), cut_above: None };
     let mut fitting = Vec::new();
     let mut below = Key::MAX;
-    let mut places_left = share.keys;
-    while fitting.len() < limit && places_left > 0 {
-        let step = KEYS_STEP.min(places_left);
-        let places = view.keys_before(room, below, step)?;
-        places_left -= places.len().min(places_left);
-        left.keys -= places.len().min(left.keys);
-        let end = places.len() < step;
-        below = places.last().copied().unwrap_or(below);
-        fitting.extend(places.into_iter().filter(|key| fits(*key)));
+    let mut keys_left = share.keys;
+    while fitting.len() < limit && keys_left > 0 {
+        let step = KEYS_STEP.min(keys_left);
+        let keys = view.keys_before(room, below, step)?;
+        keys_left -= keys.len().min(keys_left);
+        left.keys -= keys.len().min(left.keys);
+        let end = keys.len() < step;
+        below = keys.last().copied().unwrap_or(below);
+        fitting.extend(keys.into_iter().filter(|key| fits(*key)));
         if end {
             break;
         }
@@ -177,11 +178,11 @@ fn newest<V: View>(
             found.cut_above = fitting.last().copied();
             break;
         }
-        if let Some(line) = line(view, *key)? {
-            let line = annotations.current(line)?;
-            bytes += line.event.cost();
-            left.bytes = left.bytes.saturating_sub(line.event.cost());
-            found.lines.push(line);
+        if let Some(entry) = entry_at(view, *key)? {
+            let entry = annotations.current(entry)?;
+            bytes += entry.event.cost();
+            left.bytes = left.bytes.saturating_sub(entry.event.cost());
+            found.lines.push(entry);
         }
     }
     Ok(found)
@@ -192,18 +193,20 @@ fn since<V: View>(
     cursor: &Vector,
     within: &Vector,
     rooms: &BTreeSet<RoomId>,
-    (scan_max, bytes_max): (usize, usize),
+    scan_max: usize,
+    bytes_max: usize,
 ) -> Result<Rows, V::Error> {
     if within.ahead_of(cursor) > scan_max as u64 {
         return too_far(view, cursor, within);
     }
-    let mut floors: BTreeMap<RoomId, u64> = BTreeMap::new();
+    let mut cutoffs: BTreeMap<RoomId, u64> = BTreeMap::new();
     for room in rooms {
-        floors.insert(*room, cutoff_ms(view, *room)?);
+        cutoffs.insert(*room, cutoff_ms(view, *room)?);
     }
-    let kept = |event: &Event| floors.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
+    let is_current =
+        |event: &Event| cutoffs.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
     let mut annotations = AnnotationReader::new(view);
-    let mut lines = Vec::new();
+    let mut timeline_entries = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
         // The cursor comes from a client and is untrusted.
@@ -212,23 +215,23 @@ fn since<V: View>(
             let entries = view.events(log, from, upto, SCAN_BYTES)?;
             let Some(last) = entries.last() else { break };
             from = last.event.seq.saturating_add(1);
-            for entry in entries.into_iter().filter(|entry| kept(&entry.event)) {
-                let line = Line { origin: log.origin, event: entry.event };
-                if bug!(CursorAsPosition) && is_below(view, cursor, &line)? {
+            for entry in entries.into_iter().filter(|entry| is_current(&entry.event)) {
+                let timeline_entry = Line { origin: log.origin, event: entry.event };
+                if bug!(CursorAsPosition) && is_below(view, cursor, &timeline_entry)? {
                     continue;
                 }
-                if is_delivered_as_alias(view, cursor, within, &line)? {
+                if is_delivered_as_alias(view, cursor, within, &timeline_entry)? {
                     continue;
                 }
-                let mut events = line.event.updates(line.key());
-                events.retain(|update| kept(update) && !bug!(ReplaySkipsUpdates));
-                if line.event.annotation().is_none() {
-                    events.push(line.event);
+                let mut events = timeline_entry.event.updates(timeline_entry.key());
+                events.retain(|update| is_current(update) && !bug!(ReplaySkipsUpdates));
+                if timeline_entry.event.annotation().is_none() {
+                    events.push(timeline_entry.event);
                 }
                 for event in events {
-                    let line = annotations.current(Line { origin: log.origin, event })?;
-                    bytes += line.event.cost();
-                    lines.push(line);
+                    let timeline_entry = annotations.current(Line { origin: log.origin, event })?;
+                    bytes += timeline_entry.event.cost();
+                    timeline_entries.push(timeline_entry);
                 }
             }
             if bytes > bytes_max {
@@ -236,8 +239,8 @@ fn since<V: View>(
             }
         }
     }
-    lines.sort_by_key(Line::key);
-    Ok(Rows::Since(lines))
+    timeline_entries.sort_by_key(Line::key);
+    Ok(Rows::Since(timeline_entries))
 }
 
 /// Returns a key below which nothing is missing.
@@ -256,10 +259,10 @@ fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, 
 }
 
 /// Whether an entry sorts before some event of a cursor.
-fn is_below<V: View>(view: &V, cursor: &Vector, line: &Line) -> Result<bool, V::Error> {
+fn is_below<V: View>(view: &V, cursor: &Vector, timeline_entry: &Line) -> Result<bool, V::Error> {
     for (log, upto) in cursor.iter() {
         let newest = view.events(log, upto, upto, 1)?;
-        if newest.iter().any(|entry| line.key() < entry.event.key(log.origin)) {
+        if newest.iter().any(|entry| timeline_entry.key() < entry.event.key(log.origin)) {
             return Ok(true);
         }
     }
@@ -272,12 +275,12 @@ fn is_delivered_as_alias<V: View>(
     view: &V,
     cursor: &Vector,
     within: &Vector,
-    line: &Line,
+    entry: &Line,
 ) -> Result<bool, V::Error> {
-    let Some(identity) = line.identity() else { return Ok(false) };
-    let key = line.key();
-    let told = |other: &Key| {
+    let Some(identity) = entry.identity() else { return Ok(false) };
+    let key = entry.key();
+    let was_delivered = |other: &Key| {
         cursor.covers(other.event()) || (*other < key && within.covers(other.event()))
     };
-    Ok(view.keys(&identity)?.iter().filter(|other| **other != key).any(told))
+    Ok(view.keys(&identity)?.iter().filter(|other| **other != key).any(was_delivered))
 }

@@ -46,7 +46,7 @@ pub fn look_up<V: View>(view: &V, message: &Identity) -> Result<FileLookup, V::E
     {
         return Ok(FileLookup::Deleted(key.event()));
     }
-    let line = annotations.find(message)?;
-    let file = line.as_ref().and_then(|line| line.event.details().file);
-    Ok(line.zip(file).map_or(FileLookup::Unknown, |(line, file)| FileLookup::Live(line, file)))
+    let entry = annotations.find(message)?;
+    let file = entry.as_ref().and_then(|entry| entry.event.details().file);
+    Ok(entry.zip(file).map_or(FileLookup::Unknown, |(entry, file)| FileLookup::Live(entry, file)))
 }

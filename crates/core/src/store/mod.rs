@@ -218,14 +218,14 @@ pub struct RoomChecksum {
 }
 
 impl RoomChecksum {
-    pub(crate) const fn add(&mut self, line: u64) {
+    pub(crate) const fn add(&mut self, hash: u64) {
         self.messages = self.messages.wrapping_add(1);
-        self.digest = self.digest.wrapping_add(line);
+        self.digest = self.digest.wrapping_add(hash);
     }
 
-    const fn remove(&mut self, line: u64) {
+    const fn remove(&mut self, hash: u64) {
         self.messages = self.messages.wrapping_sub(1);
-        self.digest = self.digest.wrapping_sub(line);
+        self.digest = self.digest.wrapping_sub(hash);
     }
 }
 
@@ -251,8 +251,8 @@ fn cutoff_of(register: Option<&Register>) -> u64 {
 }
 
 /// Whether a message id is before a room's retention cutoff. A cutoff of 0 means none.
-pub(crate) const fn is_before_cutoff(mid: Mid, floor_ms: u64) -> bool {
-    floor_ms > 0 && mid.unix_ms() <= floor_ms
+pub(crate) const fn is_before_cutoff(mid: Mid, cutoff_ms: u64) -> bool {
+    cutoff_ms > 0 && mid.unix_ms() <= cutoff_ms
 }
 
 /// How far the id of a change may be ahead of its timestamp, in milliseconds. This is the allowed
@@ -268,11 +268,11 @@ pub(crate) fn indexes_change_id(name: Mid, stamp: Hlc) -> bool {
 }
 
 /// Whether an event is still shown: it is about no message, or one after the retention cutoff.
-pub(crate) fn is_retained(event: &Event, floor_ms: u64) -> bool {
+pub(crate) fn is_retained(event: &Event, cutoff_ms: u64) -> bool {
     if bug!(FloorOnStamp) {
-        return event.identity().is_none() || event.hlc.ms() > floor_ms;
+        return event.identity().is_none() || event.hlc.ms() > cutoff_ms;
     }
-    event.subject().is_none_or(|identity| !is_before_cutoff(identity.mid, floor_ms))
+    event.subject().is_none_or(|identity| !is_before_cutoff(identity.mid, cutoff_ms))
 }
 
 /// One row to write. The store decides the key layout.
@@ -405,7 +405,7 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, Self::Error>;
+    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, Self::Error>;
 }
 
 /// The state that a server loads from disk at startup.
@@ -479,9 +479,9 @@ pub enum StoreError {
 impl fmt::Display for StoreError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Io(what) => write!(f, "the disk failed: {what}"),
-            Self::Corrupt(what) => write!(f, "the data folder is damaged: {what}"),
-            Self::Unusable(what) => f.write_str(what),
+            Self::Io(error) => write!(f, "the disk failed: {error}"),
+            Self::Corrupt(error) => write!(f, "the data folder is damaged: {error}"),
+            Self::Unusable(error) => f.write_str(error),
         }
     }
 }

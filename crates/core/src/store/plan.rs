@@ -47,18 +47,18 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     for entry in &batch.entries {
         let outcome = planned.message(entry)?;
         outcomes.push(outcome);
-        let mut kept = entry.clone();
+        let mut stored = entry.clone();
         if outcome == Outcome::Expired {
             if is_below(&batch.floors, &entry.event) {
-                kept = void(entry);
+                stored = void(entry);
             } else {
                 planned.erase_later(entry)?;
             }
         }
         if bug!(UnknownErased) && entry.event.kind != VOID && entry.event.body().is_none() {
-            kept = void(entry);
+            stored = void(entry);
         }
-        planned.rows.push(Row::Event(kept));
+        planned.rows.push(Row::Event(stored));
         planned.change(entry)?;
         planned.write(entry)?;
         planned.annotate(entry)?;
@@ -104,8 +104,8 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
 const SWEEP_STEP: usize = 256;
 
 /// Whether a message is before its room's retention cutoff.
-fn is_below(floors: &RetentionCutoffs, event: &Event) -> bool {
-    floors.get(&event.room).is_some_and(|floor| is_before_cutoff(event.mid, *floor))
+fn is_below(cutoffs: &RetentionCutoffs, event: &Event) -> bool {
+    cutoffs.get(&event.room).is_some_and(|cutoff| is_before_cutoff(event.mid, *cutoff))
 }
 
 pub(super) fn void(entry: &Entry) -> Entry {
@@ -189,20 +189,20 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// The room's retention cutoff: messages with ids up to this Unix millisecond have expired.
-    fn floor_ms(&mut self, room: RoomId) -> Result<u64, V::Error> {
+    fn cutoff_ms(&mut self, room: RoomId) -> Result<u64, V::Error> {
         Ok(cutoff_of(self.register(RegisterKey::Floor(room))?.as_ref()))
     }
 
     /// Erases some expired messages: their timeline keys, identities and contents. The events
     /// remain as stubs, so that the log has no holes and its chain can be verified.
-    fn sweep(&mut self, after: SweepAfter, floors: &RetentionCutoffs) -> Result<Swept, V::Error> {
-        let highest = floors.values().copied().max().unwrap_or(0);
+    fn sweep(&mut self, after: SweepAfter, cutoffs: &RetentionCutoffs) -> Result<Swept, V::Error> {
+        let highest = cutoffs.values().copied().max().unwrap_or(0);
         let found = self.view.identities(after.as_ref(), highest, SWEEP_STEP)?;
         let end = found.len() < SWEEP_STEP;
         let last = found.last().map(|(identity, _)| *identity);
         for (identity, keys) in found {
             let room = identity.room;
-            if floors.get(&room).is_none_or(|floor| !is_before_cutoff(identity.mid, *floor)) {
+            if cutoffs.get(&room).is_none_or(|cutoff| !is_before_cutoff(identity.mid, *cutoff)) {
                 continue;
             }
             self.rows.push(Row::ForgetKey(identity));
@@ -288,12 +288,12 @@ impl<V: View> Plan<'_, V> {
     /// erased. The first event written for it counts.
     fn change(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let stamp = entry.event.hlc;
-        let asked = entry.event.asked_as().filter(|change| indexes_change_id(change.mid, stamp));
-        asked.map_or(Ok(()), |change| self.remember(change, entry, 1))
+        let identity = entry.event.asked_as().filter(|change| indexes_change_id(change.mid, stamp));
+        identity.map_or(Ok(()), |change| self.remember(change, entry, 1))
     }
 
-    /// Records an event's key under its identity, keeping the `most` smallest keys.
-    fn remember(&mut self, identity: Identity, entry: &Entry, most: usize) -> Result<(), V::Error> {
+    /// Records an event's key under its identity, keeping the `max` smallest keys.
+    fn remember(&mut self, identity: Identity, entry: &Entry, max: usize) -> Result<(), V::Error> {
         let key = entry.event.key(entry.log.origin);
         let by_mid = (identity.mid, identity);
         let (mut keys, first) = match self.first.remove(&by_mid) {
@@ -302,7 +302,7 @@ impl<V: View> Plan<'_, V> {
         };
         let at = keys.partition_point(|held| *held < key);
         keys.insert(at, key);
-        keys.truncate(most);
+        keys.truncate(max);
         self.first.insert(by_mid, (keys, first));
         Ok(())
     }
@@ -312,9 +312,9 @@ impl<V: View> Plan<'_, V> {
         let Some(identity) = entry.event.identity() else { return Ok(Outcome::NoMessage) };
         let key = entry.event.key(entry.log.origin);
         let room = identity.room;
-        let floor_ms = self.floor_ms(room)?;
-        let by_stamp = bug!(FloorOnStamp) && entry.event.hlc.ms() > floor_ms;
-        if is_before_cutoff(identity.mid, floor_ms) && !by_stamp {
+        let cutoff_ms = self.cutoff_ms(room)?;
+        let by_stamp = bug!(FloorOnStamp) && entry.event.hlc.ms() > cutoff_ms;
+        if is_before_cutoff(identity.mid, cutoff_ms) && !by_stamp {
             return Ok(Outcome::Expired);
         }
         if self.discard_if_deleted(identity, key)? {

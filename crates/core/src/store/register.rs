@@ -160,6 +160,20 @@ pub enum Membership {
     },
 }
 
+/// Identifies a feature's register: the parts of a [`RegisterKey::Feature`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FeatureKey {
+    pub(crate) feature: u16,
+    pub(crate) room: RoomId,
+    pub(crate) about: u128,
+}
+
+impl FeatureKey {
+    pub(crate) const fn new(feature: u16, room: RoomId, about: u128) -> Self {
+        Self { feature, room, about }
+    }
+}
+
 impl RegisterKey {
     /// The range of a feature's registers in a room.
     pub(crate) const fn all_of(feature: u16, room: RoomId) -> RangeInclusive<Self> {
@@ -278,7 +292,7 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         Body::Nick(nick) => (RegisterKey::Nick(actor), Register::Nick { key, nick: nick.nick }),
         Body::Mark(mark) => (RegisterKey::Mark(room, actor), Register::Mark { seen: mark.seen }),
         Body::Keep(keep) => (RegisterKey::Keep(room), Register::Keep { key, keep: keep.keep }),
-        Body::Floor(floor) => (RegisterKey::Floor(room), Register::Floor { ms: floor.ms, key }),
+        Body::Floor(cutoff) => (RegisterKey::Floor(room), Register::Floor { ms: cutoff.ms, key }),
     };
     Some(write)
 }
@@ -319,7 +333,7 @@ mod tests {
     fn values_of_each() -> [Register; 11] {
         let account = AccountId::new(2);
         let key = Key { hlc: Hlc::default(), origin: Origin::new(3), seq: 1 };
-        let slot = crate::types::id::Slot::new("s1").unwrap();
+        let server_name = crate::types::id::Slot::new("s1").unwrap();
         let server = crate::types::id::ServerId::new(1);
         [
             Register::Room { key, founder: account, name: String::new() },
@@ -329,7 +343,7 @@ mod tests {
             Register::Nick { key, nick: String::new() },
             Register::Mark { seen: Vector::new() },
             Register::Direct { low: account, high: account },
-            Register::Log { server, slot, generation: 0, prev: None },
+            Register::Log { server, slot: server_name, generation: 0, prev: None },
             Register::Keep { key, keep: Retention::default() },
             Register::Floor { ms: 1, key },
             Register::Feature { key, merge: Merge::Last, value: Vec::new(), by: account },
@@ -377,7 +391,7 @@ mod tests {
             key,
             state: if key.seq == 1 { Membership::Joined } else { Membership::Left },
         };
-        let floor = |key: Key| Register::Floor { ms: key.hlc.bits(), key };
+        let cutoff = |key: Key| Register::Floor { ms: key.hlc.bits(), key };
         let mark = |key: Key| Register::Mark {
             seen: [(Log::of(key.origin), key.seq)].into_iter().collect(),
         };
@@ -386,7 +400,7 @@ mod tests {
             Box::new(room),
             Box::new(member),
             Box::new(mark),
-            Box::new(floor),
+            Box::new(cutoff),
             Box::new(feature(|_| Merge::Last)),
             Box::new(feature(|_| Merge::First)),
             // As if the servers disagreed about the merge rule.
@@ -408,15 +422,15 @@ mod tests {
     #[test]
     fn higher_cutoff_wins_and_ties_go_to_earlier_key() {
         let key = |seq| Key { hlc: Hlc::from_bits(seq), origin: Origin::new(1), seq };
-        let floor = |ms, seq| Register::Floor { ms, key: key(seq) };
+        let cutoff = |ms, seq| Register::Floor { ms, key: key(seq) };
         let merged = |mut one: Register, two: Register| {
             one.merge(&two);
             one
         };
-        assert_eq!(merged(floor(5, 9), floor(6, 1)), floor(6, 1));
-        assert_eq!(merged(floor(6, 1), floor(5, 9)), floor(6, 1));
-        assert_eq!(merged(floor(5, 9), floor(5, 1)), floor(5, 1));
-        assert_eq!(merged(floor(5, 1), floor(5, 9)), floor(5, 1));
+        assert_eq!(merged(cutoff(5, 9), cutoff(6, 1)), cutoff(6, 1));
+        assert_eq!(merged(cutoff(6, 1), cutoff(5, 9)), cutoff(6, 1));
+        assert_eq!(merged(cutoff(5, 9), cutoff(5, 1)), cutoff(5, 1));
+        assert_eq!(merged(cutoff(5, 1), cutoff(5, 9)), cutoff(5, 1));
     }
 
     #[test]
@@ -471,9 +485,9 @@ mod tests {
             event.identity().is_some() || write_of(log, &event).is_some()
         };
         let kinds: Vec<u16> = (2..=u16::MAX).filter(says_something).collect();
-        let why = "make what is new a `Change` that merges as others do: see `types/event.rs`";
-        assert_eq!(merges, [true, true, false], "{why}");
-        assert_eq!(kinds, Vec::from_iter(2..=Change::KIND), "{why}");
+        let reason = "make what is new a `Change` that merges as others do: see `types/event.rs`";
+        assert_eq!(merges, [true, true, false], "{reason}");
+        assert_eq!(kinds, Vec::from_iter(2..=Change::KIND), "{reason}");
     }
 
     proptest! {

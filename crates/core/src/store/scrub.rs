@@ -109,9 +109,7 @@ pub fn step<V: View>(
     rooms: &[RoomId],
 ) -> Result<ScrubStep, V::Error> {
     match at {
-        ScrubPosition::Log(log, from, chain) => {
-            log_step(view, (*log, *from, *chain), within, rooms)
-        }
+        ScrubPosition::Log(log, from, chain) => log_step(view, *log, *from, *chain, within, rooms),
         ScrubPosition::Room(at) => room_step(view, *at, rooms),
         ScrubPosition::Table(..) | ScrubPosition::File(..) => Ok(ScrubStep::default()),
     }
@@ -119,7 +117,9 @@ pub fn step<V: View>(
 
 fn log_step<V: View>(
     view: &V,
-    (log, from, chain): (Log, u64, u64),
+    log: Log,
+    from: u64,
+    chain: u64,
     within: &Arc<Vector>,
     rooms: &[RoomId],
 ) -> Result<ScrubStep, V::Error> {
@@ -153,10 +153,10 @@ fn log_step<V: View>(
 fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<ScrubStep, V::Error> {
     let RoomPosition { room, mut after, mut found } = at;
     let mut piece = ScrubStep::default();
-    let places = view.keys_after(room, after, STEP_KEYS)?;
-    let mut all = places.len() < STEP_KEYS;
+    let keys = view.keys_after(room, after, STEP_KEYS)?;
+    let mut all = keys.len() < STEP_KEYS;
     let mut bytes = 0;
-    for key in places {
+    for key in keys {
         if bytes >= STEP_BYTES {
             all = false;
             break;
@@ -176,11 +176,11 @@ fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<Sc
     }
     let sum = view.sum(room)?;
     if sum != found && !bug!(BlindScrub) {
-        let why = format!(
+        let reason = format!(
             "room {room} has {} timeline entries, but its summary says {}; or one of them differs",
             found.messages, sum.messages
         );
-        piece.mismatch = Some(ChecksumMismatch { room, last: after, why });
+        piece.mismatch = Some(ChecksumMismatch { room, last: after, why: reason });
     }
     piece.next = first_room(&rooms[rooms.partition_point(|other| *other <= room)..]);
     Ok(piece)

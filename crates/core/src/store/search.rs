@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::annotations::AnnotationReader;
-use super::execute_query::{cutoff_ms, line};
+use super::execute_query::{cutoff_ms, entry_at};
 use super::{Entry, View, is_retained};
 use crate::types::annotation::AnnotationKind;
 use crate::types::id::{AccountId, RoomId};
@@ -46,16 +46,16 @@ pub struct SearchQuery {
 
 impl SearchQuery {
     /// Whether a message passes the filters and matches.
-    pub fn is_match(&self, line: &Line) -> bool {
-        let event = &line.event;
+    pub fn is_match(&self, entry: &Line) -> bool {
+        let event = &entry.event;
         self.rooms.contains(&event.room)
-            && self.keys.contains(&line.key())
+            && self.keys.contains(&entry.key())
             && (self.authors.is_empty() || self.authors.contains(&event.actor))
             && event.text().is_some_and(|text| self.pattern.is_match(text))
     }
 
-    fn is_withheld(&self, line: &Line) -> bool {
-        let mut named = line.event.access_dependencies().into_iter();
+    fn is_withheld(&self, entry: &Line) -> bool {
+        let mut named = entry.event.access_dependencies().into_iter();
         named.any(|change| !self.within.covers(change) && !self.lost.covers(change))
     }
 }
@@ -106,20 +106,21 @@ impl<'a, V: View> CurrentMessages<'a, V> {
     }
 
     fn at(&mut self, key: Key) -> Result<Option<Line>, V::Error> {
-        let stored = line(self.view, key)?.filter(|line| line.key() == key);
-        stored.map_or(Ok(None), |line| self.current(line))
+        let stored = entry_at(self.view, key)?.filter(|entry| entry.key() == key);
+        stored.map_or(Ok(None), |entry| self.current(entry))
     }
 
-    fn current(&mut self, line: Line) -> Result<Option<Line>, V::Error> {
-        let Some(message) = line.identity() else { return Ok(None) };
+    fn current(&mut self, timeline_entry: Line) -> Result<Option<Line>, V::Error> {
+        let Some(message) = timeline_entry.identity() else { return Ok(None) };
         let cutoff_ms = match self.cutoffs.entry(message.room) {
             btree_map::Entry::Occupied(known) => *known.get(),
             btree_map::Entry::Vacant(entry) => *entry.insert(cutoff_ms(self.view, message.room)?),
         };
-        if !is_retained(&line.event, cutoff_ms) {
+        if !is_retained(&timeline_entry.event, cutoff_ms) {
             return Ok(None);
         }
-        Ok(Some(self.annotations.current(line)?).filter(|line| !line.event.is_update()))
+        Ok(Some(self.annotations.current(timeline_entry)?)
+            .filter(|timeline_entry| !timeline_entry.event.is_update()))
     }
 }
 
@@ -137,30 +138,34 @@ pub fn check<V: View>(
     checked_max: usize,
 ) -> Result<Found, V::Error> {
     let mut messages = CurrentMessages::new(view);
-    let (mut lines, mut bytes, mut last_checked) = (Vec::new(), 0, None);
+    let (mut entries, mut bytes, mut last_checked) = (Vec::new(), 0, None);
     for (nth, key) in candidates.enumerate() {
         if nth >= checked_max || bytes >= CHECKED_BYTES_MAX {
-            return Ok(Found { lines, next: last_checked, is_cut: true });
+            return Ok(Found { lines: entries, next: last_checked, is_cut: true });
         }
         let key = key?;
         last_checked = Some(key);
-        let Some(line) = messages.at(key)? else { continue };
-        bytes += line.event.cost();
-        if !query.is_match(&line) || query.is_withheld(&line) || !is_first(view, query, &line)? {
+        let Some(entry) = messages.at(key)? else { continue };
+        bytes += entry.event.cost();
+        if !query.is_match(&entry) || query.is_withheld(&entry) || !is_first(view, query, &entry)? {
             continue;
         }
-        if lines.len() >= query.limit {
-            return Ok(Found { next: lines.last().map(Line::key), lines, is_cut: false });
+        if entries.len() >= query.limit {
+            return Ok(Found {
+                next: entries.last().map(Line::key),
+                lines: entries,
+                is_cut: false,
+            });
         }
-        lines.push(line);
+        entries.push(entry);
     }
-    Ok(Found { lines, next: None, is_cut: false })
+    Ok(Found { lines: entries, next: None, is_cut: false })
 }
 
 /// Whether a message is durable, and is not a duplicate of one with a smaller key.
-fn is_first<V: View>(view: &V, query: &SearchQuery, line: &Line) -> Result<bool, V::Error> {
-    let keys = line.identity().map_or(Ok(Vec::new()), |message| view.keys(&message))?;
-    Ok(keys.into_iter().find(|key| query.within.covers(key.event())) == Some(line.key()))
+fn is_first<V: View>(view: &V, query: &SearchQuery, entry: &Line) -> Result<bool, V::Error> {
+    let keys = entry.identity().map_or(Ok(Vec::new()), |message| view.keys(&message))?;
+    Ok(keys.into_iter().find(|key| query.within.covers(key.event())) == Some(entry.key()))
 }
 
 /// Searches the newest messages without an index.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::annotations::AnnotationReader;
-use super::execute_query::{cutoff_ms, line, page};
+use super::execute_query::{cutoff_ms, entry_at, page};
 use super::{Rows, View, is_retained};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -51,9 +51,9 @@ pub(super) fn select<V: View>(
 ) -> Result<Rows, V::Error> {
     let fits = |key: Key| within.covers(key.event());
     let bounded = |limit: &u32| (*limit).clamp(1, PAGE_LINES_MAX) as usize;
-    let (lines, more) = match selection {
+    let (entries, more) = match selection {
         Selection::These(messages) => {
-            (lines_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
+            (entries_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
         }
         Selection::WithId(mid) => {
             let (last_room, account) = (RoomId::new(u128::MAX), AccountId::new(u128::MAX));
@@ -61,33 +61,33 @@ pub(super) fn select<V: View>(
             let before = before.map(|mid| Identity { room: last_room, account, mid });
             let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
             let found = found.into_iter().map(|(identity, _)| identity);
-            (lines_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
+            (entries_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
         }
         Selection::After { key, limit } => forward_page(view, room, *key, bounded(limit), fits)?,
         Selection::Thread { root, before, limit } => {
             let thread = RoomId::thread(&root.in_room(room));
-            page(view, (room, thread), before.unwrap_or(Key::MAX), bounded(limit), fits)?
+            page(view, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?
         }
     };
-    Ok(Rows::Page(lines, more))
+    Ok(Rows::Page(entries, more))
 }
 
 /// The retained messages with these identities, sorted by key. Deleted ones are updates.
-pub(super) fn lines_of<V: View>(
+pub(super) fn entries_of<V: View>(
     view: &V,
     messages: impl IntoIterator<Item = Identity>,
 ) -> Result<Vec<Line>, V::Error> {
     let mut annotations = AnnotationReader::new(view);
-    let mut lines = Vec::new();
+    let mut entries = Vec::new();
     for message in messages {
-        if let Some(line) = annotations.find(&message)?
-            && is_retained(&line.event, cutoff_ms(view, message.room)?)
+        if let Some(entry) = annotations.find(&message)?
+            && is_retained(&entry.event, cutoff_ms(view, message.room)?)
         {
-            lines.push(annotations.current(line)?);
+            entries.push(annotations.current(entry)?);
         }
     }
-    lines.sort_by_key(Line::key);
-    Ok(lines)
+    entries.sort_by_key(Line::key);
+    Ok(entries)
 }
 
 /// Up to `limit` messages after `above`, oldest first, and whether there may be more. It scans at
@@ -102,20 +102,20 @@ fn forward_page<V: View>(
     let (cutoff_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
     let keys = view.keys_after(room, above, 10 * limit)?;
     let is_cut = keys.len() == 10 * limit;
-    let (mut lines, mut bytes) = (Vec::new(), 0);
+    let (mut entries, mut bytes) = (Vec::new(), 0);
     for key in keys.into_iter().filter(|key| fits(*key)) {
-        if lines.len() >= limit || bytes >= FORWARD_BYTES {
-            return Ok((lines, true));
+        if entries.len() >= limit || bytes >= FORWARD_BYTES {
+            return Ok((entries, true));
         }
-        let Some(line) = line(view, key)? else { continue };
-        let line = annotations.current(line)?;
-        if line.event.room == room
-            && line.identity().is_some()
-            && is_retained(&line.event, cutoff_ms)
+        let Some(entry) = entry_at(view, key)? else { continue };
+        let entry = annotations.current(entry)?;
+        if entry.event.room == room
+            && entry.identity().is_some()
+            && is_retained(&entry.event, cutoff_ms)
         {
-            bytes += line.event.cost();
-            lines.push(line);
+            bytes += entry.event.cost();
+            entries.push(entry);
         }
     }
-    Ok((lines, is_cut))
+    Ok((entries, is_cut))
 }

@@ -494,8 +494,8 @@ mod tests {
         assert_eq!((text.len(), text.parse()), (36, Ok(origin)));
         assert_eq!(Log::of(origin).to_string(), format!("{text}/0"));
         assert_eq!(Origin::from_bytes(origin.to_bytes()), origin);
-        let slot = Slot::new("s-1").unwrap();
-        assert_eq!((slot.to_string().as_str(), slot.as_str()), ("s-1", "s-1"));
+        let server_name = Slot::new("s-1").unwrap();
+        assert_eq!((server_name.to_string().as_str(), server_name.as_str()), ("s-1", "s-1"));
     }
 
     #[test]

@@ -32,9 +32,9 @@ pub mod vector;
 pub use message_style as manner;
 
 /// Serializes a value for storage or the wire.
-pub fn to_bytes(what: &impl serde::Serialize) -> Vec<u8> {
+pub fn to_bytes(value: &impl serde::Serialize) -> Vec<u8> {
     // Postcard cannot fail when writing to a vector.
-    postcard::to_allocvec(what).unwrap_or_default()
+    postcard::to_allocvec(value).unwrap_or_default()
 }
 
 /// The first 16 bytes of a hash as a number, which is short but still collision-resistant.

@@ -70,10 +70,10 @@ impl Pattern {
             found.extend(matches);
         }
         found.sort_unstable_by_key(|range| range.start);
-        found.dedup_by(|next, kept| {
-            let touches = next.start <= kept.end;
+        found.dedup_by(|next, previous| {
+            let touches = next.start <= previous.end;
             if touches {
-                kept.end = kept.end.max(next.end);
+                previous.end = previous.end.max(next.end);
             }
             touches
         });

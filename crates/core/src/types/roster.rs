@@ -188,8 +188,8 @@ impl RosterKey {
     }
 
     /// `blake3::Hash` compares in constant time.
-    fn mac(&self, purpose: &str, what: &impl Serialize) -> blake3::Hash {
-        blake3::keyed_hash(&self.0, &to_bytes(&(purpose, what)))
+    fn mac(&self, purpose: &str, value: &impl Serialize) -> blake3::Hash {
+        blake3::keyed_hash(&self.0, &to_bytes(&(purpose, value)))
     }
 }
 
@@ -242,7 +242,7 @@ impl JoinTicket {
     /// Why not, and what to do.
     pub fn check(&self, roster: &Roster, now_ms: u64) -> Result<(), String> {
         let uses = roster.link_uses.iter().filter(|used| used.id == self.id).count();
-        let why = if self.epoch != roster.link_epoch {
+        let reason = if self.epoch != roster.link_epoch {
             "was revoked"
         } else if self.expires_ms <= now_ms {
             "has expired"
@@ -251,7 +251,7 @@ impl JoinTicket {
         } else {
             return Ok(());
         };
-        Err(format!("this join link {why}; get a new one with `chatty-server invite`"))
+        Err(format!("this join link {reason}; get a new one with `chatty-server invite`"))
     }
 
     /// The secret part of the link.

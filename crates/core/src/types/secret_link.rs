@@ -25,7 +25,7 @@ pub enum LinkPurpose {
 }
 
 impl LinkPurpose {
-    const fn word(self) -> &'static str {
+    const fn keyword(self) -> &'static str {
         match self {
             Self::Own => "own",
             Self::Join => "join",
@@ -34,10 +34,10 @@ impl LinkPurpose {
 }
 
 /// Builds a link from a cluster's `chatty://…/#…` URL or the web app's address.
-pub fn link(place: &str, purpose: LinkPurpose, secret: &Secret) -> Secret {
-    let place = place.trim_end_matches('/');
-    let mark = if place.contains('#') { "/" } else { "/#" };
-    Secret::new(format!("{place}{mark}{}/{}", purpose.word(), secret.reveal()))
+pub fn link(base_url: &str, purpose: LinkPurpose, secret: &Secret) -> Secret {
+    let base_url = base_url.trim_end_matches('/');
+    let mark = if base_url.contains('#') { "/" } else { "/#" };
+    Secret::new(format!("{base_url}{mark}{}/{}", purpose.keyword(), secret.reveal()))
 }
 
 /// The address that links for browsers use, out of those of all servers in the order of the configuration.
@@ -51,12 +51,13 @@ pub fn main_web_address<'a>(addresses: impl Iterator<Item = &'a str>) -> Option<
 /// Splits a link into its address, purpose and secret. Returns `None` if it is not such a link.
 pub fn parts(link: &str) -> Option<(&str, LinkPurpose, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;
-    let (place, word) = rest.rsplit_once(['/', '#'])?;
-    let purpose =
-        [LinkPurpose::Own, LinkPurpose::Join].into_iter().find(|known| known.word() == word)?;
+    let (base_url, keyword) = rest.rsplit_once(['/', '#'])?;
+    let purpose = [LinkPurpose::Own, LinkPurpose::Join]
+        .into_iter()
+        .find(|known| known.keyword() == keyword)?;
     let secret = Secret::new(secret);
     let is_secret = secret.bytes().is_some_and(|bytes| !bytes.is_empty());
-    (link.contains('#') && is_secret).then_some((place, purpose, secret))
+    (link.contains('#') && is_secret).then_some((base_url, purpose, secret))
 }
 
 /// Makes the first user who opens it the cluster's owner. Any host with the cluster's token key can

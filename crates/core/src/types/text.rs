@@ -85,13 +85,13 @@ pub fn plain(text: &str) -> String {
 }
 
 /// Parses a text into spans, in linear time for any input.
-pub fn spans(text: &str, callers: &MentionMatcher) -> Vec<Span> {
-    read(text, callers).0
+pub fn spans(text: &str, matcher: &MentionMatcher) -> Vec<Span> {
+    read(text, matcher).0
 }
 
 /// The spans, and how many characters were examined to find them.
-fn read(text: &str, callers: &MentionMatcher) -> (Vec<Span>, usize) {
-    let mut reader = SpanParser::of(text, callers);
+fn read(text: &str, matcher: &MentionMatcher) -> (Vec<Span>, usize) {
+    let mut reader = SpanParser::of(text, matcher);
     reader.parse();
     reader.take_text(&text[reader.taken..]);
     (reader.spans, reader.steps)
@@ -270,10 +270,10 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             return None;
         }
         let bare = rest.strip_prefix('@').unwrap_or(rest);
-        let (length, called) = self.matcher.find(bare, &mut self.steps)?;
+        let (length, mentioned) = self.matcher.find(bare, &mut self.steps)?;
         let end = text.len() - bare.len() + length;
         let name = plain(&text[at..end]);
-        let span = match called {
+        let span = match mentioned {
             Mentioned::Me => Span::Me(name),
             Mentioned::Somebody => Span::Name(name),
         };
@@ -390,9 +390,9 @@ mod tests {
 
     #[test]
     fn only_own_name_and_highlight_words_mention_me() {
-        let calls = |text| mentions_me(&spans(text, &callers()));
-        assert!(calls("hey ann") && calls("SOUP!"));
-        assert!(!calls("hey bob") && !calls("`ann`") && !calls("https://x.org/ann"));
+        let mentions = |text| mentions_me(&spans(text, &callers()));
+        assert!(mentions("hey ann") && mentions("SOUP!"));
+        assert!(!mentions("hey bob") && !mentions("`ann`") && !mentions("https://x.org/ann"));
         assert!(!super::mentions_me(&spans("hey", &MentionMatcher::new("", [""], [" "]))));
     }
 

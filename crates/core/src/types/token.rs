@@ -225,9 +225,9 @@ mod tests {
             Token { vector: vector.collect(), ..token() }.seal(&KEY)
         };
         let each = sealed(2).len() - sealed(1).len();
-        let most = u128::try_from((TOKEN_BYTES_MAX - sealed(0).len()) / each).unwrap();
+        let max = u128::try_from((TOKEN_BYTES_MAX - sealed(0).len()) / each).unwrap();
         // Lengths grow by a byte or two at powers of two, so search for the last that fits.
-        let last = (0..200).map(|less| most - less).find(|n| sealed(*n).len() <= TOKEN_BYTES_MAX);
+        let last = (0..200).map(|less| max - less).find(|n| sealed(*n).len() <= TOKEN_BYTES_MAX);
         let last = last.unwrap();
         // A number above 127 takes an extra byte. Use that to reach the limit exactly.
         let filled = |bytes: usize| {

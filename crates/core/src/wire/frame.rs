@@ -194,7 +194,7 @@ impl Hello {
     pub fn decode(body: &[u8]) -> Result<Self, DecodeError> {
         let malformed = |_| DecodeError::Malformed(0);
         let (first, rest) = postcard::take_from_bytes(body).map_err(malformed)?;
-        let (minor, origin, wall_ms, addr, standing) = first;
+        let (minor, origin, wall_ms, addr, disk_health) = first;
         let (common, rest) = match minor {
             0 => (None, rest),
             _ => postcard::take_from_bytes(rest).map_err(malformed)?,
@@ -203,7 +203,7 @@ impl Hello {
             ..ROSTERS_FROM => None,
             _ => postcard::take_from_bytes(rest).map_err(malformed)?.0,
         };
-        Ok(Self { minor, origin, wall_ms, addr, standing, common, roster })
+        Ok(Self { minor, origin, wall_ms, addr, standing: disk_health, common, roster })
     }
 }
 

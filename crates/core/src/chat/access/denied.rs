@@ -79,8 +79,8 @@ pub(crate) enum Denied {
 
 /// The refusal for a room that does not exist.
 pub(crate) fn no_such_room(name: &str) -> Refusal {
-    let what = format!("there is no room {name:?}; join it or send a message to create it");
-    (Why::NoSuchRoom, what)
+    let message = format!("there is no room {name:?}; join it or send a message to create it");
+    (Why::NoSuchRoom, message)
 }
 
 /// The refusal for a room ID that does not exist.
@@ -102,10 +102,10 @@ pub(crate) fn room_not_replicated(name: &str, away: &[Slot]) -> Refusal {
 
 impl Denied {
     /// Builds the refusal. `name` is the room name that the requester used.
-    pub(crate) fn to_refusal(&self, name: &str, deed: Permission) -> Refusal {
+    pub(crate) fn to_refusal(&self, name: &str, permission: Permission) -> Refusal {
         let reason = match self {
             Self::Unknown
-                if matches!(deed, Permission::Join | Permission::Watch | Permission::Say) =>
+                if matches!(permission, Permission::Join | Permission::Watch | Permission::Say) =>
             {
                 format!(
                     "you may not go to {name}; ask a moderator to add you, or choose another name"
@@ -114,9 +114,9 @@ impl Denied {
             Self::Unknown => return no_such_room(name),
             Self::Uninvited => format!("{name} is private; ask a moderator to add you"),
             Self::Unjoined => format!("join {name} first"),
-            Self::Removal(Removal { by, reason, ban }, door) => {
+            Self::Removal(Removal { by, reason, ban }, join_policy) => {
                 let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
-                match (ban, door) {
+                match (ban, join_policy) {
                     (Some(left), _) => format!("{by} banned you from {name} {left}{reason}"),
                     (None, Door::Open) => {
                         format!("{by} removed you from {name}{reason}; rejoin it first")
@@ -132,8 +132,8 @@ impl Denied {
                 "someone at your IP address was banned from {name}; new accounts from that \
                  address must wait a day, unless a moderator adds them"
             ),
-            Self::BelowLevel(footing) => {
-                format!("only {} of {name} can do that", footing.description())
+            Self::BelowLevel(level) => {
+                format!("only {} of {name} can do that", level.description())
             }
             Self::Quiet => format!("you can only read in {name}; a moderator can change that"),
             Self::Writers(Writers::All) => format!("you can't post in {name}"),
@@ -159,15 +159,15 @@ impl Denied {
                 format!("you stopped moderating {name}; make yourself a moderator again with /op")
             }
         };
-        (self.reason_code(deed), reason)
+        (self.reason_code(permission), reason)
     }
 
     /// The machine-readable reason.
-    fn reason_code(&self, deed: Permission) -> Why {
+    fn reason_code(&self, permission: Permission) -> Why {
         match self {
             Self::Removal(Removal { ban: None, .. }, _) => Why::Kicked,
             Self::Removal(..) => Why::Banned,
-            _ if deed == Permission::Say => Why::CannotWrite,
+            _ if permission == Permission::Say => Why::CannotWrite,
             Self::Unknown | Self::Uninvited => Why::ByInvitation,
             Self::Unjoined => Why::JoinFirst,
             Self::AddressBanned => Why::AddressBanned,
@@ -185,12 +185,12 @@ impl Denied {
         &self,
         rooms: &Rooms,
         room: RoomId,
-        deed: Permission,
+        permission: Permission,
     ) -> Refusal {
         match self {
             Self::Unknown => no_such_room_id(),
-            Self::Removal(..) => self.to_refusal("the room", deed),
-            _ => self.to_refusal(rooms.name(room).unwrap_or("the room"), deed),
+            Self::Removal(..) => self.to_refusal("the room", permission),
+            _ => self.to_refusal(rooms.name(room).unwrap_or("the room"), permission),
         }
     }
 }

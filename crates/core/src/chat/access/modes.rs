@@ -12,7 +12,7 @@ fn is_exempt(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
 }
 
 /// Whether a ban mask keeps a user out of a room.
-pub(crate) fn is_kept_out_by_mask(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+pub(crate) fn is_banned_by_mask(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     masks::is_banned(rooms, room, account)
         && !rooms.is_member(room, account)
         && !is_exempt(rooms, room, account)
@@ -21,7 +21,8 @@ pub(crate) fn is_kept_out_by_mask(rooms: &Rooms, room: RoomId, account: AccountI
 /// Checks a permission that the user's access level grants against the room's modes.
 pub(super) fn check(
     rooms: &Rooms,
-    (account, room): (AccountId, RoomId),
+    account: AccountId,
+    room: RoomId,
     permission: Permission,
     level: impl Fn() -> AccessLevel,
 ) -> Result<(), Denied> {
@@ -29,7 +30,7 @@ pub(super) fn check(
         return Ok(());
     }
     if !rooms.is_member(room, account) {
-        if is_kept_out_by_mask(rooms, room, account) && !bug!(MaskIgnored) {
+        if is_banned_by_mask(rooms, room, account) && !bug!(MaskIgnored) {
             return Err(Denied::MaskBanned);
         }
         // A join presents the key: see `check_entry`.
@@ -57,7 +58,8 @@ pub(super) fn check(
 /// Checks the key and the member limit for a user who is otherwise allowed to join.
 pub(crate) fn check_entry(
     rooms: &Rooms,
-    (account, room): (AccountId, RoomId),
+    account: AccountId,
+    room: RoomId,
     presented: &str,
 ) -> Result<(), Denied> {
     if rooms.is_member(room, account)

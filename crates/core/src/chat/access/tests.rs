@@ -10,9 +10,9 @@ use crate::wire::session::Why;
 const ROOM: RoomId = RoomId::new(7);
 
 /// A room with this join policy, and a user at each access level.
-fn room(door: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
+fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     let mut rooms = Rooms::default();
-    let people = [
+    let users = [
         AccessLevel::Kicked,
         AccessLevel::Outside,
         AccessLevel::Admitted,
@@ -20,9 +20,9 @@ fn room(door: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
         AccessLevel::Op,
         AccessLevel::Founder,
     ];
-    let people = std::array::from_fn(|nth| (AccountId::new(nth as u128 + 1), people[nth]));
+    let users = std::array::from_fn(|nth| (AccountId::new(nth as u128 + 1), users[nth]));
     let key = Key { seq: 5, ..Key::MIN };
-    let kept = |value: Vec<u8>| Register::Feature {
+    let stored = |value: Vec<u8>| Register::Feature {
         key,
         merge: Merge::Last,
         value,
@@ -31,8 +31,8 @@ fn room(door: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     let mut write = |name, value| rooms.write_for_tests(name, value);
     let founder = AccountId::new(6);
     write(RegisterKey::Room(ROOM), Register::Room { key, founder, name: "tea".into() });
-    write(RegisterKey::Feature(3, ROOM, 1), kept(postcard::to_allocvec(&door).unwrap()));
-    write(RegisterKey::Feature(6, ROOM, 3), kept(Vec::new()));
+    write(RegisterKey::Feature(3, ROOM, 1), stored(postcard::to_allocvec(&join_policy).unwrap()));
+    write(RegisterKey::Feature(6, ROOM, 3), stored(Vec::new()));
     let kicked = Membership::Kicked { by: "ann".into(), reason: "spam".into() };
     for (account, state) in [(1, kicked), (4, Membership::Joined), (5, Membership::Joined)] {
         let account = AccountId::new(account);
@@ -40,7 +40,7 @@ fn room(door: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     }
     let op = RegisterKey::Role(ROOM, AccountId::new(5));
     write(op, Register::Role { key, rank: Rank::Op });
-    (rooms, people)
+    (rooms, users)
 }
 
 /// Writes a feature register of the room, after the setup.
@@ -52,13 +52,13 @@ fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serial
 }
 
 /// The reason that a user is denied a permission.
-fn denied(rooms: &Rooms, who: AccountId, deed: Permission) -> Denied {
-    check_permission(rooms, 9, (who, ROOM), None, deed).unwrap_err()
+fn denied(rooms: &Rooms, who: AccountId, permission: Permission) -> Denied {
+    check_permission(rooms, 9, who, ROOM, None, permission).unwrap_err()
 }
 
 #[test]
 fn permissions_follow_table_for_each_access_level() {
-    let deeds = [
+    let permissions = [
         Permission::Find,
         Permission::Read,
         Permission::Join,
@@ -67,41 +67,49 @@ fn permissions_follow_table_for_each_access_level() {
         Permission::Kick,
         Permission::Delete,
     ];
-    for door in [Door::Open, Door::Invited] {
-        let (rooms, people) = room(door);
-        for ((account, footing), deed) in
-            people.iter().flat_map(|who| deeds.map(|deed| (who, deed)))
+    for join_policy in [Door::Open, Door::Invited] {
+        let (rooms, users) = room(join_policy);
+        for ((account, level), permission) in
+            users.iter().flat_map(|who| permissions.map(|permission| (who, permission)))
         {
             // Admission is meaningless in a public room.
-            let is_let_in = *footing == AccessLevel::Admitted && door == Door::Open;
-            let footing = if is_let_in { AccessLevel::Outside } else { *footing };
-            let may = authorize(&rooms, 9, *account, ROOM, deed).is_ok();
-            assert_eq!(may, footing >= deed.least(door), "{deed:?} {footing:?} {door:?}");
+            let is_admitted = *level == AccessLevel::Admitted && join_policy == Door::Open;
+            let level = if is_admitted { AccessLevel::Outside } else { *level };
+            let allowed = authorize(&rooms, 9, *account, ROOM, permission).is_ok();
+            assert_eq!(
+                allowed,
+                level >= permission.least(join_policy),
+                "{permission:?} {level:?} {join_policy:?}"
+            );
         }
     }
 }
 
 #[test]
 fn hidden_room_is_refused_as_nonexistent() {
-    let (rooms, people) = room(Door::Invited);
-    let (outside, _) = people[1];
-    for deed in [
+    let (rooms, users) = room(Door::Invited);
+    let (outside, _) = users[1];
+    for permission in [
         Permission::Find,
         Permission::Read,
         Permission::Kick,
         Permission::Pin,
         Permission::HandOver,
     ] {
-        let refused = authorize(&rooms, 9, outside, ROOM, deed);
-        assert_eq!(refused, authorize(&rooms, 9, outside, RoomId::new(8), deed), "{deed:?}");
-        let denied = check_permission(&rooms, 9, (outside, ROOM), None, deed).unwrap_err();
-        assert_eq!(denied.to_refusal("tea", deed), no_such_room("tea"));
+        let refused = authorize(&rooms, 9, outside, ROOM, permission);
+        assert_eq!(
+            refused,
+            authorize(&rooms, 9, outside, RoomId::new(8), permission),
+            "{permission:?}"
+        );
+        let denied = check_permission(&rooms, 9, outside, ROOM, None, permission).unwrap_err();
+        assert_eq!(denied.to_refusal("tea", permission), no_such_room("tea"));
     }
 }
 
 #[test]
 fn ban_reports_remaining_time() {
-    let words = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| BanRemaining::of(ms).to_string());
+    let texts = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| BanRemaining::of(ms).to_string());
     let expected = [
         "for 1 more minute",
         "for 2 more minutes",
@@ -109,7 +117,7 @@ fn ban_reports_remaining_time() {
         "for 2 more days",
         "permanently",
     ];
-    assert_eq!(words, expected);
+    assert_eq!(texts, expected);
 }
 
 #[test]
@@ -120,13 +128,13 @@ fn documentation_table_lists_permissions() {
 
 #[test]
 fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
-    let (mut rooms, [(out, _), (outside, _), ..]) = room(Door::Open);
+    let (mut rooms, [(removed, _), (outside, _), ..]) = room(Door::Open);
     let joins = |rooms: &Rooms, who, ban| {
-        let coming = Removal { by: "ann".into(), reason: "spam".into(), ban };
-        check_permission(rooms, 9, (who, ROOM), Some(coming), Permission::Join).is_ok()
+        let uncommitted = Removal { by: "ann".into(), reason: "spam".into(), ban };
+        check_permission(rooms, 9, who, ROOM, Some(uncommitted), Permission::Join).is_ok()
     };
     assert_eq!(
-        [None, Some(BanRemaining::Permanent)].map(|ban| joins(&rooms, out, ban)),
+        [None, Some(BanRemaining::Permanent)].map(|ban| joins(&rooms, removed, ban)),
         [true, false]
     );
     keep(&mut rooms, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
@@ -135,40 +143,46 @@ fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
 
 #[test]
 fn banned_founder_can_only_lift_the_ban() {
-    let (mut rooms, people) = room(Door::Open);
-    let (founder, _) = people[5];
+    let (mut rooms, users) = room(Door::Open);
+    let (founder, _) = users[5];
     keep(&mut rooms, ban::FEATURE_ID, founder.bits(), &Some((0_u64, "spam")));
-    let deeds = [Permission::Ban, Permission::Kick, Permission::Say];
+    let permissions = [Permission::Ban, Permission::Kick, Permission::Say];
     assert_eq!(
-        deeds.map(|deed| authorize(&rooms, 9, founder, ROOM, deed).is_ok()),
+        permissions.map(|permission| authorize(&rooms, 9, founder, ROOM, permission).is_ok()),
         [true, false, false]
     );
 }
 
 #[test]
 fn moderator_who_left_private_room_can_rejoin_but_not_read() {
-    let (mut rooms, people) = room(Door::Invited);
-    let ((op, _), key) = (people[4], Key { seq: 6, ..Key::MIN });
+    let (mut rooms, users) = room(Door::Invited);
+    let ((op, _), key) = (users[4], Key { seq: 6, ..Key::MIN });
     let left = Register::Member { key, state: Membership::Left };
     rooms.write_for_tests(RegisterKey::Member(ROOM, op), left);
-    let deeds = [Permission::Join, Permission::Read];
-    assert_eq!(deeds.map(|deed| authorize(&rooms, 9, op, ROOM, deed).is_ok()), [true, false]);
+    let permissions = [Permission::Join, Permission::Read];
+    assert_eq!(
+        permissions.map(|permission| authorize(&rooms, 9, op, ROOM, permission).is_ok()),
+        [true, false]
+    );
 }
 
 #[test]
 fn kicked_user_must_rejoin_public_room_even_if_admitted() {
-    let (mut rooms, [(out, _), ..]) = room(Door::Open);
-    keep(&mut rooms, admit::FEATURE_ID, out.bits(), &());
-    let deeds = [Permission::Join, Permission::Watch];
-    assert_eq!(deeds.map(|deed| authorize(&rooms, 9, out, ROOM, deed).is_ok()), [true, false]);
+    let (mut rooms, [(removed, _), ..]) = room(Door::Open);
+    keep(&mut rooms, admit::FEATURE_ID, removed.bits(), &());
+    let permissions = [Permission::Join, Permission::Watch];
+    assert_eq!(
+        permissions.map(|permission| authorize(&rooms, 9, removed, ROOM, permission).is_ok()),
+        [true, false]
+    );
 }
 
 #[test]
 fn denial_reveals_only_what_user_may_know() {
-    let (open, [(out, _), (outside, _), ..]) = room(Door::Open);
+    let (open, [(removed, _), (outside, _), ..]) = room(Door::Open);
     assert_eq!(denied(&open, outside, Permission::Kick), Denied::BelowLevel(AccessLevel::Op));
-    let (why, _) = denied(&open, out, Permission::Watch).to_refusal("tea", Permission::Watch);
-    assert_eq!(why, Why::Kicked, "the user is not banned");
+    let (code, _) = denied(&open, removed, Permission::Watch).to_refusal("tea", Permission::Watch);
+    assert_eq!(code, Why::Kicked, "the user is not banned");
     let (mut closed, _) = room(Door::Invited);
     keep(&mut closed, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
     assert_eq!(
@@ -183,16 +197,16 @@ fn denial_reveals_only_what_user_may_know() {
 #[test]
 fn directory_shows_all_or_name_or_nothing() {
     use DirectoryVisibility::{All, Name, Nothing};
-    let seen = |door, listing: Listing| {
-        let (mut rooms, people) = room(door);
+    let seen = |join_policy, listing: Listing| {
+        let (mut rooms, users) = room(join_policy);
         keep(&mut rooms, policy::FEATURE_ID, 2, &listing);
-        (people.map(|(who, _)| directory_visibility(&rooms, who, ROOM)), is_public(&rooms, ROOM))
+        (users.map(|(who, _)| directory_visibility(&rooms, who, ROOM)), is_public(&rooms, ROOM))
     };
     let (open, closed) = (Door::Open, Door::Invited);
     assert_eq!(seen(open, Listing::Listed), ([All; 6], true));
     let members = [Nothing, Nothing, Nothing, All, All, All];
     assert_eq!(seen(open, Listing::Hidden), (members, false));
     assert_eq!(seen(closed, Listing::Listed), ([Name, Name, Name, All, All, All], false));
-    let and_let_in = [Nothing, Nothing, Name, All, All, All];
-    assert_eq!(seen(closed, Listing::Hidden), (and_let_in, false));
+    let admission_hint = [Nothing, Nothing, Name, All, All, All];
+    assert_eq!(seen(closed, Listing::Hidden), (admission_hint, false));
 }

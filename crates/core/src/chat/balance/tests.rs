@@ -45,7 +45,7 @@ impl Servers {
     }
 
     /// Advances half a second: servers exchange loads and decide, and clients move as asked.
-    fn turn(&mut self) {
+    fn step(&mut self) {
         self.ms += 500;
         let loads: Vec<Load> =
             self.all.iter().map(|s| Load { clients: s.clients, state: s.state }).collect();
@@ -53,7 +53,7 @@ impl Servers {
         for n in 0..self.all.len() {
             let others = || (0..loads.len()).filter(|other| *other != n);
             let server = &mut self.all[n];
-            others().for_each(|other| server.balance.heard(Self::link(other), loads[other]));
+            others().for_each(|other| server.balance.record_load(Self::link(other), loads[other]));
             let links: Vec<_> = others().map(|o| (Self::link(o), LinkState::Up)).collect();
             let BalanceStep::Ask(targets) = server.balance.next_step(now, loads[n], &links) else {
                 continue;
@@ -68,7 +68,7 @@ impl Servers {
     }
 
     fn pass(&mut self, seconds: u64) {
-        (0..seconds * 2).for_each(|_| self.turn());
+        (0..seconds * 2).for_each(|_| self.step());
     }
 }
 
@@ -112,14 +112,14 @@ fn threshold_is_a_quarter_above_the_mean() {
 fn moves_start_after_ten_seconds_and_continue_each_second() {
     let mut balance = Balance::default();
     let load = |clients| Load { clients, state: READY };
-    balance.heard(LinkId(2), load(0));
-    let mut asks = |ms: u64| {
+    balance.record_load(LinkId(2), load(0));
+    let mut moves_at = |ms: u64| {
         let now = Time::from_micros(ms * 1000);
         balance.next_step(now, load(60), &[(LinkId(2), LinkState::Up)]) != BalanceStep::Idle
     };
     let looks = [0, 9_999, 10_000, 10_999, 11_000, 11_999, 12_000];
     assert_eq!(
-        looks.map(|ms| (ms, asks(ms))),
+        looks.map(|ms| (ms, moves_at(ms))),
         looks.map(|ms| (ms, ms >= 10_000 && ms % 1000 == 0))
     );
 }
@@ -128,8 +128,8 @@ fn moves_start_after_ten_seconds_and_continue_each_second() {
 #[should_panic(expected = "remembered within a bound")]
 fn too_many_remembered_accounts_violate_invariant() {
     let mut balance = Balance::default();
-    for n in 0..=ASKED_MAX as u128 {
-        balance.asked.insert(AccountId::new(n), Time::from_micros(1));
+    for n in 0..=COOLDOWNS_MAX as u128 {
+        balance.cooldowns.insert(AccountId::new(n), Time::from_micros(1));
     }
     balance.assert_invariants();
 }
@@ -153,9 +153,9 @@ fn any_distribution_converges_without_overshoot() {
             // A share is rounded up.
             assert!(after <= (mean + n).max(u64::from(*before)), "{counts:?}: {after}");
         }
-        let asked = world.asked();
+        let moves = world.asked();
         world.pass(120);
-        assert_eq!(world.asked(), asked, "it ends");
+        assert_eq!(world.asked(), moves, "it ends");
     }
 }
 
@@ -177,13 +177,13 @@ fn no_moves_unless_all_servers_are_ready_and_linked() {
     }
     let mut balance = Balance::default();
     let load = |clients| Load { clients, state: READY };
-    balance.heard(LinkId(2), load(0));
+    balance.record_load(LinkId(2), load(0));
     let mut look = |ms: u64, links: &[(LinkId, LinkState)]| {
         balance.next_step(Time::from_micros(ms * 1000), load(60), links)
     };
     let silent = [(LinkId(2), LinkState::Suspect)];
-    let untold = [(LinkId(2), LinkState::Up), (LinkId(3), LinkState::Up)];
-    for links in [&silent[..], &untold[..]] {
+    let unannounced = [(LinkId(2), LinkState::Up), (LinkId(3), LinkState::Up)];
+    for links in [&silent[..], &unannounced[..]] {
         assert_eq!(
             (look(0, links), look(60_000, links)),
             (BalanceStep::Idle, BalanceStep::Idle),
@@ -201,11 +201,11 @@ fn flapping_server_restarts_the_timer() {
     }
     assert_eq!(servers.asked(), 0);
     servers.pass(13);
-    let asked = servers.asked();
-    assert!(asked > 0);
+    let moves = servers.asked();
+    assert!(moves > 0);
     servers.all.iter_mut().for_each(|server| server.balance.link_down(Servers::link(2)));
     servers.pass(9);
-    assert_eq!(servers.asked(), asked, "what was under way stops, too");
+    assert_eq!(servers.asked(), moves, "what was under way stops, too");
 }
 
 #[test]
@@ -213,11 +213,11 @@ fn account_is_asked_once_an_hour_and_table_is_bounded() {
     let mut balance = Balance::default();
     let at = |seconds: u64| Time::from_micros(seconds * 1_000_000);
     let ann = AccountId::new(1);
-    assert!(!balance.was_asked(at(0), ann));
+    assert!(!balance.is_in_cooldown(at(0), ann));
     assert!(balance.record_request(at(0), ann));
-    assert!(balance.was_asked(at(3599), ann));
-    assert!(!balance.was_asked(at(3600), ann));
-    for n in 1..ASKED_MAX as u128 {
+    assert!(balance.is_in_cooldown(at(3599), ann));
+    assert!(!balance.is_in_cooldown(at(3600), ann));
+    for n in 1..COOLDOWNS_MAX as u128 {
         assert!(balance.record_request(at(1), AccountId::new(1 + n)));
     }
     assert!(!balance.record_request(at(3599), AccountId::new(0)), "full");

@@ -112,10 +112,10 @@ impl Numbered for CreatedInvitation {
 }
 
 impl Tell for CreatedInvitation {
-    fn read(fact: &Fact) -> Option<Self> {
-        let InvitationIs { secret, links } = InvitationIs::read(fact)?;
+    fn read(update: &Fact) -> Option<Self> {
+        let InvitationIs { secret, links } = InvitationIs::read(update)?;
         let from_older_server = Self { secret, links, info: None, local_link: None };
-        Some(postcard::from_bytes(&fact.what).unwrap_or(from_older_server))
+        Some(postcard::from_bytes(&update.what).unwrap_or(from_older_server))
     }
 }
 
@@ -132,8 +132,13 @@ impl Tell for InvitationIs {}
 impl UseInvitation {
     /// The request as sent before the attach, where it gets no response.
     pub fn before_attach(&self, request: RequestId) -> Request {
-        let what = crate::types::to_bytes(self);
-        Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(self);
+        Request::Feature(Asked {
+            request,
+            mid: Mid::default(),
+            number: Self::NUMBER,
+            what: payload,
+        })
     }
 }
 
@@ -158,29 +163,29 @@ pub(crate) enum InvitationAudience {
 impl Invitation {
     /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
     pub(crate) fn find(rooms: &Rooms, id: u128, away: &[Slot]) -> Result<Self, Refusal> {
-        let kept = rooms.feature(INVITATION, RoomId::cluster(), id);
-        kept.and_then(|(value, _)| postcard::from_bytes(value).ok()).ok_or_else(|| unknown(away))
+        let stored = rooms.feature(INVITATION, RoomId::cluster(), id);
+        stored.and_then(|(value, _)| postcard::from_bytes(value).ok()).ok_or_else(|| unknown(away))
     }
 
     /// Checks that another user can redeem it after `uses` uses.
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
-        let is_full = usize::try_from(self.people).is_ok_and(|people| uses >= people);
-        let why = if self.until_ms <= now_ms {
+        let is_full = usize::try_from(self.people).is_ok_and(|users| uses >= users);
+        let reason = if self.until_ms <= now_ms {
             "this invitation has expired; ask for a new one"
         } else if is_full && !bug!(InvitationsUncounted) {
             "this invitation has been used up; ask for a new one"
         } else {
             return Ok(());
         };
-        Err((Why::BadLink, why.into()))
+        Err((Why::BadLink, reason.into()))
     }
 
     /// Like `check`, for a user who has no account yet.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         if self.lets_in == InvitationAudience::Accounts {
-            let why = "this invitation is for existing accounts only; ask the cluster's owner \
+            let reason = "this invitation is for existing accounts only; ask the cluster's owner \
                        for one that allows new users";
-            return Err((Why::BadLink, why.into()));
+            return Err((Why::BadLink, reason.into()));
         }
         self.check(now_ms, uses)
     }
@@ -215,7 +220,7 @@ pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
 
 impl Invite {
     fn check(&self, now_ms: u64) -> Result<(), Refusal> {
-        let why = if !(1..=PEOPLE_MAX).contains(&self.people) {
+        let reason = if !(1..=PEOPLE_MAX).contains(&self.people) {
             format!("an invitation is for 1 to {PEOPLE_MAX} people")
         } else if self.until_ms <= now_ms {
             "by the servers' clock this invitation has already expired; check your computer's \
@@ -226,20 +231,20 @@ impl Invite {
         } else {
             return Ok(());
         };
-        Err((Why::Invalid, why))
+        Err((Why::Invalid, reason))
     }
 
     /// Determines the audience. Only the cluster's owner and their inviters can invite users
     /// without an account. Only a room's moderators can invite to it.
-    fn lets_in(&self, turn: &RequestContext<'_>) -> Result<InvitationAudience, Refusal> {
-        let invites_all = cluster_role(turn.rooms(), turn.account()) >= Rank::Op;
+    fn audience(&self, context: &RequestContext<'_>) -> Result<InvitationAudience, Refusal> {
+        let invites_all = cluster_role(context.rooms(), context.account()) >= Rank::Op;
         match self.room {
-            Some(room) => turn.authorize(room, Permission::LetIn)?,
+            Some(room) => context.authorize(room, Permission::LetIn)?,
             None if invites_all => {}
             None => {
-                let why = "only the owner and inviters can invite people to the cluster; \
+                let reason = "only the owner and inviters can invite people to the cluster; \
                            moderators can invite people to their rooms";
-                return Err((Why::Forbidden, why.into()));
+                return Err((Why::Forbidden, reason.into()));
             }
         }
         Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
@@ -247,17 +252,20 @@ impl Invite {
 }
 
 /// Checks that the limits allow another invitation.
-fn check_capacity(turn: &RequestContext<'_>, lets_in: InvitationAudience) -> Result<(), Refusal> {
+fn check_capacity(
+    context: &RequestContext<'_>,
+    audience: InvitationAudience,
+) -> Result<(), Refusal> {
     let (mut all, mut own, mut good) = (0, 0, 0);
-    for stored in StoredInvitation::all(turn.rooms()) {
+    for stored in StoredInvitation::all(context.rooms()) {
         all += 1;
-        if stored.creator == turn.account() {
+        if stored.creator == context.account() {
             own += 1;
-            let is_expired = stored.terms.until_ms <= turn.clock_ms();
-            good += usize::from(!is_expired && !stored.is_revoked(turn.rooms()));
+            let is_expired = stored.terms.until_ms <= context.clock_ms();
+            good += usize::from(!is_expired && !stored.is_revoked(context.rooms()));
         }
     }
-    let why = if good >= ACTIVE_PER_ACCOUNT_MAX {
+    let reason = if good >= ACTIVE_PER_ACCOUNT_MAX {
         format!(
             "you have reached the limit of {ACTIVE_PER_ACCOUNT_MAX} active invitations; wait for one to \
              expire, or use one for several people"
@@ -266,14 +274,14 @@ fn check_capacity(turn: &RequestContext<'_>, lets_in: InvitationAudience) -> Res
         format!(
             "you have reached the limit of {STORED_PER_ACCOUNT_MAX} invitations; ask someone else to create this one"
         )
-    } else if lets_in == InvitationAudience::Accounts && all >= ROOM_INVITATIONS_MAX {
+    } else if audience == InvitationAudience::Accounts && all >= ROOM_INVITATIONS_MAX {
         format!(
             "the limit of {ROOM_INVITATIONS_MAX} room invitations has been reached; people can still join by room name"
         )
     } else {
         return Ok(());
     };
-    Err((Why::Full, why))
+    Err((Why::Full, reason))
 }
 
 impl FeatureHandler for Invite {
@@ -281,39 +289,39 @@ impl FeatureHandler for Invite {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.check(turn.clock_ms())?;
-        let lets_in = self.lets_in(turn)?;
-        if !list::pay_scan(turn) {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.check(context.clock_ms())?;
+        let audience = self.audience(context)?;
+        if !list::pay_scan(context) {
             return Ok(());
         }
-        check_capacity(turn, lets_in)?;
-        let Self { room, until_ms, people } = *self;
-        let terms = Invitation { room, until_ms, people, lets_in };
-        let id = id(&turn.new_secret(), turn.token_key())?;
-        turn.change(INVITATION, RoomId::cluster(), id, Merge::Last, &terms)?;
+        check_capacity(context, audience)?;
+        let Self { room, until_ms, people: users } = *self;
+        let terms = Invitation { room, until_ms, people: users, lets_in: audience };
+        let id = id(&context.new_secret(), context.token_key())?;
+        context.change(INVITATION, RoomId::cluster(), id, Merge::Last, &terms)?;
         // The register is not on disk yet. It will be newer than everything that is.
-        let stored = StoredInvitation { id, terms, creator: turn.account(), created: Key::MAX };
-        answer_with_links(turn, Some(stored));
+        let stored = StoredInvitation { id, terms, creator: context.account(), created: Key::MAX };
+        answer_with_links(context, Some(stored));
         Ok(())
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let id = id(&turn.new_secret(), turn.token_key())?;
-        answer_with_links(turn, StoredInvitation::find(turn.rooms(), id));
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let id = id(&context.new_secret(), context.token_key())?;
+        answer_with_links(context, StoredInvitation::find(context.rooms(), id));
         Ok(())
     }
 }
 
-fn answer_with_links(turn: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
-    let validator = Validator::new(turn.rooms(), turn.clock_ms());
-    let info = stored.map(|stored| InvitationInfo::of(turn, &validator, &stored));
-    let secret = turn.new_secret();
-    let links = turn.links(LinkPurpose::Join, &secret);
+fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
+    let validator = Validator::new(context.rooms(), context.clock_ms());
+    let info = stored.map(|stored| InvitationInfo::of(context, &validator, &stored));
+    let secret = context.new_secret();
+    let links = context.links(LinkPurpose::Join, &secret);
     let local_link =
-        turn.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
-    turn.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.to_fact()));
-    turn.done();
+        context.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
+    context.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.to_fact()));
+    context.done();
 }
 
 /// Whether a user was never admitted to the room. If so, the link with which they joined the
@@ -330,21 +338,21 @@ fn created_at(rooms: &Rooms, id: u128) -> Option<Key> {
 /// Whether a user was kicked from a room after the invitation was created.
 fn was_kicked_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) -> bool {
     match rooms.membership(room, account) {
-        Some((out, Membership::Kicked { .. })) => created_at(rooms, id) < Some(out),
+        Some((kicked_at, Membership::Kicked { .. })) => created_at(rooms, id) < Some(kicked_at),
         _ => false,
     }
 }
 
 /// Checks that no ban prevents the requester from using this invitation to the room.
-fn check_not_banned(turn: &RequestContext<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
-    let made_ms = created_at(turn.rooms(), id).map_or(0, |made| made.hlc.ms());
-    let (why, reason) = if turn.is_banned(room, turn.account()) {
+fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
+    let made_ms = created_at(context.rooms(), id).map_or(0, |made| made.hlc.ms());
+    let (code, reason) = if context.is_banned(room, context.account()) {
         (
             Why::Banned,
             "you are banned from the room this link is for; ask a moderator to lift the ban",
         )
-    } else if turn.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
-        && !was_admitted(turn.rooms(), room, turn.account())
+    } else if context.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
+        && !was_admitted(context.rooms(), room, context.account())
     {
         let reason = "someone at your IP address was banned from this link's room; new accounts \
                       from that address must wait a day, unless a moderator adds them";
@@ -352,7 +360,7 @@ fn check_not_banned(turn: &RequestContext<'_>, id: u128, room: RoomId) -> Result
     } else {
         return Ok(());
     };
-    Err((why, reason.into()))
+    Err((code, reason.into()))
 }
 
 impl FeatureHandler for UseInvitation {
@@ -368,56 +376,56 @@ impl FeatureHandler for UseInvitation {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (id, account) = (id(&self.secret, turn.token_key())?, turn.account());
-        let invitation = Invitation::find(turn.rooms(), id, &turn.unreachable())?;
-        let is_first = !turn.invitations().has_used(id, account);
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (id, account) = (id(&self.secret, context.token_key())?, context.account());
+        let invitation = Invitation::find(context.rooms(), id, &context.unreachable())?;
+        let is_first = !context.invitations().has_used(id, account);
         if is_first {
-            invitation.check(turn.clock_ms(), turn.invitations().uses(id))?;
+            invitation.check(context.clock_ms(), context.invitations().uses(id))?;
         }
         let room = match invitation.room {
-            Some(room) => Some((room, turn.name_of(room)?)),
+            Some(room) => Some((room, context.name_of(room)?)),
             None => None,
         };
-        let is_new_there = |room| was_never_admitted(turn.rooms(), room, account);
-        let is_for_him = is_first || invitation.room.is_some_and(is_new_there);
-        if is_for_him {
-            Validator::new(turn.rooms(), turn.clock_ms())
+        let is_new_there = |room| was_never_admitted(context.rooms(), room, account);
+        let is_for_user = is_first || invitation.room.is_some_and(is_new_there);
+        if is_for_user {
+            Validator::new(context.rooms(), context.clock_ms())
                 .check(id, InvitationAudience::Accounts)?;
         }
         if let Some((room, _)) = room {
-            check_not_banned(turn, id, room)?;
-            let rooms = turn.rooms();
-            if is_for_him && !was_kicked_since(rooms, id, room, account) {
-                admit_user(turn, room, account)?;
+            check_not_banned(context, id, room)?;
+            let rooms = context.rooms();
+            if is_for_user && !was_kicked_since(rooms, id, room, account) {
+                admit_user(context, room, account)?;
             } else {
                 // A kicked user does not learn the room's new name.
-                turn.authorize(room, Permission::Join)?;
+                context.authorize(room, Permission::Join)?;
             }
         }
         // Written last, because the server may crash in between.
         if is_first {
-            turn.change(USED, RoomId::cluster(), use_key(id, account), Merge::First, &())?;
-            turn.record_invitation_use(id);
+            context.change(USED, RoomId::cluster(), use_key(id, account), Merge::First, &())?;
+            context.record_invitation_use(id);
         }
         let Some((_, name)) = room else {
-            turn.done();
+            context.done();
             return Ok(());
         };
-        turn.open(name);
+        context.open(name);
         Ok(())
     }
 
     /// Completes the writes of a server that crashed half-way.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.execute(turn)
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(context)
     }
 }
 
 /// Counts the use on every server, for later checks.
-pub(super) fn used(after: &mut CommitContext<'_>) {
+pub(super) fn used(context: &mut CommitContext<'_>) {
     if !bug!(UsesCountedApart) {
-        after.record_invitation_use(invitation_of_use(after.change.about, after.event.actor));
+        context.record_invitation_use(invitation_of_use(context.change.about, context.event.actor));
     }
 }
 
@@ -428,23 +436,23 @@ mod tests {
     #[test]
     fn invitation_is_limited_to_a_year_and_ten_thousand_users() {
         let now_ms = 1000;
-        let is_good = |good_ms: u64, people| {
-            Invite { room: None, until_ms: now_ms + good_ms, people }.check(now_ms).is_ok()
+        let is_good = |good_ms: u64, users| {
+            Invite { room: None, until_ms: now_ms + good_ms, people: users }.check(now_ms).is_ok()
         };
         // 366 days, plus one by which the client's clock may be ahead.
-        let most_ms = 31_708_800_000;
-        let times = [0, 1, most_ms, most_ms + 1].map(|good_ms| is_good(good_ms, 1));
+        let max_ms = 31_708_800_000;
+        let times = [0, 1, max_ms, max_ms + 1].map(|good_ms| is_good(good_ms, 1));
         assert_eq!(times, [false, true, true, false]);
-        let people = [0, 1, PEOPLE_MAX, PEOPLE_MAX + 1].map(|people| is_good(1, people));
-        assert_eq!(people, [false, true, true, false]);
+        let users = [0, 1, PEOPLE_MAX, PEOPLE_MAX + 1].map(|users| is_good(1, users));
+        assert_eq!(users, [false, true, true, false]);
     }
 
     #[test]
     fn past_expiry_is_refused_with_clock_hint() {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
-        let why = "by the servers' clock this invitation has already expired; check your \
+        let reason = "by the servers' clock this invitation has already expired; check your \
                    computer's clock, or choose a later expiry";
-        assert_eq!(over.check(1000), Err((Why::Invalid, why.into())));
+        assert_eq!(over.check(1000), Err((Why::Invalid, reason.into())));
     }
 
     #[test]

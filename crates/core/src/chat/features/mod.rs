@@ -83,9 +83,9 @@ macro_rules! features {
         pub(crate) fn feature(request: &Request) -> Option<Box<dyn FeatureHandler>> {
             match request {
                 $(Request::$kind(Raw(what)) => read::<$released>(what),)*
-                Request::Feature(asked) => match asked.number {
-                    $($($also => read::<$released>(&asked.what),)?)*
-                    $($number => read::<$ask>(&asked.what),)*
+                Request::Feature(numbered_request) => match numbered_request.number {
+                    $($($also => read::<$released>(&numbered_request.what),)?)*
+                    $($number => read::<$ask>(&numbered_request.what),)*
                     _ => None,
                 },
                 _ => None,
@@ -105,7 +105,7 @@ macro_rules! features {
         pub(crate) fn unread(request: &Request) -> Option<&[u8]> {
             match request {
                 $(Request::$kind(Raw(what)))|* => Some(what.as_slice()),
-                Request::Feature(asked) => Some(asked.what.as_slice()),
+                Request::Feature(numbered_request) => Some(numbered_request.what.as_slice()),
                 _ => None,
             }
         }
@@ -118,8 +118,8 @@ macro_rules! features {
             )?
 
             impl From<$released> for Request {
-                fn from(ask: $released) -> Self {
-                    Self::$kind(Raw(to_bytes(&ask)))
+                fn from(submit: $released) -> Self {
+                    Self::$kind(Raw(to_bytes(&submit)))
                 }
             }
         )*
@@ -294,28 +294,28 @@ updates! {
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
-fn changed(after: &mut CommitContext<'_>) {
-    match after.change.feature {
-        kinds::PINS => timeline::pins::changed(after),
-        kinds::SETTINGS => account::settings::changed(after),
-        kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(after),
-        kinds::BANS => moderation::ban::changed(after),
-        kinds::QUIET => moderation::quiet::changed(after),
-        kinds::INVITED => moderation::admit::changed(after),
-        kinds::ROOM_MODES | kinds::ROOM_MASKS => room::modes::changed(after),
-        kinds::VOICED => room::modes::voice_changed(after),
-        kinds::ACCOUNT => account::register::changed(after),
-        kinds::DEVICE => account::devices::changed(after),
-        kinds::OWNER => admin::owner::changed(after),
-        kinds::USED => invite::used(after),
-        kinds::SUSPENDED => admin::suspend::changed(after),
-        kinds::CHAT_NAME => admin::chat_name::changed(after),
-        kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(after),
-        kinds::IMPORTED_MEMBERS => admin::identities::members_imported(after),
-        kinds::ASSIGNMENT => admin::identities::assigned(after),
-        kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(after),
-        kinds::NOTIFY_ALL => account::push::notify_all_changed(after),
-        kinds::API_TOKEN => account::api_tokens::changed(after),
+fn changed(context: &mut CommitContext<'_>) {
+    match context.change.feature {
+        kinds::PINS => timeline::pins::changed(context),
+        kinds::SETTINGS => account::settings::changed(context),
+        kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
+        kinds::BANS => moderation::ban::changed(context),
+        kinds::QUIET => moderation::quiet::changed(context),
+        kinds::INVITED => moderation::admit::changed(context),
+        kinds::ROOM_MODES | kinds::ROOM_MASKS => room::modes::changed(context),
+        kinds::VOICED => room::modes::voice_changed(context),
+        kinds::ACCOUNT => account::register::changed(context),
+        kinds::DEVICE => account::devices::changed(context),
+        kinds::OWNER => admin::owner::changed(context),
+        kinds::USED => invite::used(context),
+        kinds::SUSPENDED => admin::suspend::changed(context),
+        kinds::CHAT_NAME => admin::chat_name::changed(context),
+        kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(context),
+        kinds::IMPORTED_MEMBERS => admin::identities::members_imported(context),
+        kinds::ASSIGNMENT => admin::identities::assigned(context),
+        kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(context),
+        kinds::NOTIFY_ALL => account::push::notify_all_changed(context),
+        kinds::API_TOKEN => account::api_tokens::changed(context),
         _ => {}
     }
 }
@@ -347,34 +347,35 @@ follow_up! {
 /// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
 /// and its `changed` calls [`CommitContext::changed_for_subscribers`].
 pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
-    let Chat { rooms, presence, away_statuses: aways, .. } = chat;
-    let mut sight = vec![
-        members::member_list::MembersUpdate::of(room, rooms, presence, aways).to_fact(),
+    let Chat { rooms, presence, away_statuses, .. } = chat;
+    let mut updates = vec![
+        members::member_list::MembersUpdate::of(room, rooms, presence, away_statuses).to_fact(),
         timeline::pins::PinCount::of(rooms, room).to_fact(),
     ];
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
     if rooms.name(room).is_some() {
-        sight.push(
+        updates.push(
             room::policy::RoomDetails::of(rooms, room, room::policy::RoomRelation::Open).to_fact(),
         );
     }
-    sight
+    updates
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
 /// needs an entry here, and its `changed` calls [`CommitContext::changed_for_own_devices`].
 pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
-    let mut sight = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
-    sight.extend(account::push::NotifyAllRooms::of(&chat.rooms, account).map(|it| it.to_fact()));
-    sight.extend(admin::identities::OwnIdentities::of(&chat.rooms, account).map(|it| it.to_fact()));
+    let mut updates = vec![account::settings::Settings::of(&chat.rooms, account).to_fact()];
+    updates.extend(account::push::NotifyAllRooms::of(&chat.rooms, account).map(|it| it.to_fact()));
+    updates
+        .extend(admin::identities::OwnIdentities::of(&chat.rooms, account).map(|it| it.to_fact()));
     if admin::owner::owner(&chat.rooms).is_some() {
-        sight.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
+        updates.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
     }
     if admin::owner::owner(&chat.rooms) == Some(account) {
-        sight.push(admin::health::HealthReport::of(chat).to_fact());
+        updates.push(admin::health::HealthReport::of(chat).to_fact());
     }
-    sight
+    updates
 }
 
 /// The server-side handler of a request.
@@ -403,14 +404,14 @@ pub(crate) trait FeatureHandler {
     ///
     /// # Errors
     /// The reason for the refusal.
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal>;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal>;
 
     /// Answers a retry of a change that was already applied, without applying it again.
     ///
     /// # Errors
     /// As for [`Self::execute`].
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.done();
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.done();
         Ok(())
     }
 }
@@ -457,11 +458,11 @@ pub trait Tell: Numbered + Serialize + DeserializeOwned {
 
     /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
     /// ignored.
-    fn read(fact: &Fact) -> Option<Self> {
-        if fact.number != Self::NUMBER {
+    fn read(update: &Fact) -> Option<Self> {
+        if update.number != Self::NUMBER {
             return None;
         }
-        postcard::take_from_bytes(&fact.what).ok().map(|(told, _)| told)
+        postcard::take_from_bytes(&update.what).ok().map(|(decoded, _)| decoded)
     }
 }
 
@@ -475,10 +476,10 @@ pub enum Effect {
 }
 
 fn read<A: FeatureHandler + DeserializeOwned + 'static>(
-    what: &[u8],
+    payload: &[u8],
 ) -> Option<Box<dyn FeatureHandler>> {
-    let (ask, rest) = postcard::take_from_bytes::<A>(what).ok()?;
-    rest.is_empty().then(|| Box::new(ask) as Box<dyn FeatureHandler>)
+    let (handler, rest) = postcard::take_from_bytes::<A>(payload).ok()?;
+    rest.is_empty().then(|| Box::new(handler) as Box<dyn FeatureHandler>)
 }
 
 /// Checks that a request's body matches its kind, which the wire layer cannot do for a [`Raw`]
@@ -498,7 +499,7 @@ pub fn validate_body(request: Request) -> Result<Request, DecodeError> {
 /// The ID that the response to a feature request echoes.
 pub(crate) fn request_id(request: &Request) -> Option<RequestId> {
     match request {
-        Request::Feature(asked) => Some(asked.request),
+        Request::Feature(feature_request) => Some(feature_request.request),
         // It is the first field of every first-release request.
         request => postcard::take_from_bytes(unread(request)?).ok().map(|(id, _)| id),
     }
@@ -547,18 +548,18 @@ mod tests {
 
     #[test]
     fn stored_features_are_unique_and_supported_by_this_version() {
-        let (later, kept) = SINCE.0.split_last().unwrap();
+        let (later, kinds) = SINCE.0.split_last().unwrap();
         assert_eq!(*later, (FUTURE_FEATURE, SERVER_MINOR + 1));
         let is_obeyed = |since: u16| (CHANGES_FROM..=SERVER_MINOR).contains(&since);
-        let why = "raise `SERVER_MINOR` to the newest `since`";
-        assert!(kept.iter().all(|(_, since)| is_obeyed(*since)), "{why}: {kept:?}");
-        assert!(kept.is_sorted_by(|one, other| one.0 < other.0), "{kept:?}");
+        let reason = "raise `SERVER_MINOR` to the newest `since`";
+        assert!(kinds.iter().all(|(_, since)| is_obeyed(*since)), "{reason}: {kinds:?}");
+        assert!(kinds.is_sorted_by(|one, other| one.0 < other.0), "{kinds:?}");
     }
 
     #[test]
     fn debug_output_hides_update_payload() {
-        let fact = Fact { number: invite::InvitationIs::NUMBER, what: b"secret".to_vec() };
-        assert_eq!(format!("{fact:?}"), "Fact(number 8, 6 bytes)");
+        let update = Fact { number: invite::InvitationIs::NUMBER, what: b"secret".to_vec() };
+        assert_eq!(format!("{update:?}"), "Fact(number 8, 6 bytes)");
     }
 
     /// One of each first-release request, with its kind and postcard-encoded body.
@@ -574,8 +575,8 @@ mod tests {
         let open = Open { request, room: room(), last: 300, mode: Mode::Watch };
         let close = Close { request, room: room(), mode: CloseMode::Keep };
         let origin = Origin::from_bytes(*b"the-log's--bytes");
-        let line = Key { hlc: Hlc::from_bits(300), origin, seq: 5 };
-        let mark = Mark { request, shown: vec![(RoomId::from_bytes(*b"the-room's-bytes"), line)] };
+        let key = Key { hlc: Hlc::from_bits(300), origin, seq: 5 };
+        let mark = Mark { request, shown: vec![(RoomId::from_bytes(*b"the-room's-bytes"), key)] };
         [
             (open.into(), b"\x02\xac\x02\x03tea\xac\x02\x01"),
             (close.into(), b"\x03\xac\x02\x03tea\x01"),

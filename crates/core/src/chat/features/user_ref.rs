@@ -25,11 +25,13 @@ impl UserRef {
     }
 
     /// Resolves it to an account.
-    pub(super) fn resolve(&self, turn: &RequestContext<'_>) -> Result<AccountId, Refusal> {
+    pub(super) fn resolve(&self, context: &RequestContext<'_>) -> Result<AccountId, Refusal> {
         match self {
-            Self::Nick(nick) => turn.account_named(nick),
-            Self::Account(account) if turn.rooms().wanted_nick(*account).is_some() => Ok(*account),
-            Self::Account(account) if turn.rooms().is_account_deleted(*account) => Ok(*account),
+            Self::Nick(nick) => context.account_named(nick),
+            Self::Account(account) if context.rooms().wanted_nick(*account).is_some() => {
+                Ok(*account)
+            }
+            Self::Account(account) if context.rooms().is_account_deleted(*account) => Ok(*account),
             Self::Account(_) => Err((Why::NoSuchPerson, "there is no such account".into())),
         }
     }

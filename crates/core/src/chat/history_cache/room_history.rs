@@ -16,7 +16,7 @@ use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
 /// The maximum number of messages cached per room, which equals the highest unread count.
-pub(super) const LINES_MAX: usize = UNREAD_COUNT_MAX as usize;
+pub(super) const MESSAGES_MAX: usize = UNREAD_COUNT_MAX as usize;
 /// The maximum number of aliases cached per message.
 const ALIASES_MAX: usize = 4;
 
@@ -32,8 +32,8 @@ pub(super) enum HistoryChange {
 /// A room's most recent messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct RoomHistory {
-    /// Sorted by key. At most [`LINES_MAX`], or `most` if that is larger.
-    pub(super) lines: VecDeque<MessageSummary>,
+    /// Sorted by key. At most [`MESSAGES_MAX`], or `capacity` if that is larger.
+    pub(super) messages: VecDeque<MessageSummary>,
     /// The preview of the last message.
     pub(super) newest: Option<LastMessage>,
     /// Whether the room has older ones.
@@ -41,7 +41,7 @@ pub(crate) struct RoomHistory {
     /// The number of the last highlight word that was searched for in all of them.
     pub(super) words: usize,
     /// The capacity, if it is larger than for other rooms.
-    pub(super) most: usize,
+    pub(super) capacity: usize,
     pub(super) needed: u64,
 }
 
@@ -62,7 +62,7 @@ pub(super) struct MessageSummary {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Unread {
     /// The number of unread messages, up to [`UNREAD_COUNT_MAX`].
-    pub(crate) lines: u8,
+    pub(crate) messages: u8,
     /// How many of them mention the user or contain one of their highlight words.
     pub(crate) mentions: u8,
     /// The first of them.
@@ -87,10 +87,10 @@ impl MessageSummary {
 
 /// A message's summary and preview, or `None` if the entry is not a message.
 pub(super) fn summarize(
-    line: &Line,
+    entry: &Line,
     words: &HighlightIndex,
 ) -> Option<(MessageSummary, LastMessage)> {
-    let event = &line.event;
+    let event = &entry.event;
     let (nick, mut text) = match event.body()? {
         Body::Msg(msg) => (msg.nick, msg.text),
         Body::Direct(msg) => (msg.nick, msg.text),
@@ -101,18 +101,18 @@ pub(super) fn summarize(
     let end = text.floor_char_boundary(PREVIEW_BYTES_MAX);
     text.truncate(end);
     text.shrink_to_fit();
-    let (key, by, mid) = (line.key(), event.actor, event.mid);
-    let said =
+    let (key, by, mid) = (entry.key(), event.actor, event.mid);
+    let summary =
         MessageSummary { key, by, mid, mentions: besides.mentions, words, aliases: Vec::new() };
-    Some((said, LastMessage { key, account: by, nick, text, time_ms: event.wall_ms }))
+    Some((summary, LastMessage { key, account: by, nick, text, time_ms: event.wall_ms }))
 }
 
 impl RoomHistory {
     /// Builds it from entries read from disk, oldest first.
-    pub(super) fn of(lines: &[Line], has_older: bool, words: &HighlightIndex) -> Self {
+    pub(super) fn of(entries: &[Line], has_older: bool, words: &HighlightIndex) -> Self {
         let mut tail = Self { has_older, ..Self::default() };
-        for (said, newest) in lines.iter().filter_map(|line| summarize(line, words)) {
-            tail.lines.push_back(said);
+        for (summary, newest) in entries.iter().filter_map(|entry| summarize(entry, words)) {
+            tail.messages.push_back(summary);
             tail.newest = Some(newest);
         }
         tail
@@ -131,32 +131,33 @@ impl RoomHistory {
         since: Key,
         seen: &Vector,
     ) -> Unread {
-        let is_read = |said: &MessageSummary| said.key <= since || said.is_covered(seen);
+        let is_read = |summary: &MessageSummary| summary.key <= since || summary.is_covered(seen);
         let mut unread = Unread::default();
-        let counts = |said: &&MessageSummary| {
-            reader.counts_messages_from(said.by)
-                && (!said.key.origin.is_import() || bug!(ImportUnread))
+        let counts = |summary: &&MessageSummary| {
+            reader.counts_messages_from(summary.by)
+                && (!summary.key.origin.is_import() || bug!(ImportUnread))
         };
-        for said in self.lines.iter().filter(counts).filter(|said| !is_read(said)) {
-            unread.lines = UNREAD_COUNT_MAX.min(unread.lines + 1);
-            let is_named = said.mentions.contains(&reader.account);
-            let calls = u8::from(is_named || reader.is_highlighted_by(&said.words, room));
-            unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + calls);
-            unread.first = unread.first.or(Some(said.key));
+        for summary in self.messages.iter().filter(counts).filter(|summary| !is_read(summary)) {
+            unread.messages = UNREAD_COUNT_MAX.min(unread.messages + 1);
+            let is_named = summary.mentions.contains(&reader.account);
+            let mentions = u8::from(is_named || reader.is_highlighted_by(&summary.words, room));
+            unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + mentions);
+            unread.first = unread.first.or(Some(summary.key));
         }
-        let may_have_more = self.has_older && !self.lines.iter().any(is_read);
+        let may_have_more = self.has_older && !self.messages.iter().any(is_read);
         unread.has_more = may_have_more && unread.first.is_some();
-        unread.is_cut_short = may_have_more && unread.lines < UNREAD_COUNT_MAX;
+        unread.is_cut_short = may_have_more && unread.messages < UNREAD_COUNT_MAX;
         unread
     }
 
     /// Whether a change of settings may change the user's counts in this room.
     pub(crate) fn differs(&self, room: RoomId, before: &Reader, now: &Reader) -> bool {
-        let is_called =
-            |reader: &Reader, said: &MessageSummary| reader.is_highlighted_by(&said.words, room);
-        self.lines.iter().any(|said| {
-            before.counts_messages_from(said.by) != now.counts_messages_from(said.by)
-                || is_called(before, said) != is_called(now, said)
+        let is_called = |reader: &Reader, summary: &MessageSummary| {
+            reader.is_highlighted_by(&summary.words, room)
+        };
+        self.messages.iter().any(|summary| {
+            before.counts_messages_from(summary.by) != now.counts_messages_from(summary.by)
+                || is_called(before, summary) != is_called(now, summary)
         })
     }
 
@@ -170,59 +171,65 @@ impl RoomHistory {
     /// counted, or precedes very old ones.
     pub(crate) fn upto(&self, last: Key, long_ago: Hlc) -> ReadState {
         let mut read = ReadState::default();
-        let lines = self.lines.iter().map(|said| said.key).take_while(|line| *line <= last);
-        for (nth, line) in lines.enumerate() {
-            read.add(line);
-            if line.hlc < long_ago || (nth == 0 && self.has_older) {
-                read.mark_read_upto(line);
+        let keys = self.messages.iter().map(|summary| summary.key).take_while(|key| *key <= last);
+        for (nth, key) in keys.enumerate() {
+            read.add(key);
+            if key.hlc < long_ago || (nth == 0 && self.has_older) {
+                read.mark_read_upto(key);
             }
         }
         read
     }
 
     fn position(&self, key: Key) -> Result<usize, usize> {
-        self.lines.binary_search_by_key(&key, |said| said.key)
+        self.messages.binary_search_by_key(&key, |summary| summary.key)
     }
 
     /// Applies a change idempotently. Returns false if the cache no longer holds the latest
     /// messages.
     pub(super) fn apply(&mut self, news: HistoryChange) -> bool {
         match news {
-            HistoryChange::Message(from, said, newest) => self.insert(from, said, newest),
+            HistoryChange::Message(from, summary, newest) => self.insert(from, summary, newest),
             HistoryChange::Alias(of, key) => {
-                let place = self.position(of).ok();
-                if let Some(said) = place.and_then(|at| self.lines.get_mut(at)) {
-                    said.add_alias(key);
+                let index = self.position(of).ok();
+                if let Some(summary) = index.and_then(|at| self.messages.get_mut(at)) {
+                    summary.add_alias(key);
                 }
                 true
             }
         }
     }
 
-    fn insert(&mut self, from: Option<Key>, mut said: MessageSummary, newest: LastMessage) -> bool {
-        let place = from.and_then(|from| self.position(from).ok());
-        let moved = place.and_then(|at| self.lines.remove(at));
+    fn insert(
+        &mut self,
+        from: Option<Key>,
+        mut summary: MessageSummary,
+        newest: LastMessage,
+    ) -> bool {
+        let index = from.and_then(|from| self.position(from).ok());
+        let moved = index.and_then(|at| self.messages.remove(at));
         let was_here = moved.is_some();
-        said.aliases = moved.map(|moved| moved.aliases).unwrap_or_default();
+        summary.aliases = moved.map(|moved| moved.aliases).unwrap_or_default();
         if let Some(from) = from {
-            said.add_alias(from);
+            summary.add_alias(from);
         }
-        match self.position(said.key) {
+        match self.position(summary.key) {
             Ok(_) => {}
             // Uncached messages may lie between it and these.
-            Err(0) if self.has_older && !self.lines.is_empty() => return !was_here,
+            Err(0) if self.has_older && !self.messages.is_empty() => return !was_here,
             Err(at) => {
-                if at == self.lines.len() {
+                if at == self.messages.len() {
                     self.newest = Some(newest);
                 }
-                self.lines.insert(at, said);
-                if self.lines.len() > LINES_MAX.max(self.most) {
-                    self.lines.pop_front();
+                self.messages.insert(at, summary);
+                if self.messages.len() > MESSAGES_MAX.max(self.capacity) {
+                    self.messages.pop_front();
                     self.has_older = true;
                 }
             }
         }
         // The preview of the previous message is not cached.
-        self.newest.as_ref().map(|newest| newest.key) == self.lines.back().map(|said| said.key)
+        self.newest.as_ref().map(|newest| newest.key)
+            == self.messages.back().map(|summary| summary.key)
     }
 }

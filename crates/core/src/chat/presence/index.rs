@@ -18,32 +18,33 @@ pub(super) struct PresenceIndex {
 
 impl PresenceIndex {
     /// Counts one more server that reports an entry.
-    pub(super) fn add(&mut self, place: PresenceKey) {
-        let (account, room) = place;
-        let tellers = self.reporters.entry(room).or_default().entry(account).or_insert(0);
-        *tellers += 1;
-        if *tellers == 1 {
-            self.moved.insert(place);
+    pub(super) fn add(&mut self, key: PresenceKey) {
+        let (account, room) = key;
+        let reporters = self.reporters.entry(room).or_default().entry(account).or_insert(0);
+        *reporters += 1;
+        if *reporters == 1 {
+            self.moved.insert(key);
         }
     }
 
     /// Counts one server fewer.
-    pub(super) fn remove(&mut self, place: PresenceKey) {
-        let (account, room) = place;
+    pub(super) fn remove(&mut self, key: PresenceKey) {
+        let (account, room) = key;
         let Some(accounts) = self.reporters.get_mut(&room) else { return };
-        let Some(tellers) = accounts.get_mut(&account) else { return };
-        *tellers -= 1;
-        if *tellers > 0 {
+        let Some(reporters) = accounts.get_mut(&account) else { return };
+        *reporters -= 1;
+        if *reporters > 0 {
             return;
         }
         accounts.remove(&account);
         if accounts.is_empty() {
             self.reporters.remove(&room);
         }
-        self.moved.insert(place);
+        self.moved.insert(key);
     }
 
-    pub(super) fn has(&self, (account, room): PresenceKey) -> bool {
+    pub(super) fn has(&self, key: PresenceKey) -> bool {
+        let (account, room) = key;
         self.reporters.get(&room).is_some_and(|accounts| accounts.contains_key(&account))
     }
 
@@ -65,9 +66,9 @@ impl PresenceIndex {
     }
 
     /// Panics unless the index holds exactly these entries, with the same multiplicity.
-    pub(super) fn assert_is(&self, places: impl Iterator<Item = PresenceKey>) {
+    pub(super) fn assert_is(&self, keys: impl Iterator<Item = PresenceKey>) {
         let mut counted = Self::default();
-        places.for_each(|place| counted.add(place));
+        keys.for_each(|key| counted.add(key));
         assert_eq!(self.reporters, counted.reporters, "a room knows who has it open");
     }
 }

@@ -6,7 +6,7 @@ use super::*;
 
 const PAT: AccountId = AccountId::new(7);
 
-fn slot(name: &str) -> Slot {
+fn server_name(name: &str) -> Slot {
     Slot::new(name).unwrap()
 }
 
@@ -14,43 +14,43 @@ fn at(seconds: u64) -> Now {
     Now { time: Time::from_micros(seconds * 1_000_000), wall_ms: seconds * 1000 }
 }
 
-fn here(place: PresenceKey) -> PresenceUpdate {
-    PresenceUpdate { full: false, here: vec![place], gone: Vec::new() }
+fn here(key: PresenceKey) -> PresenceUpdate {
+    PresenceUpdate { full: false, here: vec![key], gone: Vec::new() }
 }
 
 #[test]
 fn reconnected_user_is_not_shown_on_dead_server() {
-    let place = (PAT, Some(RoomId::public("lobby")));
+    let key = (PAT, Some(RoomId::public("lobby")));
     let mut presence = Presence::default();
     for (n, name) in ["s2", "s3"].into_iter().enumerate() {
-        presence.link_up(&slot(name), Origin::new(n as u128));
+        presence.link_up(&server_name(name), Origin::new(n as u128));
     }
-    presence.apply_remote(&slot("s2"), here(place));
-    let servers = |presence: &Presence| presence.servers(place.0, place.1, &slot("s1"));
-    presence.link_down(at(1), &slot("s2"));
-    assert_eq!(servers(&presence), [slot("s2")], "shown unchanged for the grace");
+    presence.apply_remote(&server_name("s2"), here(key));
+    let servers = |presence: &Presence| presence.servers(key.0, key.1, &server_name("s1"));
+    presence.link_down(at(1), &server_name("s2"));
+    assert_eq!(servers(&presence), [server_name("s2")], "shown unchanged for the grace");
 
     let mut elsewhere = presence.clone();
-    elsewhere.apply_remote(&slot("s3"), here(place));
-    assert_eq!(servers(&elsewhere), [slot("s3")]);
-    presence.enter(place.0, place.1);
-    assert_eq!(servers(&presence), [slot("s1")]);
+    elsewhere.apply_remote(&server_name("s3"), here(key));
+    assert_eq!(servers(&elsewhere), [server_name("s3")]);
+    presence.enter(key.0, key.1);
+    assert_eq!(servers(&presence), [server_name("s1")]);
 
     // A link that comes back shows both again.
-    presence.link_up(&slot("s2"), Origin::new(0));
-    assert_eq!(servers(&presence), [slot("s1"), slot("s2")]);
+    presence.link_up(&server_name("s2"), Origin::new(0));
+    assert_eq!(servers(&presence), [server_name("s1"), server_name("s2")]);
 }
 
 #[test]
 fn user_who_already_moved_does_not_linger() {
-    let place = (PAT, None);
+    let key = (PAT, None);
     let mut presence = Presence::default();
-    presence.link_up(&slot("s2"), Origin::new(2));
-    presence.enter(place.0, place.1);
-    presence.apply_remote(&slot("s2"), here(place));
-    presence.leave(place.0, place.1, Some(at(30).time));
-    assert_eq!(presence.servers(place.0, place.1, &slot("s1")), [slot("s2")]);
-    assert_eq!(presence.changes().last().unwrap().gone, [place], "the others are told");
+    presence.link_up(&server_name("s2"), Origin::new(2));
+    presence.enter(key.0, key.1);
+    presence.apply_remote(&server_name("s2"), here(key));
+    presence.leave(key.0, key.1, Some(at(30).time));
+    assert_eq!(presence.servers(key.0, key.1, &server_name("s1")), [server_name("s2")]);
+    assert_eq!(presence.changes().last().unwrap().gone, [key], "the others are told");
 }
 
 const EVE: AccountId = AccountId::new(8);
@@ -64,27 +64,27 @@ fn update(full: bool, here: &[PresenceKey], gone: &[PresenceKey]) -> PresenceUpd
 #[test]
 fn entry_is_broadcast_on_first_and_last_session() {
     let mut presence = Presence::default();
-    let place = (PAT, Some(ROOM));
+    let key = (PAT, Some(ROOM));
     assert_eq!(presence.changes(), []);
-    presence.enter(place.0, place.1);
-    presence.enter(place.0, place.1);
-    assert_eq!(presence.changes(), [update(false, &[place], &[])]);
-    presence.leave(place.0, place.1, None);
+    presence.enter(key.0, key.1);
+    presence.enter(key.0, key.1);
+    assert_eq!(presence.changes(), [update(false, &[key], &[])]);
+    presence.leave(key.0, key.1, None);
     assert_eq!(presence.changes(), [], "one is left");
-    presence.leave(place.0, place.1, None);
-    presence.leave(place.0, place.1, None);
-    assert_eq!(presence.changes(), [update(false, &[], &[place])]);
-    presence.enter(place.0, place.1);
+    presence.leave(key.0, key.1, None);
+    presence.leave(key.0, key.1, None);
+    assert_eq!(presence.changes(), [update(false, &[], &[key])]);
+    presence.enter(key.0, key.1);
     presence.enter(EVE, None);
-    presence.leave(place.0, place.1, None);
-    let changes = [update(false, &[(EVE, None)], &[]), update(false, &[], &[place])];
+    presence.leave(key.0, key.1, None);
+    let changes = [update(false, &[(EVE, None)], &[]), update(false, &[], &[key])];
     assert_eq!(presence.changes(), changes);
 }
 
 #[test]
 fn lost_connection_lingers_until_grace_ends_or_reconnect() {
     let mut presence = Presence::default();
-    let place = (PAT, None);
+    let key = (PAT, None);
     presence.enter(PAT, None);
     presence.changes();
     presence.leave(PAT, None, Some(at(30).time));
@@ -97,11 +97,11 @@ fn lost_connection_lingers_until_grace_ends_or_reconnect() {
     presence.leave(PAT, None, Some(at(40).time));
     presence.enter(EVE, None);
     presence.assert_invariants([(EVE, None)].into_iter());
-    assert_eq!(presence.full_state(), [update(true, &[(EVE, None), place], &[])]);
+    assert_eq!(presence.full_state(), [update(true, &[(EVE, None), key], &[])]);
     presence.expire(at(39), GRACE);
     presence.changes();
     presence.expire(at(40), GRACE);
-    assert_eq!(presence.changes(), [update(false, &[], &[place])]);
+    assert_eq!(presence.changes(), [update(false, &[], &[key])]);
     assert_eq!((presence.next_deadline(GRACE), presence.entry_count()), (None, 1));
 }
 
@@ -124,15 +124,15 @@ fn index_entry_without_reporter_violates_invariant() {
 #[test]
 fn restart_drops_entries_and_reconnect_keeps_them() {
     let mut presence = Presence::default();
-    let place = (PAT, Some(ROOM));
-    presence.apply_remote(&slot("s2"), here(place));
+    let key = (PAT, Some(ROOM));
+    presence.apply_remote(&server_name("s2"), here(key));
     assert_eq!(presence.entry_count(), 0, "nobody is linked");
-    presence.link_up(&slot("s2"), Origin::new(1));
-    presence.apply_remote(&slot("s2"), here(place));
-    presence.link_down(at(1), &slot("s2"));
-    presence.link_up(&slot("s2"), Origin::new(1));
+    presence.link_up(&server_name("s2"), Origin::new(1));
+    presence.apply_remote(&server_name("s2"), here(key));
+    presence.link_down(at(1), &server_name("s2"));
+    presence.link_up(&server_name("s2"), Origin::new(1));
     assert_eq!((presence.entry_count(), presence.next_deadline(GRACE)), (1, None));
-    presence.link_up(&slot("s2"), Origin::new(2));
+    presence.link_up(&server_name("s2"), Origin::new(2));
     assert_eq!(presence.entry_count(), 0);
 }
 
@@ -140,16 +140,16 @@ fn restart_drops_entries_and_reconnect_keeps_them() {
 fn unreachable_server_is_forgotten_after_grace() {
     let mut presence = Presence::default();
     for name in ["s2", "s3"] {
-        presence.link_up(&slot(name), Origin::new(1));
-        presence.apply_remote(&slot(name), here((PAT, None)));
+        presence.link_up(&server_name(name), Origin::new(1));
+        presence.apply_remote(&server_name(name), here((PAT, None)));
     }
-    presence.link_down(at(5), &slot("s2"));
+    presence.link_down(at(5), &server_name("s2"));
     assert_eq!(presence.next_deadline(GRACE), Some(at(35).time));
     presence.expire(at(34), GRACE);
     assert_eq!(presence.entry_count(), 2);
     presence.expire(at(35), GRACE);
     assert_eq!(presence.entry_count(), 1);
-    presence.apply_remote(&slot("s2"), here((EVE, None)));
+    presence.apply_remote(&server_name("s2"), here((EVE, None)));
     assert_eq!(presence.entry_count(), 1);
 }
 
@@ -161,13 +161,13 @@ fn in_room(presence: &Presence, room: RoomId) -> Vec<AccountId> {
 fn full_update_replaces_and_delta_adds_and_removes() {
     let mut presence = Presence::default();
     let (one, two) = ((PAT, Some(ROOM)), (EVE, Some(ROOM)));
-    presence.link_up(&slot("s2"), Origin::new(1));
-    presence.apply_remote(&slot("s2"), update(true, &[one], &[]));
-    presence.apply_remote(&slot("s2"), update(false, &[two], &[]));
+    presence.link_up(&server_name("s2"), Origin::new(1));
+    presence.apply_remote(&server_name("s2"), update(true, &[one], &[]));
+    presence.apply_remote(&server_name("s2"), update(false, &[two], &[]));
     assert_eq!((in_room(&presence, ROOM), presence.count_in(ROOM)), (vec![PAT, EVE], 2));
-    presence.apply_remote(&slot("s2"), update(false, &[], &[one]));
+    presence.apply_remote(&server_name("s2"), update(false, &[], &[one]));
     assert_eq!(in_room(&presence, ROOM), [EVE]);
-    presence.apply_remote(&slot("s2"), update(true, &[one], &[]));
+    presence.apply_remote(&server_name("s2"), update(true, &[one], &[]));
     assert_eq!(in_room(&presence, ROOM), [PAT]);
     assert_eq!(in_room(&presence, RoomId::new(2)), []);
 }
@@ -175,22 +175,22 @@ fn full_update_replaces_and_delta_adds_and_removes() {
 #[test]
 fn entries_per_server_are_bounded() {
     let mut presence = Presence::default();
-    presence.link_up(&slot("s2"), Origin::new(1));
-    let place = |n: u128| (AccountId::new(n), None);
-    let most = ENTRIES_PER_SERVER_MAX as u128;
+    presence.link_up(&server_name("s2"), Origin::new(1));
+    let key = |n: u128| (AccountId::new(n), None);
+    let max = ENTRIES_PER_SERVER_MAX as u128;
     let remote = presence.remote.values_mut().next().unwrap();
-    remote.entries = (1..most).map(place).collect();
-    presence.apply_remote(&slot("s2"), update(false, &[place(most), place(most + 1)], &[]));
+    remote.entries = (1..max).map(key).collect();
+    presence.apply_remote(&server_name("s2"), update(false, &[key(max), key(max + 1)], &[]));
     assert_eq!(presence.entry_count(), ENTRIES_PER_SERVER_MAX);
 }
 
 #[test]
 fn room_counts_cover_all_servers_and_skip_known_users() {
     let mut presence = Presence::default();
-    presence.link_up(&slot("s2"), Origin::new(1));
+    presence.link_up(&server_name("s2"), Origin::new(1));
     let other = RoomId::new(2);
-    let told = [(PAT, Some(other)), (EVE, Some(other)), (EVE, None)];
-    presence.apply_remote(&slot("s2"), update(true, &told, &[]));
+    let reported = [(PAT, Some(other)), (EVE, Some(other)), (EVE, None)];
+    presence.apply_remote(&server_name("s2"), update(true, &reported, &[]));
     presence.enter(PAT, Some(ROOM));
     presence.enter(EVE, Some(ROOM));
     presence.leave(EVE, Some(ROOM), Some(at(9).time));
@@ -226,27 +226,27 @@ struct Model {
 
 impl Model {
     /// Applies one possible event to one of a few entries and servers.
-    fn step(&mut self, (what, who, room, server): (u8, u128, u128, u8)) {
+    fn step(&mut self, action: u8, who: u128, room: u128, server: u8) {
         self.seconds += 7;
-        let (now, other) = (at(self.seconds), slot(&format!("s{}", server + 2)));
-        let place = (AccountId::new(who), (room > 0).then(|| RoomId::new(room)));
+        let (now, other) = (at(self.seconds), server_name(&format!("s{}", server + 2)));
+        let key = (AccountId::new(who), (room > 0).then(|| RoomId::new(room)));
         let presence = &mut self.presence;
-        match what {
+        match action {
             0 | 1 => {
-                presence.enter(place.0, place.1);
-                self.sessions.push(place);
+                presence.enter(key.0, key.1);
+                self.sessions.push(key);
             }
             2 | 3 => {
-                if let Some(nth) = self.sessions.iter().position(|held| *held == place) {
+                if let Some(nth) = self.sessions.iter().position(|held| *held == key) {
                     self.sessions.remove(nth);
-                    presence.leave(place.0, place.1, (what == 3).then(|| now.time + GRACE));
+                    presence.leave(key.0, key.1, (action == 3).then(|| now.time + GRACE));
                 }
             }
             4 => presence.link_up(&other, Origin::new(room)),
             5 => presence.link_down(now, &other),
-            6 => presence.apply_remote(&other, update(false, &[place], &[])),
-            7 => presence.apply_remote(&other, update(false, &[], &[place])),
-            8 => presence.apply_remote(&other, update(true, &[place, (PAT, None)], &[])),
+            6 => presence.apply_remote(&other, update(false, &[key], &[])),
+            7 => presence.apply_remote(&other, update(false, &[], &[key])),
+            8 => presence.apply_remote(&other, update(true, &[key, (PAT, None)], &[])),
             _ => presence.expire(now, GRACE),
         }
     }
@@ -258,8 +258,8 @@ proptest! {
         steps in prop::collection::vec((0u8..10, 0u128..3, 0u128..3, 0u8..2), 0..60),
     ) {
         let mut model = Model::default();
-        for step in steps {
-            model.step(step);
+        for (action, who, room, server) in steps {
+            model.step(action, who, room, server);
             model.presence.assert_invariants(model.sessions.iter().copied());
         }
     }
@@ -268,16 +268,16 @@ proptest! {
 #[test]
 fn offline_time_is_when_last_entry_ended() {
     let mut presence = Presence::default();
-    presence.link_up(&slot("s2"), Origin::new(1));
+    presence.link_up(&server_name("s2"), Origin::new(1));
     presence.enter(PAT, None);
-    presence.apply_remote(&slot("s2"), here((PAT, None)));
+    presence.apply_remote(&server_name("s2"), here((PAT, None)));
     let since = |presence: &mut Presence, seconds| {
         presence.take_moved(at(seconds));
         presence.gone_since(PAT)
     };
     presence.leave(PAT, None, None);
     assert_eq!(since(&mut presence, 5), None, "the user is on the other server");
-    presence.apply_remote(&slot("s2"), update(false, &[], &[(PAT, None)]));
+    presence.apply_remote(&server_name("s2"), update(false, &[], &[(PAT, None)]));
     assert_eq!(since(&mut presence, 7), Some(7000));
     assert_eq!(since(&mut presence, 8), Some(7000));
     presence.enter(PAT, None);
@@ -287,11 +287,11 @@ fn offline_time_is_when_last_entry_ended() {
 #[test]
 fn lost_connection_or_repeated_update_is_no_change() {
     let mut presence = Presence::default();
-    presence.link_up(&slot("s2"), Origin::new(1));
+    presence.link_up(&server_name("s2"), Origin::new(1));
     presence.enter(PAT, Some(ROOM));
-    presence.apply_remote(&slot("s2"), update(true, &[(EVE, Some(ROOM))], &[]));
+    presence.apply_remote(&server_name("s2"), update(true, &[(EVE, Some(ROOM))], &[]));
     assert_eq!(presence.take_moved(at(1)), [(PAT, Some(ROOM)), (EVE, Some(ROOM))].into());
     presence.leave(PAT, Some(ROOM), Some(at(30).time));
-    presence.apply_remote(&slot("s2"), update(true, &[(EVE, Some(ROOM)), (EVE, None)], &[]));
+    presence.apply_remote(&server_name("s2"), update(true, &[(EVE, Some(ROOM)), (EVE, None)], &[]));
     assert_eq!(presence.take_moved(at(2)), [(EVE, None)].into());
 }

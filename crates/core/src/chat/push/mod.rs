@@ -79,7 +79,7 @@ pub(crate) struct Pushes {
 /// A message in its current state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PendingMessage {
-    line: Line,
+    entry: Line,
     /// All keys under which it may have been read or pushed.
     keys: Vec<Key>,
     /// How many tasks refer to it.
@@ -171,32 +171,32 @@ pub(crate) fn on_persisted(
     }
     for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
         let Some(message) = entry.event.identity() else { continue };
-        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
-        if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
-            schedule(chat, node, now, message, line);
+        let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
+        if *outcome == Outcome::New && (!timeline_entry.origin.is_import() || bug!(ImportPushed)) {
+            schedule(chat, node, now, message, timeline_entry);
         } else if let Some(pending) = chat.pushes.messages.get_mut(&message)
             && pending.keys.len() < KEYS_MAX
         {
-            pending.keys.push(line.key());
+            pending.keys.push(timeline_entry.key());
         }
     }
     for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
         if annotations.is_deleted {
             chat.pushes.messages.remove(message);
         } else if let Some(pending) = chat.pushes.messages.get_mut(message) {
-            pending.line = pending.line.refreshed(annotations);
+            pending.entry = pending.entry.refreshed(annotations);
         }
     }
 }
 
-fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, line: Line) {
+fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, entry: Line) {
     let Chat { pushes, rooms, .. } = chat;
-    let key = line.key();
+    let key = entry.key();
     if is_too_old(node.clock.client_time_ms(now), key) || pushes.messages.contains_key(&message) {
         return;
     }
     let mut tasks = BTreeSet::new();
-    for account in pushes.interests.candidates(rooms, &line.event) {
+    for account in pushes.interests.candidates(rooms, &entry.event) {
         let delay = rank_delay(node, account);
         let is_flooded = pushes.account_tasks.get(&account) >= Some(&ACCOUNT_TASKS_MAX);
         if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
@@ -223,7 +223,7 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, line:
         );
         return;
     }
-    pushes.messages.insert(message, PendingMessage { line, keys: vec![key], tasks: tasks.len() });
+    pushes.messages.insert(message, PendingMessage { entry, keys: vec![key], tasks: tasks.len() });
     tasks.iter().for_each(|(_, task)| *pushes.account_tasks.entry(task.account).or_default() += 1);
     pushes.scheduled.extend(tasks);
 }

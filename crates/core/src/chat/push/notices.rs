@@ -59,8 +59,8 @@ impl Notice {
     }
 
     pub(super) fn to_event(self, account: AccountId) -> RawEphemeral {
-        let what = crate::types::to_bytes(&self);
-        RawEphemeral { account, room: RoomId::new(0), number: PUSH_EVENT, what }
+        let payload = crate::types::to_bytes(&self);
+        RawEphemeral { account, room: RoomId::new(0), number: PUSH_EVENT, what: payload }
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) enum Decision {
 pub(super) fn decide(chat: &Chat, node: &Node, now_ms: u64, task: &Task, id: PushId) -> Decision {
     let Some(push) = wanted_push(chat, now_ms, task, id) else { return Decision::Drop };
     let access =
-        chat.pushes.messages.get(&task.message).map(|it| it.line.event.access_dependencies());
+        chat.pushes.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
     if !chat.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
         return Decision::Wait(RECHECK_DELAY);
     }
@@ -40,8 +40,8 @@ pub(super) fn decide(chat: &Chat, node: &Node, now_ms: u64, task: &Task, id: Pus
 
 /// The push, unless there is no longer a reason for it.
 fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push> {
-    let PendingMessage { line, keys, .. } = chat.pushes.messages.get(&task.message)?;
-    let (event, account) = (&*line.event, task.account);
+    let PendingMessage { entry, keys, .. } = chat.pushes.messages.get(&task.message)?;
+    let (event, account) = (&*entry.event, task.account);
     if is_too_old(now_ms, task.key)
         || keys.iter().any(|key| chat.pushes.notices.was_sent(task, *key))
         || (is_read(chat, task, keys) && !bug!(PushRead))
@@ -83,7 +83,7 @@ fn has_access(chat: &Chat, now_ms: u64, task: &Task) -> bool {
     let is_in_room = || {
         chat.rooms.name(room).is_some()
             && chat.rooms.is_member(room, account)
-            && chat.check_access(now_ms, (account, room), Permission::Watch).is_ok()
+            && chat.check_access(now_ms, account, room, Permission::Watch).is_ok()
     };
     suspension(&chat.rooms, now_ms, account).is_none()
         && (chat.rooms.direct_with(room, account).is_some() || is_in_room())

@@ -96,10 +96,10 @@ fn alone() -> (Chat, Node) {
 fn overflowing_marker_is_written_immediately_if_writable() {
     let (mut chat, mut node) = alone();
     chat.marks = of(HELD_MAX);
-    let (somebody, line) = ((AccountId::new(0), ANN.1), Key { seq: 1, ..Key::MIN });
+    let (somebody, key) = ((AccountId::new(0), ANN.1), Key { seq: 1, ..Key::MIN });
     let mut written = |room| {
         node.set_disk_space(room);
-        chat.mark_room(&mut node, NOW, somebody, &[line]);
+        chat.mark_room(&mut node, NOW, somebody, &[key]);
         node.broadcast.next_seq() - 1
     };
     assert_eq!([written(Err("full".into())), written(Ok(()))], [0, 2], "the log begins, too");
@@ -134,12 +134,12 @@ fn marker_is_written_once_and_dropped_after_ten_minutes() {
 #[test]
 fn marker_is_broadcast_once() {
     let (mut chat, mut node) = alone();
-    let line = Key { seq: 1, ..Key::MIN };
-    let told = [(); 2].map(|()| {
-        chat.mark_room(&mut node, NOW, ANN, &[line]);
+    let key = Key { seq: 1, ..Key::MIN };
+    let announced = [(); 2].map(|()| {
+        chat.mark_room(&mut node, NOW, ANN, &[key]);
         chat.ephemeral_outbox.len()
     });
-    assert_eq!(told, [1, 1]);
+    assert_eq!(announced, [1, 1]);
 }
 
 #[test]

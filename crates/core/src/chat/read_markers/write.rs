@@ -19,13 +19,8 @@ use crate::types::time::{Hlc, Now};
 const MARKER_MID: Mid = Mid::new(0x7265_6164);
 
 /// Writes an account's read position in a room.
-pub(super) fn write(
-    node: &mut Node,
-    now: Now,
-    rooms: &Rooms,
-    (account, room): MarkerKey,
-    read: &ReadState,
-) {
+pub(super) fn write(node: &mut Node, now: Now, rooms: &Rooms, marker: MarkerKey, read: &ReadState) {
+    let (account, room) = marker;
     let about = (room, account, MARKER_MID);
     let before = rooms.winner(&RegisterKey::Feature(read_state::FEATURE_ID, room, account.bits()));
     let before = before.map_or_else(Hlc::default, |key| key.hlc);
@@ -39,8 +34,8 @@ pub(super) fn write(
     } else {
         node.append(now, Hlc::default(), about, &Body::Mark(Mark { seen: read.to_vector() }))
     };
-    if let Err(why) = written {
-        node.log(Severity::Error, format!("could not save a read marker: {why}"));
+    if let Err(error) = written {
+        node.log(Severity::Error, format!("could not save a read marker: {error}"));
     }
 }
 
@@ -48,9 +43,9 @@ impl Chat {
     /// If an event is a read marker, returns it merged with the stored state from before the event
     /// is applied.
     pub(crate) fn merged_read_state(&self, event: &Event) -> Option<(MarkerKey, ReadState)> {
-        let (account, said) = ReadState::from_event(event)?;
+        let (account, read) = ReadState::from_event(event)?;
         let mut all = ReadState::of(&self.rooms, event.room, account);
-        all.merge(&said);
+        all.merge(&read);
         all.compact();
         Some(((account, event.room), all))
     }
@@ -64,13 +59,14 @@ impl Chat {
         &mut self,
         node: &Node,
         now: Now,
-        (whose, all): (MarkerKey, ReadState),
+        marker: MarkerKey,
+        all: ReadState,
     ) {
-        self.mark_written(node, now, whose);
-        let lost = all.difference(&ReadState::with_legacy_marks(&self.rooms, whose.1, whose.0));
+        self.mark_written(node, now, marker);
+        let lost = all.difference(&ReadState::with_legacy_marks(&self.rooms, marker.1, marker.0));
         if !lost.is_empty() {
             self.marks.hold(
-                whose,
+                marker,
                 &lost,
                 MarkerState::Received,
                 staggered_deadline(node, now, WRITE_SOON),
@@ -79,9 +75,9 @@ impl Chat {
     }
 
     /// Handles a marker that has reached the disk.
-    pub(crate) fn mark_written(&mut self, node: &Node, now: Now, whose: MarkerKey) {
+    pub(crate) fn mark_written(&mut self, node: &Node, now: Now, marker: MarkerKey) {
         let at = self.marks.write_at(node, now);
-        self.marks.written(&self.rooms, whose, at);
-        self.changed_for(now, whose.0, whose.1);
+        self.marks.written(&self.rooms, marker, at);
+        self.changed_for(now, marker.0, marker.1);
     }
 }

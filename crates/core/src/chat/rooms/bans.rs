@@ -27,11 +27,11 @@ pub(crate) struct StoredBan {
 
 impl StoredBan {
     /// A user's ban, or `None` if there is none or it was lifted.
-    pub(crate) fn of(rooms: &Rooms, (room, account): (RoomId, AccountId)) -> Option<Self> {
+    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
         let (value, by) = rooms.feature(BANS, room, account.bits())?;
         // The remaining bytes hold the address ban.
-        let (kept, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
-        let (until_ms, reason) = kept?;
+        let (stored, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
+        let (until_ms, reason) = stored?;
         Some(Self { until_ms, reason, by })
     }
 
@@ -42,14 +42,14 @@ impl StoredBan {
 
 /// Whether a ban overrides a membership that began with this event. Only a join after the ban ends
 /// counts.
-pub(crate) fn overrides_join(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
+pub(crate) fn overrides_join(rooms: &Rooms, room: RoomId, account: AccountId, joined: Key) -> bool {
     if bug!(BanLosesToJoin) {
         return false;
     }
-    match StoredBan::of(rooms, whose) {
+    match StoredBan::of(rooms, room, account) {
         Some(ban) => !ban.is_expired(joined.hlc.ms()),
         None => {
-            let lifted = rooms.winner(&RegisterKey::Feature(BANS, whose.0, whose.1.bits()));
+            let lifted = rooms.winner(&RegisterKey::Feature(BANS, room, account.bits()));
             lifted.is_some_and(|lifted| joined < lifted)
         }
     }
@@ -72,9 +72,9 @@ impl AddressBan {
     pub(crate) fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
         let (ban, _) =
             postcard::take_from_bytes::<(Option<(u64, &str)>, Option<Self>)>(ban).ok()?;
-        let (Some((until_ms, _)), barred) = ban else { return None };
+        let (Some((until_ms, _)), address_ban) = ban else { return None };
         // 0 means permanent.
-        barred.filter(|_| until_ms == 0 || now_ms <= until_ms)
+        address_ban.filter(|_| until_ms == 0 || now_ms <= until_ms)
     }
 
     pub(crate) const fn is_active(&self, now_ms: u64) -> bool {
@@ -95,7 +95,8 @@ impl AddressBanIndex {
     /// Updates the index after a ban's register has changed.
     pub(crate) fn replace(
         &mut self,
-        (room, account): (RoomId, AccountId),
+        room: RoomId,
+        account: AccountId,
         before: Option<&Register>,
         now: &Register,
     ) {
@@ -125,5 +126,5 @@ impl AddressBanIndex {
 /// The address in a ban. Expiry is checked later, when a new account arrives from that address.
 fn address_of(ban: &Register) -> Option<AddressHash> {
     let Register::Feature { value, .. } = ban else { return None };
-    AddressBan::read(value, 0).map(|barred| barred.address)
+    AddressBan::read(value, 0).map(|address_ban| address_ban.address)
 }

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::{Rooms, rules};
 use crate::bugs::bug;
 use crate::chat::register_kinds::{ASSIGNMENT, IMPORTED_MEMBERS, IMPORTED_ROOM, IMPORTED_USER};
-use crate::store::register::{Register, RegisterKey};
+use crate::store::register::{FeatureKey, Register, RegisterKey};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
@@ -45,9 +45,9 @@ pub(crate) enum RoomDefault {
 }
 
 impl RoomDefault {
-    /// The feature, room and subkey of its register.
-    pub(crate) const fn of(self, room: RoomId) -> (u16, RoomId, u128) {
-        (IMPORTED_ROOM, room, self as u128)
+    /// Its register.
+    pub(crate) const fn of(self, room: RoomId) -> FeatureKey {
+        FeatureKey::new(IMPORTED_ROOM, room, self as u128)
     }
 }
 

@@ -30,7 +30,7 @@ pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bo
 
 /// Whether a user is read-only in a room.
 pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let kept = rooms.feature(QUIET, room, account.bits());
+    let stored = rooms.feature(QUIET, room, account.bits());
     // A value that this version cannot decode counts as read-only.
-    kept.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
+    stored.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
 }

@@ -26,7 +26,7 @@ impl Rooms {
     pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
         let is_in = self.membership(room, account).is_some_and(|(key, state)| {
             *state == Membership::Joined
-                && !bans::overrides_join(self, (room, account), key)
+                && !bans::overrides_join(self, room, account, key)
                 && !self.is_deleted(room)
                 && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins))
         });

@@ -230,8 +230,8 @@ impl Rooms {
     fn resolve_at(&self, name: &str, at_ms: u64) -> Option<RoomId> {
         let released = RoomId::public(name);
         let last = self.names_at(released, at_ms).last().copied();
-        let is_called_so = last.is_some_and(|(_, last)| RoomId::public(last) == released);
-        if is_called_so && self.deletion_at(released, at_ms).is_none() {
+        let has_name = last.is_some_and(|(_, last)| RoomId::public(last) == released);
+        if has_name && self.deletion_at(released, at_ms).is_none() {
             return Some(released);
         }
         let claims = self.claims(&fold(name), at_ms);

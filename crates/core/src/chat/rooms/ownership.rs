@@ -22,8 +22,8 @@ pub(crate) struct Grant {
 
 /// All grants ever made, with their subkeys.
 fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
-    let kept = rooms.features(OWNER, RoomId::cluster());
-    kept.filter_map(|(about, value, _)| {
+    let stored = rooms.features(OWNER, RoomId::cluster());
+    stored.filter_map(|(about, value, _)| {
         let grant: Grant = postcard::from_bytes(value).ok()?;
         Some((about, grant))
     })

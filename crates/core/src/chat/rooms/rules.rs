@@ -69,8 +69,8 @@ pub struct RoomRules {
 
 impl Default for RoomRules {
     fn default() -> Self {
-        let (door, writers) = (Door::default(), Writers::default());
-        Self { door, listing: Listing::Listed, writers }
+        let (join_policy, writers) = (Door::default(), Writers::default());
+        Self { door: join_policy, listing: Listing::Listed, writers }
     }
 }
 
@@ -81,19 +81,21 @@ impl RoomRules {
     /// A group ID makes the room private by default, so it stays private even if its server crashes
     /// after replicating only the room's creation. An imported room is public if it was imported so.
     pub fn of(rooms: &Rooms, room: RoomId) -> Self {
-        let is_shut = room.is_group() && !rooms.was_imported_public(room) && !bug!(GroupsBeginOpen);
-        let mut door = if is_shut { Door::Invited } else { Door::Open };
+        let is_private =
+            room.is_group() && !rooms.was_imported_public(room) && !bug!(GroupsBeginOpen);
+        let mut join_policy = if is_private { Door::Invited } else { Door::Open };
         let (mut listing, mut writers) = (None, Writers::All);
         for (about, value, _) in rooms.features(ROOM, room) {
             match about {
-                JOIN_POLICY => door = read(value).unwrap_or(Door::Invited),
+                JOIN_POLICY => join_policy = read(value).unwrap_or(Door::Invited),
                 LISTING => listing = Some(read(value).unwrap_or(Listing::Hidden)),
                 WRITERS => writers = read(value).unwrap_or(Writers::Ops),
                 _ => {}
             }
         }
-        let unsaid = if door == Door::Open { Listing::Listed } else { Listing::Hidden };
-        Self { door, listing: listing.unwrap_or(unsaid), writers }
+        let default_listing =
+            if join_policy == Door::Open { Listing::Listed } else { Listing::Hidden };
+        Self { door: join_policy, listing: listing.unwrap_or(default_listing), writers }
     }
 }
 

@@ -186,14 +186,14 @@ impl Sessions {
         self.index.accounts()
     }
 
-    /// Up to `most` sessions that can move to another server unnoticed: attached long enough, idle,
+    /// Up to `max` sessions that can move to another server unnoticed: attached long enough, idle,
     /// and not exempt. The longest idle come first.
     pub(crate) fn movable(
         &self,
         now: Time,
         settled: Duration,
         left_alone: impl Fn(AccountId) -> bool,
-        most: usize,
+        max: usize,
     ) -> Vec<(SessionId, AccountId)> {
         let is_idle = |(id, session): &(&SessionId, &Session)| {
             session.is_live()
@@ -208,7 +208,7 @@ impl Sessions {
             .map(|(id, session)| (session.requests.last, *id, session.account))
             .collect();
         idle.sort_unstable();
-        idle.into_iter().take(most).map(|(_, id, account)| (id, account)).collect()
+        idle.into_iter().take(max).map(|(_, id, account)| (id, account)).collect()
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
@@ -277,9 +277,9 @@ impl Sessions {
                 assert!(there, "a room knows who has it open");
             }
         }
-        let (answers, lines) = self.unsent_bytes();
+        let (answers, entry_bytes) = self.unsent_bytes();
         assert!(answers <= limits.answers_bytes, "answers of all clients over their bound");
-        assert!(lines <= limits.lines_bytes as u64, "lines of all clients over their bound");
+        assert!(entry_bytes <= limits.lines_bytes as u64, "lines of all clients over their bound");
         self.index.assert_invariants();
         self.acks.assert_invariants();
         self.followers.assert_invariants();

@@ -55,17 +55,17 @@ impl Outbox {
         self.notes.wanted = Journaling::Yes;
         for (nth, message) in journal.messages() {
             self.last_nth = self.last_nth.max(*nth);
-            let mut kept = OutboxMessage::new(*nth, Ticket::restored(*nth), at, message.level);
-            (kept.to, kept.room) = (message.to.clone(), journal.room(*nth));
-            (kept.text, kept.extras) = (message.text.clone(), journal.extras(*nth));
+            let mut retained = OutboxMessage::new(*nth, Ticket::restored(*nth), at, message.level);
+            (retained.to, retained.room) = (message.to.clone(), journal.room(*nth));
+            (retained.text, retained.extras) = (message.text.clone(), journal.extras(*nth));
             match message.mid {
                 Some(mid) => {
-                    kept.maybe_accepted = true;
+                    retained.maybe_accepted = true;
                     self.unanswered += 1;
                     self.unsent.insert(mid);
-                    self.retained.insert(mid, kept);
+                    self.retained.insert(mid, retained);
                 }
-                None => self.drafts.push_back(kept),
+                None => self.drafts.push_back(retained),
             }
         }
         self.retained.last_key_value().map(|(mid, _)| *mid)

@@ -62,20 +62,20 @@ impl Outbox {
     /// abandoned, with its outcome still unknown, and its ticket is returned.
     pub(in crate::client) fn too_early(&mut self, now: Time, request: RequestId) -> Option<Ticket> {
         let mid = self.in_flight.remove(&request)?;
-        let kept = self.retained.get_mut(&mid)?;
-        if kept.maybe_accepted || kept.reached.is_some() {
-            let since = *kept.early_since.get_or_insert(now);
-            if kept.reached.is_none() && now.since(since) > EARLY_MAX {
+        let message = self.retained.get_mut(&mid)?;
+        if message.maybe_accepted || message.reached.is_some() {
+            let since = *message.early_since.get_or_insert(now);
+            if message.reached.is_none() && now.since(since) > EARLY_MAX {
                 self.unanswered -= 1;
-                let kept = self.remove(mid)?;
-                self.give_up(mid, &kept);
-                return Some(kept.ticket);
+                let message = self.remove(mid)?;
+                self.give_up(mid, &message);
+                return Some(message.ticket);
             }
             self.postponed.insert(mid, now + EARLY_RETRY);
-        } else if let Some(kept) = self.retained.remove(&mid) {
+        } else if let Some(message) = self.retained.remove(&mid) {
             self.unanswered -= 1;
-            let at = self.drafts.partition_point(|draft| draft.nth < kept.nth);
-            self.drafts.insert(at, kept);
+            let at = self.drafts.partition_point(|draft| draft.nth < message.nth);
+            self.drafts.insert(at, message);
             let again = now + REMAKE_WAIT;
             self.paused_until = Some(self.paused_until.map_or(again, |until| until.max(again)));
         }
@@ -84,14 +84,15 @@ impl Outbox {
 
     /// Whether any server may have accepted the rejected message.
     pub(in crate::client) fn may_be_accepted(&self, request: RequestId) -> bool {
-        let kept = self.in_flight.get(&request).and_then(|mid| self.retained.get(mid));
-        kept.is_some_and(|kept| kept.maybe_accepted || kept.reached.is_some())
+        let message = self.in_flight.get(&request).and_then(|mid| self.retained.get(mid));
+        message.is_some_and(|message| message.maybe_accepted || message.reached.is_some())
     }
 
     /// Whether a message that was rejected for its id's timestamp is far in the past. A retention
     /// cutoff that has passed it never moves back.
     pub(in crate::client) fn is_past(&self, request: RequestId, clock_ms: u64) -> bool {
-        let doubtful = |mid: &&Mid| self.retained.get(mid).is_some_and(|kept| kept.maybe_accepted);
+        let doubtful =
+            |mid: &&Mid| self.retained.get(mid).is_some_and(|message| message.maybe_accepted);
         let mid = self.in_flight.get(&request).filter(doubtful);
         mid.is_some_and(|mid| mid.unix_ms().saturating_add(PAST_MS) < clock_ms)
     }
@@ -99,24 +100,24 @@ impl Outbox {
     /// Handles a permanent rejection and returns the affected message.
     pub(in crate::client) fn refused(&mut self, request: RequestId) -> Option<RejectedMessage> {
         let mid = self.in_flight.remove(&request)?;
-        let kept = self.remove(mid)?;
-        if kept.reached.is_some() {
+        let message = self.remove(mid)?;
+        if message.reached.is_some() {
             return Some(RejectedMessage::Resent);
         }
         self.unanswered -= 1;
-        self.give_up(mid, &kept);
-        Some(RejectedMessage::New(kept.ticket, kept.maybe_accepted))
+        self.give_up(mid, &message);
+        Some(RejectedMessage::New(message.ticket, message.maybe_accepted))
     }
 
     /// Abandons a message.
-    fn give_up(&mut self, mid: Mid, kept: &OutboxMessage) {
-        if !kept.maybe_accepted {
+    fn give_up(&mut self, mid: Mid, message: &OutboxMessage) {
+        if !message.maybe_accepted {
             return;
         }
         if self.given_up.len() >= GIVEN_UP_MAX {
             self.given_up.pop_first();
         }
-        self.given_up.insert(kept.ticket, mid);
+        self.given_up.insert(message.ticket, mid);
     }
 
     /// The id of an abandoned message, if a server may have accepted it.

@@ -20,7 +20,14 @@ fn with_ids(n: u64) -> Outbox {
     for n in 1..=n {
         let to = Target::Room("lobby".into());
         outbox
-            .submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, Extras::default())
+            .submit(
+                at(0),
+                Ticket(n),
+                Destination { to, room: None },
+                n.to_string(),
+                Level::Stored,
+                Extras::default(),
+            )
             .unwrap();
         outbox.assign_id(mid(n));
     }
@@ -57,7 +64,7 @@ fn group_message_keeps_its_room_across_restart() {
         .submit(
             at(0),
             Ticket(1),
-            (to, Some(group)),
+            Destination { to, room: Some(group) },
             "psst".into(),
             Level::Stored,
             Extras::default(),
@@ -77,7 +84,14 @@ fn counts_unacknowledged_and_unreplicated_messages() {
     let mut outbox = in_flight(2);
     let to = Target::Room("lobby".into());
     outbox
-        .submit(at(0), Ticket(3), (to, None), "3".into(), Level::Stored, Extras::default())
+        .submit(
+            at(0),
+            Ticket(3),
+            Destination { to, room: None },
+            "3".into(),
+            Level::Stored,
+            Extras::default(),
+        )
         .unwrap();
     let counts = |outbox: &Outbox| (outbox.len(), outbox.unanswered());
     assert_eq!(counts(&outbox), (3, 3));
@@ -107,7 +121,14 @@ fn unaccepted_id_is_regenerated_in_order() {
     for n in 4..=5 {
         let to = Target::Room("lobby".into());
         outbox
-            .submit(at(0), Ticket(n), (to, None), n.to_string(), Level::Stored, Extras::default())
+            .submit(
+                at(0),
+                Ticket(n),
+                Destination { to, room: None },
+                n.to_string(),
+                Level::Stored,
+                Extras::default(),
+            )
             .unwrap();
     }
     for n in 1..=3 {
@@ -177,7 +198,14 @@ fn halved_window_grows_with_every_response() {
     let mut outbox = in_flight(256);
     let to = Target::Room("lobby".into());
     outbox
-        .submit(at(0), Ticket(257), (to, None), String::new(), Level::Stored, Extras::default())
+        .submit(
+            at(0),
+            Ticket(257),
+            Destination { to, room: None },
+            String::new(),
+            Level::Stored,
+            Extras::default(),
+        )
         .unwrap();
     outbox.busy(RequestId(1), at(10));
     // 255 are in flight with a window of 128.
@@ -212,12 +240,19 @@ fn at_limit_new_messages_wait_and_stored_ones_are_retained() {
         outbox.unanswered += 1;
         outbox.reached(mid(n), Level::Stored, 1);
     }
-    let say = |outbox: &mut Outbox| {
+    let post = |outbox: &mut Outbox| {
         let to = Target::Room("lobby".into());
-        outbox.submit(at(0), Ticket(0), (to, None), String::new(), Level::Stored, Extras::default())
+        outbox.submit(
+            at(0),
+            Ticket(0),
+            Destination { to, room: None },
+            String::new(),
+            Level::Stored,
+            Extras::default(),
+        )
     };
-    (0..DRAFTS_MAX).for_each(|_| say(&mut outbox).unwrap());
-    assert!(matches!(say(&mut outbox), Err(Failure::Refused(Code::Busy, _))));
+    (0..DRAFTS_MAX).for_each(|_| post(&mut outbox).unwrap());
+    assert!(matches!(post(&mut outbox), Err(Failure::Refused(Code::Busy, _))));
     assert_eq!(outbox.next_step(at(0)), None);
     // All are resent to another server, and free space once replicated.
     outbox.lost();
@@ -237,7 +272,14 @@ fn ids_awaiting_journal_count_towards_window() {
     for n in 1..=WINDOW_MAX as u64 + 1 {
         let to = Target::Room("lobby".into());
         outbox
-            .submit(at(0), Ticket(n), (to, None), String::new(), Level::Stored, Extras::default())
+            .submit(
+                at(0),
+                Ticket(n),
+                Destination { to, room: None },
+                String::new(),
+                Level::Stored,
+                Extras::default(),
+            )
             .unwrap();
     }
     for n in 1..=WINDOW_MAX as u64 {

@@ -7,7 +7,7 @@ use crate::wire::session::FEATURES_SINCE;
 #[test]
 fn multipart_response_is_delivered_whole() {
     let (mut client, conn) = attached();
-    ask(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, Ask::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     let list = |name: &str, more| {
@@ -63,7 +63,7 @@ fn name_lost_during_failover_is_reported() {
 #[test]
 fn unanswered_request_fails_over_and_times_out() {
     let (mut client, conn) = attached();
-    ask(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, Ask::Rooms);
     assert_eq!(requests(&mut client).len(), 1);
     fail_over(&mut client, conn, welcome("s2"));
     assert!(matches!(&requests(&mut client)[..], [Request::Attach(_), Request::Rooms(_)]));
@@ -84,7 +84,7 @@ fn newer(name: &str, clock_ms: u64) -> Welcome {
 /// The id of the change requested right after the attach.
 fn change_id(client: &mut Client) -> Mid {
     match &requests(client)[..] {
-        [Request::Attach(_), Request::Feature(asked)] => asked.mid,
+        [Request::Attach(_), Request::Feature(feature_request)] => feature_request.mid,
         other => panic!("{other:?}"),
     }
 }
@@ -94,7 +94,7 @@ fn change_before_first_attach_gets_first_server_time() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
-    ask(&mut client, 0, 5, sets_topic());
+    submit(&mut client, 0, 5, sets_topic());
     accept(&mut client, 0, conn, newer("s1", CLOCK_MS));
     let first = change_id(&mut client);
     fail_over(&mut client, conn, newer("s2", CLOCK_MS + 100));
@@ -106,7 +106,7 @@ fn change_during_outage_gets_next_server_time() {
     let (mut client, conn) = attached();
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
-    ask(&mut client, 101, 5, sets_topic());
+    submit(&mut client, 101, 5, sets_topic());
     accept(&mut client, 150, conn, newer("s2", CLOCK_MS + 150));
     assert_eq!(change_id(&mut client).unix_ms(), CLOCK_MS + 150);
 }
@@ -118,9 +118,9 @@ fn read_request_has_no_change_id() {
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, newer("s1", CLOCK_MS));
     drain(&mut client);
-    ask(&mut client, 1, 5, Ask::Topic { room: "lobby".into(), text: None });
-    let asked = requests(&mut client);
-    assert!(matches!(asked[..], [Request::Topic(_)]), "{asked:?}");
+    submit(&mut client, 1, 5, Ask::Topic { room: "lobby".into(), text: None });
+    let requested = requests(&mut client);
+    assert!(matches!(requested[..], [Request::Topic(_)]), "{requested:?}");
 }
 
 #[test]
@@ -131,10 +131,10 @@ fn client_exposes_its_state() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, welcome("s1"));
-    assert_eq!((client.server(), client.account()), (Some(&slot("s1")), Some(ME)));
+    assert_eq!((client.server(), client.account()), (Some(&server_name("s1")), Some(ME)));
     assert_eq!(client.clock_ms(at(7)), CLOCK_MS + 7);
     let names: Vec<Slot> = client.servers().into_iter().map(|server| server.name).collect();
-    assert_eq!(names, ["s1", "s2", "s3"].map(slot));
+    assert_eq!(names, ["s1", "s2", "s3"].map(server_name));
     drain(&mut client);
     send_text(&mut client, 1, "one");
     send_text(&mut client, 2, "two");
@@ -151,21 +151,21 @@ fn client_exposes_its_state() {
 
 #[test]
 fn name_change_survives_failover() {
-    let nick_line = |seq: u64, ms: u64, actor: AccountId, nick: &str| {
+    let nick_entry = |seq: u64, ms: u64, actor: AccountId, nick: &str| {
         let body =
             Body::from(crate::types::event::Nick { nick: nick.into(), before: "ann".into() });
         let event = Event {
             actor,
             kind: body.kind(),
             body: body.encode(),
-            ..(*line(2, seq, ms, "").event).clone()
+            ..(*timeline_entry(2, seq, ms, "").event).clone()
         };
         shown(&Line { origin: Origin::new(2), event: Arc::new(event) })
     };
-    let wish = |lines: &[(u64, u64, AccountId, &str)]| {
+    let wanted = |entries: &[(u64, u64, AccountId, &str)]| {
         let (mut client, conn) = attached();
-        for (seq, ms, actor, nick) in lines {
-            client.handle(at(3), Input::Item(conn, nick_line(*seq, *ms, *actor, nick)));
+        for (seq, ms, actor, nick) in entries {
+            client.handle(at(3), Input::Item(conn, nick_entry(*seq, *ms, *actor, nick)));
         }
         client.handle(at(100), Input::Disconnected(conn, "gone".into()));
         let (conn, _) = dialed(&mut client);
@@ -173,11 +173,11 @@ fn name_change_survives_failover() {
         let [Request::Attach(attach)] = &requests(&mut client)[..] else { panic!("no attach") };
         attach.nick.clone().unwrap()
     };
-    assert_eq!(wish(&[]), "ann");
-    assert_eq!(wish(&[(1, 1, ME, "anna")]), "anna");
-    assert_eq!(wish(&[(1, 1, AccountId::new(8), "bob")]), "ann", "another user's");
-    assert_eq!(wish(&[(2, 9, ME, "new"), (1, 1, ME, "old")]), "new", "by its stamp");
-    assert_eq!(wish(&[(1, 1, ME, "old"), (2, 9, ME, "new")]), "new");
+    assert_eq!(wanted(&[]), "ann");
+    assert_eq!(wanted(&[(1, 1, ME, "anna")]), "anna");
+    assert_eq!(wanted(&[(1, 1, AccountId::new(8), "bob")]), "ann", "another user's");
+    assert_eq!(wanted(&[(2, 9, ME, "new"), (1, 1, ME, "old")]), "new", "by its stamp");
+    assert_eq!(wanted(&[(1, 1, ME, "old"), (2, 9, ME, "new")]), "new");
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn requested_name_is_answered_and_assigned_name_is_reported() {
         let taken = taken.map(str::to_string);
         Item::Named(crate::wire::session::Named { request, nick: nick.into(), taken })
     };
-    let wish = |client: &mut Client, conn| {
+    let wanted = |client: &mut Client, conn| {
         client.handle(at(100), Input::Disconnected(conn, "gone".into()));
         let (conn, _) = dialed(client);
         client.handle(at(100), Input::Connected(conn));
@@ -202,7 +202,7 @@ fn requested_name_is_answered_and_assigned_name_is_reported() {
         attach.nick.clone()
     };
     let (mut client, conn) = attached();
-    ask(&mut client, 1, 4, Ask::Nick { nick: "anna".into() });
+    submit(&mut client, 1, 4, Ask::Nick { nick: "anna".into() });
     let [Request::Nick(nick)] = &requests(&mut client)[..] else { panic!("no ask") };
     client.handle(at(2), Input::Item(conn, named(read::<Nick>(nick).request, "anna", None)));
     let [ClientEvent::Answered { ticket: Ticket(4), answer: Answer::Named(answer) }] =
@@ -211,13 +211,13 @@ fn requested_name_is_answered_and_assigned_name_is_reported() {
         panic!("no answer")
     };
     assert_eq!((answer.nick.as_str(), &answer.taken), ("anna", &None));
-    assert_eq!(wish(&mut client, conn).as_deref(), Some("anna"));
+    assert_eq!(wanted(&mut client, conn).as_deref(), Some("anna"));
     // A user with an older claim to the name has appeared.
     let (mut client, conn) = attached();
     client.handle(at(2), Input::Item(conn, named(RequestId(0), "ann~2", Some("ann"))));
-    let told = ClientEvent::Named { nick: "ann~2".into(), taken: Some("ann".into()) };
-    assert_eq!(events(&mut client), [told]);
-    assert_eq!(wish(&mut client, conn).as_deref(), Some("ann"), "it may come free");
+    let expected = ClientEvent::Named { nick: "ann~2".into(), taken: Some("ann".into()) };
+    assert_eq!(events(&mut client), [expected]);
+    assert_eq!(wanted(&mut client, conn).as_deref(), Some("ann"), "it may come free");
 }
 
 #[test]
@@ -228,8 +228,8 @@ fn name_changed_elsewhere_is_reported_once_and_kept() {
     let (request, nick, taken) = (RequestId(0), anna(), None);
     let named = Item::Named(crate::wire::session::Named { request, nick, taken });
     client.handle(at(101), Input::Item(conn, named));
-    let told = ClientEvent::Named { nick: anna(), taken: None };
-    assert_eq!(events(&mut client)[1..], [told]);
+    let expected = ClientEvent::Named { nick: anna(), taken: None };
+    assert_eq!(events(&mut client)[1..], [expected]);
     assert_eq!(client.attach().nick, Some(anna()));
 }
 
@@ -237,11 +237,11 @@ fn name_changed_elsewhere_is_reported_once_and_kept() {
 fn unsupported_request_fails_with_reason() {
     let (mut client, _) = attached();
     client.ask(at(1), Ticket(5), &UseInvitation { secret: Secret::of(&[5; 16]) });
-    let told = events(&mut client);
-    let [ClientEvent::Failed { ticket: Ticket(5), failure }] = &told[..] else {
-        panic!("{told:?}")
+    let emitted = events(&mut client);
+    let [ClientEvent::Failed { ticket: Ticket(5), failure }] = &emitted[..] else {
+        panic!("{emitted:?}")
     };
-    let why = "s1 does not support that: it runs an older version; upgrade it";
-    assert_eq!(failure.to_string(), why);
+    let reason = "s1 does not support that: it runs an older version; upgrade it";
+    assert_eq!(failure.to_string(), reason);
     assert_eq!(client.refusals().why(Ticket(5), failure), Some(Why::UnknownRequest));
 }

@@ -8,7 +8,7 @@ fn forgetful(upto: u64) -> (Client, Conn) {
     let (mut client, conn) = attached_with(Config { remembered: 1, ..config() });
     open_lobby(&mut client, conn, vec![]);
     for seq in 1..=upto {
-        client.handle(at(3), Input::Item(conn, shown(&line(2, seq, seq, "told"))));
+        client.handle(at(3), Input::Item(conn, shown(&timeline_entry(2, seq, seq, "told"))));
         client.handle(at(3), Input::Item(conn, token(&[(2, seq)])));
     }
     drain(&mut client);
@@ -18,17 +18,17 @@ fn forgetful(upto: u64) -> (Client, Conn) {
 #[test]
 fn moved_message_is_delivered_once_although_forgotten() {
     let (mut client, conn) = forgetful(10);
-    let told = line(2, 3, 3, "told");
+    let reported = timeline_entry(2, 3, 3, "told");
     // The server that accepted it first is back, so the same message has a smaller key.
-    let event = Event { seq: 7, hlc: Hlc::at_ms(CLOCK_MS), ..(*told.event).clone() };
+    let event = Event { seq: 7, hlc: Hlc::at_ms(CLOCK_MS), ..(*reported.event).clone() };
     let first = Line { origin: Origin::new(9), event: Arc::new(event) };
     let moved =
         |from| Item::Moved(Moved { shown: Shown { line: first.clone(), late: true }, from });
-    client.handle(at(20), Input::Item(conn, moved(told.key())));
+    client.handle(at(20), Input::Item(conn, moved(reported.key())));
     assert_eq!(events(&mut client), [], "it was told as event 3 of the other log");
 
     // A message whose old position this client never saw, as after a gap, is new.
-    client.handle(at(20), Input::Item(conn, moved(line(2, 11, 11, "lost").key())));
+    client.handle(at(20), Input::Item(conn, moved(timeline_entry(2, 11, 11, "lost").key())));
     assert!(matches!(&events(&mut client)[..], [ClientEvent::Line { .. }]));
 }
 
@@ -39,20 +39,20 @@ fn entries_reaching_stale_server_later_are_not_redelivered() {
     let conn = fail_over(&mut client, conn, welcome("s2"));
     drain(&mut client);
     for seq in 1..=11 {
-        client.handle(at(120), Input::Item(conn, shown(&line(2, seq, seq, "told"))));
+        client.handle(at(120), Input::Item(conn, shown(&timeline_entry(2, seq, seq, "told"))));
     }
-    let told = events(&mut client);
-    let [ClientEvent::Line { line, .. }] = &told[..] else { panic!("{told:?}") };
-    assert_eq!(line.event.seq, 11, "that one is new");
+    let emitted = events(&mut client);
+    let [ClientEvent::Line { line: entry, .. }] = &emitted[..] else { panic!("{emitted:?}") };
+    assert_eq!(entry.event.seq, 11, "that one is new");
 }
 
 #[test]
 fn replayed_entries_are_delivered_once() {
     let (mut client, conn) = attached();
-    let (old, new) = (line(1, 1, 0, "old"), line(1, 2, 10, "new"));
+    let (old, new) = (timeline_entry(1, 1, 0, "old"), timeline_entry(1, 2, 10, "new"));
     open_lobby(&mut client, conn, vec![old.clone()]);
     client.handle(at(3), Input::Item(conn, shown(&new)));
-    assert_eq!(events(&mut client), [told(&new)]);
+    assert_eq!(events(&mut client), [entry_event(&new)]);
     let rooms = vec![lobby()];
     let conn = fail_over(&mut client, conn, Welcome { rooms, ..welcome("s2") });
     drain(&mut client);
@@ -60,21 +60,21 @@ fn replayed_entries_are_delivered_once() {
     let mut alias = (*new.event).clone();
     alias.seq = 40;
     let alias = Line { origin: Origin::new(2), event: Arc::new(alias) };
-    let newest = line(2, 41, 30, "newest");
-    for line in [&old, &alias, &new, &newest] {
-        client.handle(at(101), Input::Item(conn, shown(line)));
+    let newest = timeline_entry(2, 41, 30, "newest");
+    for entry in [&old, &alias, &new, &newest] {
+        client.handle(at(101), Input::Item(conn, shown(entry)));
     }
-    assert_eq!(events(&mut client), [told(&newest)]);
+    assert_eq!(events(&mut client), [entry_event(&newest)]);
 }
 
 #[test]
 fn cursor_advances_with_tokens_and_live_entries() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    client.handle(at(3), Input::Item(conn, shown(&line(1, 5, 0, "replayed"))));
+    client.handle(at(3), Input::Item(conn, shown(&timeline_entry(1, 5, 0, "replayed"))));
     assert_eq!(client.cursor().len(), 0, "other rooms' lines below 5 may still be coming");
     client.handle(at(4), Input::Item(conn, token(&[(1, 6)])));
-    client.handle(at(4), Input::Item(conn, shown(&line(1, 7, 1, "live"))));
+    client.handle(at(4), Input::Item(conn, shown(&timeline_entry(1, 7, 1, "live"))));
     let cursor: Vector = [(Log::of(Origin::new(1)), 7)].into_iter().collect();
     assert_eq!(client.cursor(), &cursor);
     assert_eq!(client.token(), [2]);
@@ -86,7 +86,7 @@ fn gap_rolls_back_cursor() {
     open_lobby(&mut client, conn, vec![]);
     let log = Log::of(Origin::new(1));
     client.handle(at(3), Input::Item(conn, token(&[(1, 5)])));
-    client.handle(at(4), Input::Item(conn, shown(&line(1, 9, 1, "live"))));
+    client.handle(at(4), Input::Item(conn, shown(&timeline_entry(1, 9, 1, "live"))));
     assert_eq!(client.cursor().upto(log), 9);
     let room = RoomId::public("lobby");
     client.handle(at(5), Input::Item(conn, Item::Gap(Gap { room, since: Key::MIN, with: None })));
@@ -98,7 +98,7 @@ fn delayed_entry_does_not_advance_cursor() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     client.handle(at(3), Input::Item(conn, token(&[(1, 5)])));
-    client.handle(at(1400), Input::Item(conn, shown(&line(1, 9, 1, "slow"))));
+    client.handle(at(1400), Input::Item(conn, shown(&timeline_entry(1, 9, 1, "slow"))));
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 5);
 }
 
@@ -109,7 +109,7 @@ fn history_before_opening_is_not_delivered() {
     let rooms = vec![lobby()];
     let conn = fail_over(&mut client, conn, Welcome { rooms, ..welcome("s2") });
     drain(&mut client);
-    let mut ancient = (*line(3, 1, 0, "ancient").event).clone();
+    let mut ancient = (*timeline_entry(3, 1, 0, "ancient").event).clone();
     ancient.hlc = Hlc::at_ms(CLOCK_MS - 60_000);
     let ancient = Line { origin: Origin::new(3), event: Arc::new(ancient) };
     client.handle(at(101), Input::Item(conn, shown(&ancient)));
@@ -120,15 +120,18 @@ fn history_before_opening_is_not_delivered() {
 fn entry_over_a_second_older_than_newest_is_late() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    let newest = line(1, 1, 1500, "newest");
-    let close = line(2, 1, 600, "close");
-    let late = line(2, 2, 499, "late");
-    let mad = line(3, 1, 3_600_000, "clock an hour ahead");
-    for line in [&newest, &mad, &close, &late] {
-        client.handle(at(1500), Input::Item(conn, shown(line)));
+    let newest = timeline_entry(1, 1, 1500, "newest");
+    let close = timeline_entry(2, 1, 600, "close");
+    let late = timeline_entry(2, 2, 499, "late");
+    let mad = timeline_entry(3, 1, 3_600_000, "clock an hour ahead");
+    for entry in [&newest, &mad, &close, &late] {
+        client.handle(at(1500), Input::Item(conn, shown(entry)));
     }
     let late = ClientEvent::Line { line: late, late: true };
-    assert_eq!(events(&mut client), [told(&newest), told(&mad), told(&close), late]);
+    assert_eq!(
+        events(&mut client),
+        [entry_event(&newest), entry_event(&mad), entry_event(&close), late]
+    );
 }
 
 #[test]
@@ -138,7 +141,7 @@ fn second_old_entry_does_not_advance_cursor() {
         let (mut client, conn) = attached();
         open_lobby(&mut client, conn, vec![]);
         client.handle(at(3), Input::Item(conn, token(&[(1, 5)])));
-        client.handle(at(ms), Input::Item(conn, shown(&line(1, 9, 400, "x"))));
+        client.handle(at(ms), Input::Item(conn, shown(&timeline_entry(1, 9, 400, "x"))));
         client.cursor().upto(log)
     };
     assert_eq!((covered(1399), covered(1400)), (9, 5));

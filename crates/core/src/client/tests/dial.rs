@@ -31,22 +31,29 @@ enum NetEvent {
 struct Net {
     client: Client,
     now: u64,
-    does: [ServerBehavior; 3],
+    behaviors: [ServerBehavior; 3],
     order: u64,
-    way: BTreeMap<(u64, u64), NetEvent>,
+    in_flight: BTreeMap<(u64, u64), NetEvent>,
     /// The server of each active dial.
     dials: BTreeMap<Conn, usize>,
 }
 
 impl Net {
     fn new(does: [ServerBehavior; 3]) -> Self {
-        let (way, dials) = Default::default();
-        Self { client: Client::new(config(), 1), now: 0, does, order: 0, way, dials }
+        let (in_flight, dials) = Default::default();
+        Self {
+            client: Client::new(config(), 1),
+            now: 0,
+            behaviors: does,
+            order: 0,
+            in_flight,
+            dials,
+        }
     }
 
-    fn later(&mut self, ms: u64, comes: NetEvent) {
+    fn later(&mut self, ms: u64, event: NetEvent) {
         self.order += 1;
-        self.way.insert((self.now + ms, self.order), comes);
+        self.in_flight.insert((self.now + ms, self.order), event);
     }
 
     fn drain(&mut self) {
@@ -65,7 +72,7 @@ impl Net {
                 Output::Request(conn, Request::Attach(_)) => {
                     let server = self.dials[&conn];
                     let (request, code) = (RequestId(0), Code::NotReady);
-                    let item = match self.does[server] {
+                    let item = match self.behaviors[server] {
                         ServerBehavior::Accepts(_) => {
                             Item::Welcome(welcome(["s1", "s2", "s3"][server]))
                         }
@@ -86,30 +93,32 @@ impl Net {
         while self.client.server().is_none() {
             let due =
                 self.client.next_deadline().map_or(u64::MAX, |at| at.as_micros().div_ceil(1000));
-            let comes = self.way.first_key_value().map_or(u64::MAX, |((at, _), _)| *at);
-            if due.min(comes) > upto {
+            let next_event_ms =
+                self.in_flight.first_key_value().map_or(u64::MAX, |((at, _), _)| *at);
+            if due.min(next_event_ms) > upto {
                 self.now = upto;
                 break;
             }
-            self.now = self.now.max(due.min(comes));
-            if due < comes {
+            self.now = self.now.max(due.min(next_event_ms));
+            if due < next_event_ms {
                 self.client.handle_timeout(at(self.now));
-            } else if let Some((_, comes)) = self.way.pop_first() {
-                self.comes(comes);
+            } else if let Some((_, next_event_ms)) = self.in_flight.pop_first() {
+                self.handle(next_event_ms);
             }
             self.drain();
         }
         self.now
     }
 
-    fn comes(&mut self, comes: NetEvent) {
-        match comes {
+    fn handle(&mut self, event: NetEvent) {
+        match event {
             NetEvent::Answer(input) => self.client.handle(at(self.now), input),
             NetEvent::Dial(conn) => {
                 let Some(server) = self.dials.get(&conn) else { return };
-                let does = self.does[*server];
+                let does = self.behaviors[*server];
                 if does != ServerBehavior::Silent {
-                    self.way.retain(|_, comes| !matches!(comes, NetEvent::Dial(of) if *of == conn));
+                    self.in_flight
+                        .retain(|_, event| !matches!(event, NetEvent::Dial(of) if *of == conn));
                 }
                 match does {
                     ServerBehavior::Silent => {}
@@ -132,7 +141,7 @@ impl Net {
     fn lose(&mut self) {
         let (conn, _) = self.dials.pop_last().unwrap();
         assert!(self.dials.is_empty(), "all others were hung up");
-        self.way.clear();
+        self.in_flight.clear();
         self.client.handle(at(self.now), Input::Disconnected(conn, "gone".into()));
         self.drain();
     }
@@ -158,9 +167,9 @@ fn restarted_server_is_found_while_others_are_silent() {
         let mut net =
             Net::new([ServerBehavior::Silent, ServerBehavior::Silent, ServerBehavior::Refuses]);
         net.go(down);
-        net.does[2] = ServerBehavior::Starts(5);
+        net.behaviors[2] = ServerBehavior::Starts(5);
         net.go(down * 2);
-        net.does[2] = ServerBehavior::Accepts(5);
+        net.behaviors[2] = ServerBehavior::Accepts(5);
         let waited = net.go(down * 2 + 60_000) - down * 2;
         // Its own backoff, plus the turns of the other two.
         assert!(waited <= 7010, "{waited} ms after {down} ms");
@@ -172,7 +181,7 @@ fn restored_network_is_noticed_within_seconds() {
     for down in [500, 5500, 10_500, 33_000] {
         let mut net = Net::new([ServerBehavior::Silent; 3]);
         net.go(down);
-        net.does = [ServerBehavior::Accepts(5); 3];
+        net.behaviors = [ServerBehavior::Accepts(5); 3];
         let waited = net.go(down + 60_000) - down;
         assert!(waited <= 4010, "{waited} ms after {down} ms");
     }
@@ -184,7 +193,7 @@ fn distant_server_is_attached_at_first_dial() {
     // cancelled.
     let mut net = Net::new([ServerBehavior::Accepts(1400); 3]);
     assert_eq!(net.go(60_000), 1401);
-    assert_eq!(net.client.server(), Some(&slot("s1")));
+    assert_eq!(net.client.server(), Some(&server_name("s1")));
     assert_eq!(net.dials.len(), 1);
 }
 
@@ -212,7 +221,7 @@ fn background_connection_waits_for_current_attach() {
         Net::new([ServerBehavior::Accepts(1400), ServerBehavior::Hangs, ServerBehavior::Hangs]);
     // The second server, dialled after one second, gets two and a half seconds.
     assert_eq!(net.go(60_000), 1001 + 2500 + 1);
-    assert_eq!(net.client.server(), Some(&slot("s1")));
+    assert_eq!(net.client.server(), Some(&server_name("s1")));
 }
 
 #[test]
@@ -279,8 +288,11 @@ fn next_server_is_dialled_in_parallel_with_silent_one() {
     assert_eq!(drain(&mut client), []);
     client.handle_timeout(at(1000));
     let outputs = drain(&mut client);
-    let why = LostWhy::Silent;
-    assert_eq!(outputs[0], Output::Emit(ClientEvent::Unreachable { addr: "s1:1".into(), why }));
+    let reason = LostWhy::Silent;
+    assert_eq!(
+        outputs[0],
+        Output::Emit(ClientEvent::Unreachable { addr: "s1:1".into(), why: reason })
+    );
     assert!(matches!(&outputs[1], Output::Dial(Conn(2), addr) if addr != "s1:1"), "{outputs:?}");
 }
 
@@ -292,11 +304,12 @@ fn foreign_cluster_is_reported_immediately() {
         let (conn, _) = dialed(&mut client);
         client.handle(at(dial), Input::Stranger(conn, "unknown issuer".into()));
     }
-    let told = events(&mut client);
-    let Some(ClientEvent::Ended(Some(Failure::Refused(Code::Invalid, why)))) = told.last() else {
-        panic!("{told:?}");
+    let emitted = events(&mut client);
+    let Some(ClientEvent::Ended(Some(Failure::Refused(Code::Invalid, reason)))) = emitted.last()
+    else {
+        panic!("{emitted:?}");
     };
-    assert!(why.contains("another cluster") && why.contains("unknown issuer"), "{why}");
+    assert!(reason.contains("another cluster") && reason.contains("unknown issuer"), "{reason}");
 }
 
 #[test]
@@ -348,5 +361,5 @@ fn untrusted_server_on_cancelled_dial_is_ignored() {
     client.handle(at(11), Input::Stranger(first, "who".into()));
     assert_eq!(drain(&mut client), []);
     accept(&mut client, 12, second, welcome("s2"));
-    assert_eq!(client.server(), Some(&slot("s2")));
+    assert_eq!(client.server(), Some(&server_name("s2")));
 }

@@ -50,8 +50,8 @@ fn message_waits_until_text_and_id_are_journaled() {
     assert_eq!(sends, [], "not on disk yet");
     let [(2, noted)] = notes.as_slice() else { panic!("{notes:?}") };
     let (to, text) = lobby("hello");
-    let [said, Note::Named { nth: 1, mid }] = noted.as_slice() else { panic!("{noted:?}") };
-    assert_eq!(*said, Note::Said { nth: 1, to, text, level: Level::Stored });
+    let [note, Note::Named { nth: 1, mid }] = noted.as_slice() else { panic!("{noted:?}") };
+    assert_eq!(*note, Note::Said { nth: 1, to, text, level: Level::Stored });
 
     client.handle(at(2), Input::Kept(1));
     assert_eq!(left(&mut client).1, [], "another batch");
@@ -113,23 +113,23 @@ fn restored_message_keeps_its_file_its_parent_and_its_id() {
         Output::Request(_, request @ Request::Feature(_)) => Some(request),
         _ => None,
     });
-    let Some(Request::Feature(asked)) = &sent else { panic!("nothing was sent") };
-    let send = Send { request: asked.request, to, mid, text, level: Level::Stored };
+    let Some(Request::Feature(feature_request)) = &sent else { panic!("nothing was sent") };
+    let send = Send { request: feature_request.request, to, mid, text, level: Level::Stored };
     assert_eq!(sent, Some(SendFile::request(send, reply, file)));
 }
 
 #[test]
 fn restored_messages_are_sent_first_with_their_ids() {
     let (first, second) = (Mid::at(CLOCK_MS - 90, 1), Mid::at(CLOCK_MS - 80, 2));
-    let said = |nth, text| {
+    let submitted = |nth, text| {
         let (to, text) = lobby(text);
         Note::Said { nth, to, text, level: Level::Replicated }
     };
     let notes = [
         Note::Account(ME),
-        said(1, "one"),
-        said(2, "two"),
-        said(4, "four"),
+        submitted(1, "one"),
+        submitted(2, "two"),
+        submitted(4, "four"),
         Note::Named { nth: 1, mid: first },
         Note::Named { nth: 2, mid: second },
         Note::Done { nth: 1 },
@@ -162,8 +162,8 @@ fn restored_messages_are_sent_first_with_their_ids() {
 #[test]
 fn messages_of_another_account_are_never_sent() {
     let (to, text) = lobby("secret");
-    let said = Note::Said { nth: 1, to, text, level: Level::Replicated };
-    let notes = [Note::Account(AccountId::new(8)), said];
+    let note = Note::Said { nth: 1, to, text, level: Level::Replicated };
+    let notes = [Note::Account(AccountId::new(8)), note];
     let mut client = keeping(notes.into_iter().collect());
     attach(&mut client);
     let outputs = drain(&mut client);
@@ -201,7 +201,7 @@ fn journaled_message_has_one_id_across_crashes() {
         let mut disk: Vec<Vec<Note>> = Vec::new();
         let mut taken: BTreeMap<String, BTreeSet<Mid>> = BTreeMap::new();
         let mut safe: BTreeSet<String> = BTreeSet::new();
-        let (mut said, mut now) = (0, 0);
+        let (mut sent_count, mut now) = (0, 0);
         let restart = |disk: &[Vec<Note>]| keeping(disk.iter().flatten().cloned().collect());
         let mut client = restart(&disk);
         let mut writing: VecDeque<(u64, Vec<Note>)> = VecDeque::new();
@@ -233,10 +233,10 @@ fn journaled_message_has_one_id_across_crashes() {
                     }
                 }
                 4 | 5 => {
-                    said += 1;
-                    let (to, text) = lobby(&format!("text {said}"));
-                    texts.insert(Ticket(said), text.clone());
-                    let (ticket, level) = (Ticket(said), Level::Replicated);
+                    sent_count += 1;
+                    let (to, text) = lobby(&format!("text {sent_count}"));
+                    texts.insert(Ticket(sent_count), text.clone());
+                    let (ticket, level) = (Ticket(sent_count), Level::Replicated);
                     let send = Command::Send { ticket, to, text, level };
                     client.handle(at(now), Input::Command(send));
                 }
@@ -322,11 +322,11 @@ fn journaled_message_has_one_id_across_crashes() {
 
 #[test]
 fn out_of_range_message_numbers_are_rejected() {
-    for (nth, sound) in [(1 << 48, true), ((1 << 48) + 1, false), (u64::MAX, false)] {
+    for (nth, is_valid) in [(1 << 48, true), ((1 << 48) + 1, false), (u64::MAX, false)] {
         let (to, text) = lobby("one");
         let notes = vec![Note::Said { nth, to, text, level: Level::Stored }];
         let read = Note::decode(&Note::encode(&notes));
-        assert_eq!(read.is_some(), sound, "{nth}");
+        assert_eq!(read.is_some(), is_valid, "{nth}");
         let mut client = keeping(read.into_iter().flatten().collect());
         send_text(&mut client, 5, "two");
         attach(&mut client);
@@ -338,9 +338,10 @@ fn new_ids_follow_restored_ones_despite_early_request() {
     // Generated from a server clock that was half a second ahead.
     let before = Mid::at(CLOCK_MS + 500, 1);
     let (to, text) = lobby("one");
-    let said = Note::Said { nth: 1, to, text, level: Level::Stored };
-    let mut client = keeping([said, Note::Named { nth: 1, mid: before }].into_iter().collect());
-    ask(&mut client, 0, 4, Ask::Nick { nick: "anna".into() });
+    let submitted = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let mut client =
+        keeping([submitted, Note::Named { nth: 1, mid: before }].into_iter().collect());
+    submit(&mut client, 0, 4, Ask::Nick { nick: "anna".into() });
     attach(&mut client);
     send_text(&mut client, 5, "two");
     let (notes, _) = left(&mut client);

@@ -11,7 +11,7 @@ fn silent_server_is_pinged_then_left_after_two_seconds() {
         assert!(matches!(&drain(&mut client)[..], [Output::Request(_, Request::Ping(_))]));
     }
     client.handle_timeout(at(2000));
-    let lost = ClientEvent::Lost { server: slot("s1"), why: LostWhy::Silent };
+    let lost = ClientEvent::Lost { server: server_name("s1"), why: LostWhy::Silent };
     let outputs = drain(&mut client);
     assert_eq!(outputs[..2], [Output::Hangup(Conn(1)), Output::Emit(lost)]);
     assert!(matches!(&outputs[2], Output::Dial(..)), "at once: {outputs:?}");
@@ -40,7 +40,7 @@ fn hint_needs_an_unanswered_probe() {
     client.handle(at(81), Input::Item(conn, Item::Pong(older)));
     drain(&mut client);
     client.handle_timeout(at(140));
-    let lost = ClientEvent::Lost { server: slot("s1"), why: LostWhy::Dead };
+    let lost = ClientEvent::Lost { server: server_name("s1"), why: LostWhy::Dead };
     assert_eq!(drain(&mut client)[1], Output::Emit(lost));
 }
 
@@ -152,7 +152,7 @@ fn client_stalled_over_half_the_timeout_pings_again() {
 }
 
 /// Runs the client every `every` milliseconds and returns whether it is still attached.
-fn turns(
+fn run_ticks(
     client: &mut Client,
     every: u64,
     mut from: u64,
@@ -174,23 +174,26 @@ fn turns(
 fn packet_acks_keep_slow_server_alive() {
     let (mut client, conn) = answered_after(0);
     let lives = || Some(Input::Acknowledged(conn));
-    assert!(turns(&mut client, 100, 0, 29_900, lives));
-    assert!(!turns(&mut client, 100, 29_900, 30_000, lives), "half a minute without any");
+    assert!(run_ticks(&mut client, 100, 0, 29_900, lives));
+    assert!(!run_ticks(&mut client, 100, 29_900, 30_000, lives), "half a minute without any");
 }
 
 #[test]
 fn server_times_out_two_seconds_after_last_packet_ack() {
     let (mut client, conn) = answered_after(0);
-    assert!(turns(&mut client, 100, 0, 3000, || Some(Input::Acknowledged(conn))));
-    assert!(turns(&mut client, 100, 3000, 4900, || None));
-    assert!(!turns(&mut client, 100, 4900, 5000, || None));
+    assert!(run_ticks(&mut client, 100, 0, 3000, || Some(Input::Acknowledged(conn))));
+    assert!(run_ticks(&mut client, 100, 3000, 4900, || None));
+    assert!(!run_ticks(&mut client, 100, 4900, 5000, || None));
 }
 
 #[test]
 fn late_client_grants_bounded_grace() {
     let (mut client, _) = answered_after(0);
-    assert!(turns(&mut client, 900, 0, 9000, || None), "each turn is some 400 ms late");
-    assert!(!turns(&mut client, 900, 9000, 10_800, || None), "ten seconds are enough for anybody");
+    assert!(run_ticks(&mut client, 900, 0, 9000, || None), "each turn is some 400 ms late");
+    assert!(
+        !run_ticks(&mut client, 900, 9000, 10_800, || None),
+        "ten seconds are enough for anybody"
+    );
 }
 
 #[test]

@@ -16,10 +16,10 @@ fn login() -> Login {
 }
 
 /// The client's requests as text, with logins decoded.
-fn said(client: &mut Client) -> Vec<String> {
-    let say = |request: Request| match request {
-        Request::Feature(Asked { number: Login::NUMBER, what, .. }) => {
-            let login: Login = postcard::from_bytes(&what).unwrap();
+fn request_texts(client: &mut Client) -> Vec<String> {
+    let describe = |request: Request| match request {
+        Request::Feature(Asked { number: Login::NUMBER, what: payload, .. }) => {
+            let login: Login = postcard::from_bytes(&payload).unwrap();
             format!("login {} {}", login.name, login.password.reveal())
         }
         Request::Feature(Asked { number: CheckName::NUMBER, .. }) => "check the name".into(),
@@ -27,12 +27,12 @@ fn said(client: &mut Client) -> Vec<String> {
         Request::Detach(_) => "detach".into(),
         other => panic!("{other:?}"),
     };
-    requests(client).into_iter().map(say).collect()
+    requests(client).into_iter().map(describe).collect()
 }
 
-fn let_in(client: &mut Client, conn: Conn) {
-    let fact = LoggedIn { account: BOB, token: vec![5] }.to_fact();
-    client.handle(at(2), Input::Item(conn, Item::Fact(fact)));
+fn accept_login(client: &mut Client, conn: Conn) {
+    let update = LoggedIn { account: BOB, token: vec![5] }.to_fact();
+    client.handle(at(2), Input::Item(conn, Item::Fact(update)));
 }
 
 fn refuse(client: &mut Client, conn: Conn, code: Code) {
@@ -47,9 +47,9 @@ fn login_precedes_attach_and_password_is_forgotten() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     client.handle(at(1), Input::Connected(conn));
-    assert_eq!(said(&mut client), ["login bob correct horse"]);
-    let_in(&mut client, conn);
-    assert_eq!(said(&mut client), ["attach [5] as None"]);
+    assert_eq!(request_texts(&mut client), ["login bob correct horse"]);
+    accept_login(&mut client, conn);
+    assert_eq!(request_texts(&mut client), ["attach [5] as None"]);
     let welcome = Welcome { account: BOB, ..welcome("s1") };
     client.handle(at(3), Input::Item(conn, Item::Welcome(welcome)));
     assert_eq!((client.account(), client.login.is_none()), (Some(BOB), true));
@@ -57,7 +57,11 @@ fn login_precedes_attach_and_password_is_forgotten() {
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
     client.handle(at(101), Input::Connected(conn));
-    assert_eq!(said(&mut client), ["attach [1] as Some(\"ann\")"], "with the newest token");
+    assert_eq!(
+        request_texts(&mut client),
+        ["attach [1] as Some(\"ann\")"],
+        "with the newest token"
+    );
 }
 
 #[test]
@@ -71,10 +75,10 @@ fn wrong_password_ends_new_client_and_busy_server_fails_over() {
     let (conn, addr) = dialed(&mut client);
     assert_ne!(addr, "s1:1");
     client.handle(at(3), Input::Connected(conn));
-    assert_eq!(said(&mut client), ["login bob correct horse"]);
+    assert_eq!(request_texts(&mut client), ["login bob correct horse"]);
     refuse(&mut client, conn, Code::Forbidden);
-    let why = Failure::Refused(Code::Forbidden, "no".into());
-    assert_eq!(events(&mut client), [ClientEvent::Ended(Some(why))]);
+    let reason = Failure::Refused(Code::Forbidden, "no".into());
+    assert_eq!(events(&mut client), [ClientEvent::Ended(Some(reason))]);
 }
 
 #[test]
@@ -89,9 +93,11 @@ fn wrong_password_keeps_previous_account() {
     client.handle(at(2), Input::Connected(conn));
     drain(&mut client);
     refuse(&mut client, conn, Code::Forbidden);
-    let told = drain(&mut client);
-    assert_eq!(told[0], Output::Emit(ClientEvent::Notice("no".into())));
-    assert!(matches!(&told[1], Output::Request(_, Request::Attach(attach)) if attach.token == [1]));
+    let emitted = drain(&mut client);
+    assert_eq!(emitted[0], Output::Emit(ClientEvent::Notice("no".into())));
+    assert!(
+        matches!(&emitted[1], Output::Request(_, Request::Attach(attach)) if attach.token == [1])
+    );
 }
 
 #[test]
@@ -100,11 +106,11 @@ fn pending_requests_do_not_apply_to_new_account() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, Welcome { minor: FEATURES_SINCE, ..welcome("s1") });
-    ask(&mut client, 1, 5, Ask::Nick { nick: "cid".into() });
+    submit(&mut client, 1, 5, Ask::Nick { nick: "cid".into() });
     client.log_in(at(1), login()).unwrap();
     let (conn, _) = dialed(&mut client);
     client.handle(at(2), Input::Connected(conn));
-    let_in(&mut client, conn);
+    accept_login(&mut client, conn);
     let failed = ClientEvent::Failed { ticket: Ticket(5), failure: Failure::Ended };
     assert_eq!(events(&mut client), [failed]);
     let welcome = Welcome { account: BOB, ..welcome("s1") };
@@ -116,8 +122,8 @@ fn pending_requests_do_not_apply_to_new_account() {
 fn login_is_refused_while_message_is_unreplicated() {
     let (mut client, _) = attached();
     send_text(&mut client, 1, "hello");
-    let why = "your last message has not been replicated yet; try again in a moment";
-    assert_eq!(client.log_in(at(2), login()), Err(Failure::Refused(Code::Busy, why.into())));
+    let reason = "your last message has not been replicated yet; try again in a moment";
+    assert_eq!(client.log_in(at(2), login()), Err(Failure::Refused(Code::Busy, reason.into())));
 }
 
 #[test]
@@ -138,9 +144,9 @@ fn login_with_token_is_refused_until_journal_is_sent() {
 /// A journal with an unsent message, possibly from before there was an account.
 fn journal_of(account: Option<AccountId>) -> Journal {
     let (to, text, level) = (Target::Room("lobby".into()), "hello".to_owned(), Level::Stored);
-    let said = Note::Said { nth: 1, to, text, level };
+    let note = Note::Said { nth: 1, to, text, level };
     let named = Note::Named { nth: 1, mid: Mid::at(CLOCK_MS, 1) };
-    account.map(Note::Account).into_iter().chain([said, named]).collect()
+    account.map(Note::Account).into_iter().chain([note, named]).collect()
 }
 
 /// Bob logs in on a client with that journal.
@@ -151,29 +157,29 @@ fn log_in_with_journal_of(account: Option<AccountId>) -> (Client, Conn) {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     client.handle(at(1), Input::Connected(conn));
-    let_in(&mut client, conn);
+    accept_login(&mut client, conn);
     (client, conn)
 }
 
 #[test]
 fn journal_is_sent_after_logging_in_again() {
-    for whose in [Some(BOB), None] {
-        let (mut client, conn) = log_in_with_journal_of(whose);
+    for account in [Some(BOB), None] {
+        let (mut client, conn) = log_in_with_journal_of(account);
         let welcome = Welcome { account: BOB, ..welcome("s1") };
         client.handle(at(3), Input::Item(conn, Item::Welcome(welcome)));
-        let said: Vec<String> = sends(&mut client).into_iter().map(|send| send.text).collect();
-        assert_eq!(said, ["hello"], "{whose:?}");
+        let sent: Vec<String> = sends(&mut client).into_iter().map(|send| send.text).collect();
+        assert_eq!(sent, ["hello"], "{account:?}");
     }
 }
 
 #[test]
 fn login_with_foreign_journal_ends_client() {
     let (mut client, _) = log_in_with_journal_of(Some(ME));
-    let told = events(&mut client);
+    let emitted = events(&mut client);
     let conflict = |failure: &Failure| matches!(failure, Failure::Refused(Code::Conflict, _));
     assert!(
-        matches!(told.last(), Some(ClientEvent::Ended(Some(why))) if conflict(why)),
-        "{told:?}"
+        matches!(emitted.last(), Some(ClientEvent::Ended(Some(reason))) if conflict(reason)),
+        "{emitted:?}"
     );
     assert!(client.token().is_empty());
 }
@@ -193,9 +199,9 @@ fn debug_output_hides_password() {
 #[test]
 fn login_at_older_server_is_refused() {
     let (mut client, _) = attached();
-    let why = "s1 does not support passwords: it runs an older version; upgrade it";
-    assert_eq!(client.log_in(at(1), login()), Err(Failure::Refused(Code::Unknown, why.into())));
-    assert_eq!(client.server(), Some(&slot("s1")), "it stays there");
+    let reason = "s1 does not support passwords: it runs an older version; upgrade it";
+    assert_eq!(client.log_in(at(1), login()), Err(Failure::Refused(Code::Unknown, reason.into())));
+    assert_eq!(client.server(), Some(&server_name("s1")), "it stays there");
 }
 
 #[test]
@@ -209,10 +215,10 @@ fn a_reset_is_retried_at_the_next_server_with_the_same_id() {
         let (conn, _) = dialed(&mut client);
         client.handle(at(2), Input::Connected(conn));
         let sent = requests(&mut client);
-        let [Request::Feature(asked)] = &sent[..] else { panic!("{sent:?}") };
-        assert_eq!(asked.number, ResetPassword::NUMBER);
+        let [Request::Feature(feature_request)] = &sent[..] else { panic!("{sent:?}") };
+        assert_eq!(feature_request.number, ResetPassword::NUMBER);
         refuse(&mut client, conn, Code::NotReady);
-        asked.mid
+        feature_request.mid
     });
     assert_eq!(ids[0], ids[1]);
 }
@@ -224,7 +230,7 @@ fn checking() -> (Client, Conn) {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     client.handle(at(1), Input::Connected(conn));
-    assert_eq!(said(&mut client), ["check the name"]);
+    assert_eq!(request_texts(&mut client), ["check the name"]);
     (client, conn)
 }
 
@@ -233,12 +239,12 @@ fn a_guest_that_checks_its_name_attaches_only_if_it_is_free() {
     let (mut client, conn) = checking();
     let done = crate::wire::session::Plain { request: RequestId(1) };
     client.handle(at(2), Input::Item(conn, Item::Done(done)));
-    assert_eq!(said(&mut client), ["attach [] as Some(\"bob\")"]);
+    assert_eq!(request_texts(&mut client), ["attach [] as Some(\"bob\")"]);
 
     let (mut client, conn) = checking();
     refuse(&mut client, conn, Code::Conflict);
-    let why = Failure::Refused(Code::Conflict, "no".into());
-    assert_eq!(events(&mut client), [ClientEvent::Ended(Some(why))]);
+    let reason = Failure::Refused(Code::Conflict, "no".into());
+    assert_eq!(events(&mut client), [ClientEvent::Ended(Some(reason))]);
 }
 
 #[test]
@@ -247,5 +253,5 @@ fn a_guest_attaches_without_the_name_check_if_a_server_is_too_old_for_it() {
     refuse(&mut client, conn, Code::Protocol);
     let (conn, _) = dialed(&mut client);
     client.handle(at(3), Input::Connected(conn));
-    assert_eq!(said(&mut client), ["attach [] as Some(\"bob\")"]);
+    assert_eq!(request_texts(&mut client), ["attach [] as Some(\"bob\")"]);
 }

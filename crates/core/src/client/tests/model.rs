@@ -52,18 +52,18 @@ struct Server {
 
 impl Server {
     fn vector(&self) -> Vector {
-        let entry = |(origin, lines): (&u128, &Vec<Line>)| {
-            (Log::of(Origin::new(*origin)), lines.len() as u64)
+        let entry = |(origin, entries): (&u128, &Vec<Line>)| {
+            (Log::of(Origin::new(*origin)), entries.len() as u64)
         };
         self.logs.iter().map(entry).collect()
     }
 
     fn timeline(&self) -> Vec<Line> {
-        let mut lines: Vec<_> = self.logs.values().flatten().cloned().collect();
-        lines.sort_by_key(Line::key);
+        let mut entries: Vec<_> = self.logs.values().flatten().cloned().collect();
+        entries.sort_by_key(Line::key);
         let mut seen = BTreeSet::new();
-        lines.retain(|line| seen.insert(line.event.mid));
-        lines
+        entries.retain(|entry| seen.insert(entry.event.mid));
+        entries
     }
 }
 
@@ -73,10 +73,10 @@ struct World {
     clock: u64,
     attached: Option<(Conn, usize)>,
     requests: std::collections::VecDeque<Request>,
-    said: u64,
+    sent_count: u64,
     others: u64,
     /// The entries delivered to the client, in order.
-    told: Vec<Line>,
+    delivered: Vec<Line>,
 }
 
 impl World {
@@ -87,13 +87,13 @@ impl World {
             clock: 0,
             attached: None,
             requests: Default::default(),
-            said: 0,
+            sent_count: 0,
             others: 0,
-            told: Vec::new(),
+            delivered: Vec::new(),
         };
         world.advance();
         let open = Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
-        ask(&mut world.client, world.clock, 0, open);
+        submit(&mut world.client, world.clock, 0, open);
         world.drain();
         world.serve(10);
         world
@@ -121,7 +121,7 @@ impl World {
                 Output::Request(conn, Request::Attach(attach)) => self.attach(conn, &attach),
                 Output::Request(_, request) => self.requests.push_back(request),
                 Output::Hangup(_) => self.attached = None,
-                Output::Emit(ClientEvent::Line { line, .. }) => self.told.push(line),
+                Output::Emit(ClientEvent::Line { line: entry, .. }) => self.delivered.push(entry),
                 Output::Keep(..) | Output::Emit(_) | Output::Tell(_) => {}
             }
         }
@@ -146,11 +146,11 @@ impl World {
         let missed: Vec<_> = self.servers[server]
             .timeline()
             .into_iter()
-            .filter(|line| !rooms.is_empty() && !attach.cursor.covers(line.key().event()))
+            .filter(|key| !rooms.is_empty() && !attach.cursor.covers(key.key().event()))
             .collect();
         self.client.handle(at(self.clock), Input::Item(conn, Item::Welcome(welcome)));
-        for line in missed {
-            self.client.handle(at(self.clock), Input::Item(conn, shown(&line)));
+        for key in missed {
+            self.client.handle(at(self.clock), Input::Item(conn, shown(&key)));
         }
     }
 
@@ -159,18 +159,19 @@ impl World {
         let origin = server as u128 + 1;
         self.servers[server].mids.insert(mid);
         let log = self.servers[server].logs.entry(origin).or_default();
-        let mut event = (*line(origin, log.len() as u64 + 1, self.clock, text).event).clone();
+        let mut event =
+            (*timeline_entry(origin, log.len() as u64 + 1, self.clock, text).event).clone();
         (event.mid, event.actor) = (mid, actor);
-        let line = Line { origin: Origin::new(origin), event: Arc::new(event) };
-        log.push(line.clone());
-        line
+        let entry = Line { origin: Origin::new(origin), event: Arc::new(event) };
+        log.push(entry.clone());
+        entry
     }
 
     /// Delivers a server's newly received entries to its session.
-    fn deliver(&mut self, server: usize, lines: Vec<Line>) {
+    fn deliver(&mut self, server: usize, entries: Vec<Line>) {
         if self.attached.is_some_and(|(_, at)| at == server) {
-            for line in lines {
-                self.item(shown(&line));
+            for entry in entries {
+                self.item(shown(&entry));
             }
         }
     }
@@ -184,35 +185,36 @@ impl World {
             match request {
                 Request::Open(open) => {
                     let open: Open = read(&open);
-                    let mut lines = self.servers[server].timeline();
-                    lines.drain(..lines.len().saturating_sub(10));
+                    let mut entries = self.servers[server].timeline();
+                    entries.drain(..entries.len().saturating_sub(10));
                     let (request, room) = (open.request, lobby());
                     self.item(Item::RoomOpened(RoomOpened {
                         request,
                         room,
-                        lines,
+                        lines: entries,
                         complete: true,
                         unreachable: vec![],
                     }));
                 }
                 Request::Send(send) => {
                     if !self.servers[server].mids.contains(&send.mid) {
-                        let line = self.append(server, send.mid, ME, &send.text);
-                        self.deliver(server, vec![line]);
+                        let entry = self.append(server, send.mid, ME, &send.text);
+                        self.deliver(server, vec![entry]);
                     }
                     self.item(sent(&send, Level::Stored));
                 }
                 Request::History(history) => {
                     let history: History = read(&history);
-                    let mut lines = self.servers[server].timeline();
-                    lines.retain(|line| history.before.is_none_or(|before| line.key() < before));
-                    let skip = lines.len().saturating_sub(3);
-                    lines.drain(..skip);
+                    let mut entries = self.servers[server].timeline();
+                    entries
+                        .retain(|entry| history.before.is_none_or(|before| entry.key() < before));
+                    let skip = entries.len().saturating_sub(3);
+                    entries.drain(..skip);
                     let (request, more) = (history.request, skip > 0);
                     let unreachable = vec![];
                     self.item(Item::Page(Page {
                         request,
-                        lines,
+                        lines: entries,
                         more,
                         complete: true,
                         unreachable,
@@ -227,12 +229,14 @@ impl World {
         if to == from {
             return;
         }
-        for (origin, lines) in self.servers[from].logs.clone() {
+        for (origin, entries) in self.servers[from].logs.clone() {
             let server = &mut self.servers[to];
             let have = server.logs.get(&origin).map_or(0, Vec::len);
-            let Some(fresh) = lines.get(have..).filter(|fresh| !fresh.is_empty()) else { continue };
+            let Some(fresh) = entries.get(have..).filter(|fresh| !fresh.is_empty()) else {
+                continue;
+            };
             server.logs.entry(origin).or_default().extend_from_slice(fresh);
-            server.mids.extend(fresh.iter().map(|line| line.event.mid));
+            server.mids.extend(fresh.iter().map(|entry| entry.event.mid));
             self.deliver(to, fresh.to_vec());
         }
     }
@@ -240,9 +244,9 @@ impl World {
     fn step(&mut self, step: Step) {
         match step {
             Step::Submit => {
-                self.said += 1;
-                let (ticket, to) = (Ticket(self.said), Target::Room("lobby".into()));
-                let (text, level) = (self.said.to_string(), Level::Stored);
+                self.sent_count += 1;
+                let (ticket, to) = (Ticket(self.sent_count), Target::Room("lobby".into()));
+                let (text, level) = (self.sent_count.to_string(), Level::Stored);
                 let send = Command::Send { ticket, to, text, level };
                 self.client.handle(at(self.clock), Input::Command(send));
                 self.drain();
@@ -250,8 +254,8 @@ impl World {
             Step::Other(server) => {
                 self.others += 1;
                 let mid = Mid::new(self.others.into());
-                let line = self.append(server, mid, AccountId::new(8), "other");
-                self.deliver(server, vec![line]);
+                let entry = self.append(server, mid, AccountId::new(8), "other");
+                self.deliver(server, vec![entry]);
             }
             Step::Sync(to, from) => self.sync(to, from),
             Step::Serve(count) => self.serve(count),
@@ -312,17 +316,17 @@ proptest! {
             world.step(step);
         }
         world.heal();
-        let told: Vec<_> = world.told.iter().map(|line| line.event.mid).collect();
-        let set: BTreeSet<_> = told.iter().copied().collect();
-        prop_assert_eq!(told.len(), set.len(), "told twice");
+        let reported: Vec<_> = world.delivered.iter().map(|entry| entry.event.mid).collect();
+        let set: BTreeSet<_> = reported.iter().copied().collect();
+        prop_assert_eq!(reported.len(), set.len(), "told twice");
         let timeline = world.servers[0].timeline();
-        let all: BTreeSet<_> = timeline.iter().map(|line| line.event.mid).collect();
+        let all: BTreeSet<_> = timeline.iter().map(|entry| entry.event.mid).collect();
         prop_assert_eq!(&set, &all, "lost");
-        let mut own: Vec<_> = timeline.iter().filter(|line| line.event.actor == ME).collect();
-        prop_assert_eq!(own.len() as u64, world.said);
-        own.sort_by_key(|line| line.event.mid);
-        let texts: Vec<u64> = own.iter().map(|line| {
-            let Some(Body::Msg(msg)) = line.event.body() else { panic!("no message") };
+        let mut own: Vec<_> = timeline.iter().filter(|entry| entry.event.actor == ME).collect();
+        prop_assert_eq!(own.len() as u64, world.sent_count);
+        own.sort_by_key(|entry| entry.event.mid);
+        let texts: Vec<u64> = own.iter().map(|entry| {
+            let Some(Body::Msg(msg)) = entry.event.body() else { panic!("no message") };
             msg.text.parse().unwrap()
         }).collect();
         prop_assert!(texts.is_sorted(), "ids rise in the order of saying: {texts:?}");

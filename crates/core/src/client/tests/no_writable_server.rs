@@ -18,14 +18,14 @@ fn listen(client: &mut Client, conn: Conn, ms: std::ops::Range<u64>) -> Vec<Outp
 }
 
 /// The application's events about its servers.
-fn told(outputs: &[Output]) -> Vec<String> {
-    let told = outputs.iter().filter_map(|output| match output {
+fn server_events(outputs: &[Output]) -> Vec<String> {
+    let emitted = outputs.iter().filter_map(|output| match output {
         Output::Emit(ClientEvent::Lost { why: LostWhy::Looking, .. }) => Some("looks".to_owned()),
         Output::Emit(ClientEvent::Lost { server, .. }) => Some(format!("lost {server}")),
         Output::Emit(ClientEvent::Held { server, .. }) => Some(format!("held at {server}")),
         _ => None,
     });
-    told.collect()
+    emitted.collect()
 }
 
 /// Rejects the client's current request. If the client fails over, the next server accepts it.
@@ -45,7 +45,7 @@ fn reject(client: &mut Client, conn: &mut Conn, ms: u64, code: Code) -> Vec<Stri
         *conn = dialled;
         accept(client, ms, dialled, welcome(addr.trim_end_matches(":1")));
     }
-    told(&outputs)
+    server_events(&outputs)
 }
 
 /// A client with a message that all three servers rejected.
@@ -55,8 +55,8 @@ fn held() -> (Client, Conn) {
     assert_eq!(reject(&mut client, &mut conn, 1000, Code::Storage), ["lost s1"]);
     assert_eq!(reject(&mut client, &mut conn, 1010, Code::ClockSkew).len(), 1);
     let here = client.server().expect("the third").clone();
-    let told = reject(&mut client, &mut conn, 1020, Code::Storage);
-    assert_eq!(told, [format!("held at {here}")]);
+    let emitted = reject(&mut client, &mut conn, 1020, Code::Storage);
+    assert_eq!(emitted, [format!("held at {here}")]);
     assert_eq!(client.server(), Some(&here), "it stays");
     (client, conn)
 }
@@ -73,13 +73,13 @@ fn client_stays_and_retries() {
     };
     let [request] = again(&mut client, conn, 1500..7000)[..] else { panic!("not once") };
     client.handle(at(7000), Input::Item(conn, refuse(request, Code::Storage)));
-    assert_eq!(told(&drain(&mut client)), [""; 0], "that is known");
+    assert_eq!(server_events(&drain(&mut client)), [""; 0], "that is known");
 
     // Later the other servers are retried, without notifying the user.
     let [request] = again(&mut client, conn, 7500..12_000)[..] else { panic!("not once") };
     client.handle(at(12_000), Input::Item(conn, refuse(request, Code::Storage)));
     let outputs = drain(&mut client);
-    assert_eq!(told(&outputs), ["looks"]);
+    assert_eq!(server_events(&outputs), ["looks"]);
     let dial = outputs.into_iter().find_map(|output| match output {
         Output::Dial(conn, addr) => Some((conn, addr)),
         _ => None,
@@ -94,9 +94,9 @@ fn client_stays_and_retries() {
     // The message was accepted, so the next rejection is reported again.
     send_text(&mut client, 6, "two");
     client.handle_timeout(at(12_150));
-    let told = reject(&mut client, &mut conn, 12_200, Code::Storage);
-    assert_ne!(told, ["looks"]);
-    assert_eq!(told.len(), 1);
+    let emitted = reject(&mut client, &mut conn, 12_200, Code::Storage);
+    assert_ne!(emitted, ["looks"]);
+    assert_eq!(emitted.len(), 1);
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn recently_left_server_is_retried_before_holding() {
         client.handle_timeout(at(ms));
         let [send] = &sends(&mut client)[..] else { panic!("not said at {ms}") };
         client.handle(at(ms), Input::Item(conn, refuse(send.request, Code::Storage)));
-        assert_eq!(told(&drain(&mut client)), expected, "at {ms}");
+        assert_eq!(server_events(&drain(&mut client)), expected, "at {ms}");
     }
 }
 
@@ -128,8 +128,8 @@ fn held_messages_are_resent_one_by_one() {
     for ticket in 6..10 {
         send_text(&mut client, ticket, "more");
     }
-    let said = listen(&mut client, conn, 1500..7000);
-    let [Output::Request(_, Request::Send(send))] = &said[..] else { panic!("{said:?}") };
+    let emitted = listen(&mut client, conn, 1500..7000);
+    let [Output::Request(_, Request::Send(send))] = &emitted[..] else { panic!("{emitted:?}") };
     assert_eq!(send.text, "one");
     client.handle(at(7000), Input::Item(conn, sent(send, Level::Stored)));
     assert!(sends(&mut client).len() > 1, "the others after it");
@@ -138,7 +138,7 @@ fn held_messages_are_resent_one_by_one() {
 #[test]
 fn write_request_fails_with_reason() {
     let (mut client, mut conn) = attached();
-    ask(&mut client, 1000, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
+    submit(&mut client, 1000, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
     for ms in [1000, 1010] {
         assert_eq!(reject(&mut client, &mut conn, ms, Code::Storage).len(), 1, "elsewhere");
     }
@@ -157,37 +157,37 @@ fn held_messages_go_one_by_one_at_next_server() {
     client.handle(at(1500), Input::Disconnected(conn, "gone".into()));
     let (conn, addr) = dialed(&mut client);
     accept(&mut client, 1500, conn, welcome(addr.trim_end_matches(":1")));
-    let said: Vec<String> = sends(&mut client).into_iter().map(|send| send.text).collect();
-    assert_eq!(said, ["one"]);
+    let sent: Vec<String> = sends(&mut client).into_iter().map(|send| send.text).collect();
+    assert_eq!(sent, ["one"]);
 }
 
 #[test]
 fn hold_is_reported_once() {
     let (mut client, conn) = held();
     send_text(&mut client, 6, "two");
-    let said = listen(&mut client, conn, 1500..7000);
-    let [Output::Request(_, Request::Send(send))] = &said[..] else { panic!("{said:?}") };
+    let emitted = listen(&mut client, conn, 1500..7000);
+    let [Output::Request(_, Request::Send(send))] = &emitted[..] else { panic!("{emitted:?}") };
     client.handle(at(7000), Input::Item(conn, refuse(send.request, Code::Storage)));
-    assert_eq!(told(&drain(&mut client)), [""; 0]);
+    assert_eq!(server_events(&drain(&mut client)), [""; 0]);
 }
 
 #[test]
 fn reporting_resumes_once_nothing_is_held() {
     let (mut client, mut conn) = held();
     let here = client.server().expect("a server").clone();
-    let said = listen(&mut client, conn, 1500..7000);
-    let [Output::Request(_, Request::Send(send))] = &said[..] else { panic!("{said:?}") };
+    let emitted = listen(&mut client, conn, 1500..7000);
+    let [Output::Request(_, Request::Send(send))] = &emitted[..] else { panic!("{emitted:?}") };
     client.handle(at(7000), Input::Item(conn, refuse(send.request, Code::Kicked)));
     drain(&mut client);
 
     let mut sent_away = client.clone();
     sent_away.handle(at(7010), Input::Item(conn, refuse(RequestId(0), Code::Busy)));
-    assert_eq!(told(&drain(&mut sent_away)), [format!("lost {here}")]);
+    assert_eq!(server_events(&drain(&mut sent_away)), [format!("lost {here}")]);
 
     let (to, text, level) = (Target::Room("lobby".into()), "two".to_owned(), Level::Stored);
     client.handle(at(7010), Input::Command(Command::Send { ticket: Ticket(6), to, text, level }));
-    let told = reject(&mut client, &mut conn, 7020, Code::Storage);
-    assert_eq!(told, [format!("held at {here}")]);
+    let reported = reject(&mut client, &mut conn, 7020, Code::Storage);
+    assert_eq!(reported, [format!("held at {here}")]);
 }
 
 #[test]

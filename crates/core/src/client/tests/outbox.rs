@@ -185,10 +185,10 @@ fn expired_message_is_rejected_permanently() {
     let refused = Refused { request, code, reason: "below the floor".into(), retry_ms: 0 };
     client.handle(at(5), Input::Item(conn, Item::Refused(refused)));
     let outputs = drain(&mut client);
-    let told = |output: &Output| {
+    let reported = |output: &Output| {
         matches!(output, Output::Emit(ClientEvent::Failed { failure: Failure::Unsure(..), .. }))
     };
-    assert!(outputs.iter().any(told), "{outputs:?}");
+    assert!(outputs.iter().any(reported), "{outputs:?}");
     let done = vec![Note::Done { nth: 1 }];
     assert!(
         outputs.iter().any(|output| matches!(output, Output::Keep(_, notes) if *notes == done))
@@ -205,7 +205,7 @@ fn future_id_triggers_one_clock_check() {
         client.handle(at(3), Input::Item(conn, refuse(send.request, Code::BadMid)));
         assert_eq!(pinged(&mut client).is_some(), nth == 0, "{nth}");
     }
-    ask(&mut client, 4, 7, Ask::Rooms);
+    submit(&mut client, 4, 7, Ask::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     client.handle(at(5), Input::Item(conn, refuse(request, Code::BadMid)));

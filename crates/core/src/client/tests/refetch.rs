@@ -9,22 +9,22 @@ fn gap_in(room: RoomId, with: Option<AccountId>, since: Key) -> Item {
 }
 
 /// The id of the current history request.
-fn asked(client: &mut Client) -> Option<RequestId> {
+fn history_request(client: &mut Client) -> Option<RequestId> {
     requests(client).into_iter().find_map(|request| match request {
         Request::History(history) => Some(read::<History>(&history).request),
         _ => None,
     })
 }
 
-fn page(request: RequestId, lines: Vec<Line>, more: bool) -> Item {
-    Item::Page(Page { request, lines, more, complete: true, unreachable: vec![] })
+fn page(request: RequestId, entries: Vec<Line>, more: bool) -> Item {
+    Item::Page(Page { request, lines: entries, more, complete: true, unreachable: vec![] })
 }
 
 /// A client with the lobby open and a gap since entry `since` of run 1.
 fn gapped(since: u64) -> (Client, Conn) {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    let gap = gap_in(RoomId::public(ROOM), None, line(1, since, since, "").key());
+    let gap = gap_in(RoomId::public(ROOM), None, timeline_entry(1, since, since, "").key());
     client.handle(at(3), Input::Item(conn, gap));
     (client, conn)
 }
@@ -33,10 +33,10 @@ fn gapped(since: u64) -> (Client, Conn) {
 /// number of pages and whether the client reported that more was missed.
 fn pages_from(from: u64, since: u64, more: impl Fn(u64) -> bool) -> (u64, bool) {
     let (mut client, conn) = gapped(since);
-    let mut request = asked(&mut client).expect("the room is read again");
+    let mut request = history_request(&mut client).expect("the room is read again");
     for nth in 1.. {
-        let lines = vec![line(1, from - nth, from - nth, "x")];
-        client.handle(at(4), Input::Item(conn, page(request, lines, more(nth))));
+        let entries = vec![timeline_entry(1, from - nth, from - nth, "x")];
+        client.handle(at(4), Input::Item(conn, page(request, entries, more(nth))));
         let outputs = drain(&mut client);
         let next = outputs.iter().find_map(|output| match output {
             Output::Request(_, Request::History(history)) => Some(read::<History>(history).request),
@@ -63,11 +63,11 @@ fn refetch_stops_at_gap_start_or_hundred_pages() {
 #[test]
 fn cursor_waits_for_all_refetches() {
     let (mut client, conn) = gapped(1);
-    let first = asked(&mut client).expect("the room is read again");
+    let first = history_request(&mut client).expect("the room is read again");
     let bob = AccountId::new(8);
     let gap = gap_in(RoomId::direct(ME, bob), Some(bob), Key::MIN);
     client.handle(at(3), Input::Item(conn, gap));
-    let second = asked(&mut client).expect("and the conversation");
+    let second = history_request(&mut client).expect("and the conversation");
     assert!(client.is_rereading());
     client.handle(at(4), Input::Item(conn, token(&[(1, 9)])));
     client.handle(at(5), Input::Item(conn, page(first, vec![], false)));
@@ -80,24 +80,24 @@ fn cursor_waits_for_all_refetches() {
 #[test]
 fn refetch_without_token_does_not_end_replay() {
     let (mut client, conn) = gapped(1);
-    let request = asked(&mut client).expect("the room is read again");
+    let request = history_request(&mut client).expect("the room is read again");
     client.handle(at(5), Input::Item(conn, page(request, vec![], false)));
-    client.handle(at(6), Input::Item(conn, shown(&line(1, 9, 9, "replayed"))));
+    client.handle(at(6), Input::Item(conn, shown(&timeline_entry(1, 9, 9, "replayed"))));
     assert_eq!(client.cursor().len(), 0, "only a token ends the replay");
 }
 
 #[test]
 fn closing_room_cancels_refetch() {
     let (mut client, conn) = gapped(1);
-    let request = asked(&mut client).expect("the room is read again");
+    let request = history_request(&mut client).expect("the room is read again");
     client.handle(at(4), Input::Item(conn, token(&[(1, 9)])));
     let room = RoomId::public(ROOM);
     let closed = RoomClosed { room, name: ROOM.into(), why: ClosedWhy::Left };
     client.handle(at(5), Input::Item(conn, Item::RoomClosed(closed)));
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 9);
     drain(&mut client);
-    let lines = vec![line(1, 5, 5, "x")];
-    client.handle(at(6), Input::Item(conn, page(request, lines, true)));
+    let entries = vec![timeline_entry(1, 5, 5, "x")];
+    client.handle(at(6), Input::Item(conn, page(request, entries, true)));
     assert_eq!(drain(&mut client), []);
 }
 
@@ -114,36 +114,40 @@ fn unseen_direct_conversation_is_refetched() {
 #[test]
 fn gap_is_refetched_before_cursor_advances() {
     let (mut client, conn) = attached();
-    open_lobby(&mut client, conn, vec![line(1, 1, 0, "a")]);
+    open_lobby(&mut client, conn, vec![timeline_entry(1, 1, 0, "a")]);
     client.handle(at(3), Input::Item(conn, token(&[(1, 1)])));
     let room = RoomId::public("lobby");
     client.handle(at(4), Input::Item(conn, Item::Gap(Gap { room, since: Key::MIN, with: None })));
-    let live = line(1, 5, 50, "e");
+    let live = timeline_entry(1, 5, 50, "e");
     client.handle(at(5), Input::Item(conn, shown(&live)));
     client.handle(at(5), Input::Item(conn, token(&[(1, 5)])));
     let outputs = drain(&mut client);
-    assert!(outputs.contains(&Output::Emit(told(&live))), "live lines do not wait");
+    assert!(outputs.contains(&Output::Emit(entry_event(&live))), "live lines do not wait");
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 1);
 
-    let asked = |outputs: &[Output]| {
+    let requested = |outputs: &[Output]| {
         outputs.iter().find_map(|output| match output {
             Output::Request(_, Request::History(history)) => Some(read::<History>(history)),
             _ => None,
         })
     };
-    let history = asked(&outputs).expect("the room is read again");
-    let page = |history: &History, lines, more| {
+    let history = requested(&outputs).expect("the room is read again");
+    let page = |history: &History, entries, more| {
         let request = history.request;
-        Item::Page(Page { request, lines, more, complete: true, unreachable: vec![] })
+        Item::Page(Page { request, lines: entries, more, complete: true, unreachable: vec![] })
     };
-    let (b, c, d) = (line(1, 2, 10, "b"), line(1, 3, 20, "c"), line(1, 4, 30, "d"));
-    let lines = vec![d.clone(), live];
-    client.handle(at(6), Input::Item(conn, page(&history, lines, true)));
-    let history = asked(&drain(&mut client)).expect("the page before");
+    let (b, c, d) = (
+        timeline_entry(1, 2, 10, "b"),
+        timeline_entry(1, 3, 20, "c"),
+        timeline_entry(1, 4, 30, "d"),
+    );
+    let entries = vec![d.clone(), live];
+    client.handle(at(6), Input::Item(conn, page(&history, entries, true)));
+    let history = requested(&drain(&mut client)).expect("the page before");
     assert_eq!(history.before, Some(d.key()));
-    let lines = vec![line(1, 1, 0, "a"), b.clone(), c.clone()];
-    client.handle(at(7), Input::Item(conn, page(&history, lines, false)));
-    assert_eq!(events(&mut client), [told(&b), told(&c), told(&d)]);
+    let entries = vec![timeline_entry(1, 1, 0, "a"), b.clone(), c.clone()];
+    client.handle(at(7), Input::Item(conn, page(&history, entries, false)));
+    assert_eq!(events(&mut client), [entry_event(&b), entry_event(&c), entry_event(&d)]);
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 5);
 }
 
@@ -159,11 +163,11 @@ fn held_first_token_ends_replay_after_refetch() {
         _ => None,
     });
     let request = request.expect("the room is read again");
-    let lines = vec![line(1, 5, 0, "missed")];
-    let page = Page { request, lines, more: false, complete: true, unreachable: vec![] };
+    let entries = vec![timeline_entry(1, 5, 0, "missed")];
+    let page = Page { request, lines: entries, more: false, complete: true, unreachable: vec![] };
     client.handle(at(4), Input::Item(conn, Item::Page(page)));
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 5);
-    client.handle(at(5), Input::Item(conn, shown(&line(1, 6, 1, "live"))));
+    client.handle(at(5), Input::Item(conn, shown(&timeline_entry(1, 6, 1, "live"))));
     assert_eq!(client.cursor().upto(Log::of(Origin::new(1))), 6, "the next server must have it");
 }
 
@@ -215,12 +219,17 @@ fn busy_refetch_is_retried() {
 #[test]
 fn refetch_delivers_no_imported_messages() {
     let (mut client, conn) = gapped(1);
-    let request = asked(&mut client).expect("the room is read again");
+    let request = history_request(&mut client).expect("the room is read again");
     let origin = crate::types::id::Origin::of_import(1);
-    let lines = vec![line(1, 9000, 9000, "missed"), Line { origin, ..line(1, 9001, 9001, "old") }];
-    client.handle(at(4), Input::Item(conn, page(request, lines, false)));
+    let entries = vec![
+        timeline_entry(1, 9000, 9000, "missed"),
+        Line { origin, ..timeline_entry(1, 9001, 9001, "old") },
+    ];
+    client.handle(at(4), Input::Item(conn, page(request, entries, false)));
     let delivered = drain(&mut client).into_iter().filter_map(|output| match output {
-        Output::Emit(ClientEvent::Line { line, .. }) => line.event.text().map(str::to_owned),
+        Output::Emit(ClientEvent::Line { line: entry, .. }) => {
+            entry.event.text().map(str::to_owned)
+        }
         _ => None,
     });
     assert_eq!(Vec::from_iter(delivered), ["missed"]);

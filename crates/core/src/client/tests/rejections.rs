@@ -7,7 +7,8 @@ use crate::wire::session::Why;
 
 /// The failure reported for a message rejected with this code, or `None` if it stays queued, and
 /// whether the client is still attached.
-fn refused_with(code: Code, (mut client, conn): (Client, Conn)) -> (Option<Failure>, bool) {
+fn refused_with(code: Code, attach: fn() -> (Client, Conn)) -> (Option<Failure>, bool) {
+    let (mut client, conn) = attach();
     send_text(&mut client, 5, "one");
     let sends = sends(&mut client);
     client.handle(at(3), Input::Item(conn, refuse(sends[0].request, code)));
@@ -26,16 +27,16 @@ fn code_decides_between_failure_and_failover() {
     };
     let because = |code| Some(Failure::Refused(code, "because".into()));
     for code in [Invalid, Unknown, Forbidden, Kicked, Conflict, Expired, BadToken, Protocol] {
-        assert_eq!(refused_with(code, attached()), (because(code), true), "{code:?}");
+        assert_eq!(refused_with(code, attached), (because(code), true), "{code:?}");
     }
     for code in [NotReady, ClockSkew, Storage] {
-        assert_eq!(refused_with(code, attached()), (None, false), "{code:?}: elsewhere");
+        assert_eq!(refused_with(code, attached), (None, false), "{code:?}: elsewhere");
     }
     for code in [ClockSkew, Storage] {
-        assert_eq!(refused_with(code, only()), (because(code), true), "{code:?}: nowhere else");
+        assert_eq!(refused_with(code, only), (because(code), true), "{code:?}: nowhere else");
     }
     for code in [Busy, BadMid, NotReady] {
-        assert_eq!(refused_with(code, only()), (None, true), "{code:?}: later");
+        assert_eq!(refused_with(code, only), (None, true), "{code:?}: later");
     }
 }
 
@@ -45,8 +46,8 @@ fn rejection_after_possible_acceptance_is_unsure() {
     send_text(&mut client, 5, "one");
     let topic =
         |text: Option<&str>| Ask::Topic { room: "lobby".into(), text: text.map(Into::into) };
-    ask(&mut client, 2, 6, topic(Some("tea")));
-    ask(&mut client, 2, 7, topic(None));
+    submit(&mut client, 2, 6, topic(Some("tea")));
+    submit(&mut client, 2, 7, topic(None));
     assert_eq!(requests(&mut client).len(), 3);
     let conn = fail_over(&mut client, conn, welcome("s2"));
     send_text(&mut client, 8, "two");
@@ -90,7 +91,7 @@ fn rejected_session_fails_in_flight_messages_as_unsure() {
 
 #[test]
 fn session_rejection_ends_client_or_is_a_notice() {
-    let told = |code| {
+    let reported = |code| {
         let (mut client, conn) = attached();
         client.handle(at(3), Input::Item(conn, refuse(RequestId(0), code)));
         let notice = |event: &ClientEvent| matches!(event, ClientEvent::Notice(_));
@@ -98,10 +99,10 @@ fn session_rejection_ends_client_or_is_a_notice() {
         (noticed, client.server().is_some(), client.is_ended())
     };
     for code in [Code::BadToken, Code::Protocol, Code::Forbidden] {
-        assert_eq!(told(code), (false, false, true), "{code:?}");
+        assert_eq!(reported(code), (false, false, true), "{code:?}");
     }
-    assert_eq!(told(Code::Invalid), (true, true, false));
-    assert_eq!(told(Code::Busy), (false, false, false), "another server");
+    assert_eq!(reported(Code::Invalid), (true, true, false));
+    assert_eq!(reported(Code::Busy), (false, false, false), "another server");
     let (mut client, conn) = only();
     client.handle(at(3), Input::Item(conn, refuse(RequestId(0), Code::NotReady)));
     assert_eq!(client.server(), None);
@@ -110,7 +111,7 @@ fn session_rejection_ends_client_or_is_a_notice() {
 #[test]
 fn request_rejection_is_reported_and_busy_is_retried() {
     let (mut client, conn) = attached();
-    ask(&mut client, 1, 4, Ask::Rooms);
+    submit(&mut client, 1, 4, Ask::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     let busy = Refused { request, code: Code::Busy, reason: "later".into(), retry_ms: 200 };
@@ -132,14 +133,14 @@ fn detailed_reason_applies_only_to_its_request() {
     for (ticket, off, expected) in [(1, 0, Why::Banned), (2, 1, Why::Kicked)] {
         send_text(&mut client, ticket, "hello");
         let request = sends(&mut client)[0].request;
-        let told =
+        let detail =
             RefusalDetail { request: RequestId(request.0 + off), why: Why::Banned }.to_fact();
-        for item in [Item::Fact(told), refuse(request, Code::Kicked)] {
+        for item in [Item::Fact(detail), refuse(request, Code::Kicked)] {
             client.handle(at(1), Input::Item(conn, item));
         }
-        let told = drain(&mut client);
-        let [Output::Emit(ClientEvent::Failed { ticket, failure })] = &told[..] else {
-            panic!("{told:?}")
+        let emitted = drain(&mut client);
+        let [Output::Emit(ClientEvent::Failed { ticket, failure })] = &emitted[..] else {
+            panic!("{emitted:?}")
         };
         assert_eq!(client.refusals().why(*ticket, failure), Some(expected));
     }
@@ -169,7 +170,7 @@ enum Before {
 
 /// Whether a message is resent to a server that does not know its room. The detailed reason refers
 /// to the request `after` ids later.
-fn is_resent(before: Before, why: Why, after: u64) -> bool {
+fn is_resent(before: Before, code: Why, after: u64) -> bool {
     let (mut client, mut conn) = attached();
     send_text(&mut client, 1, "hello");
     let mut send = sends(&mut client).remove(0);
@@ -180,8 +181,8 @@ fn is_resent(before: Before, why: Why, after: u64) -> bool {
         conn = fail_over(&mut client, conn, welcome("s2"));
         send = sends(&mut client).remove(0);
     }
-    let told = RefusalDetail { request: RequestId(send.request.0 + after), why }.to_fact();
-    for item in [Item::Fact(told), refuse(send.request, Code::Unknown)] {
+    let detail = RefusalDetail { request: RequestId(send.request.0 + after), why: code }.to_fact();
+    for item in [Item::Fact(detail), refuse(send.request, Code::Unknown)] {
         client.handle(at(101), Input::Item(conn, item));
     }
     client.handle_timeout(at(601));

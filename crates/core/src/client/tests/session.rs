@@ -97,7 +97,7 @@ fn direct_message_identifies_its_conversation() {
             mid,
             kind: body.kind(),
             body: body.encode(),
-            ..(*line(2, 1, 5, "").event).clone()
+            ..(*timeline_entry(2, 1, 5, "").event).clone()
         };
         shown(&Line { origin: Origin::new(2), event: Arc::new(event) })
     };
@@ -112,7 +112,7 @@ fn direct_message_identifies_its_conversation() {
     }
     // A room message that resembles a direct message identifies nothing.
     let (mut client, conn) = attached();
-    client.handle(at(3), Input::Item(conn, shown(&line(2, 1, 5, ""))));
+    client.handle(at(3), Input::Item(conn, shown(&timeline_entry(2, 1, 5, ""))));
     let gap = Gap { room, since: Key::MIN, with: None };
     client.handle(at(4), Input::Item(conn, Item::Gap(gap)));
     assert_eq!(requests(&mut client), []);
@@ -139,15 +139,15 @@ fn retried_change_keeps_its_id() {
     let (mut client, conn) = attached();
     let conn = fail_over(&mut client, conn, modern("s2"));
     drain(&mut client);
-    ask(&mut client, 101, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
-    let asked = requests(&mut client);
-    let [Request::Feature(Asked { number: Topic::NUMBER, .. })] = asked[..] else {
-        panic!("{asked:?}")
+    submit(&mut client, 101, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
+    let requested = requests(&mut client);
+    let [Request::Feature(Asked { number: Topic::NUMBER, .. })] = requested[..] else {
+        panic!("{requested:?}")
     };
     client.handle(at(102), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 102, conn, modern("s3"));
-    assert_eq!(requests(&mut client).last(), asked.last());
+    assert_eq!(requests(&mut client).last(), requested.last());
 }
 
 #[test]
@@ -157,8 +157,11 @@ fn unattended_is_sent_before_every_attach() {
     for ms in [0, 100] {
         let (conn, _) = dialed(&mut client);
         client.handle(at(ms), Input::Connected(conn));
-        let asked = requests(&mut client);
-        assert!(matches!(asked[..], [Request::Unattended(_), Request::Attach(_)]), "{asked:?}");
+        let requested = requests(&mut client);
+        assert!(
+            matches!(requested[..], [Request::Unattended(_), Request::Attach(_)]),
+            "{requested:?}"
+        );
         client.handle(at(ms), Input::Item(conn, Item::Welcome(welcome("s1"))));
         client.handle(at(ms), Input::Disconnected(conn, "gone".into()));
     }
@@ -172,15 +175,15 @@ fn invitation_is_sent_until_account_exists() {
     let mut connect = |ms| {
         let (conn, _) = dialed(&mut client);
         client.handle(at(ms), Input::Connected(conn));
-        let asked = requests(&mut client);
+        let requested = requests(&mut client);
         client.handle(at(ms), Input::Item(conn, Item::Welcome(welcome("s1"))));
         client.handle(at(ms), Input::Disconnected(conn, "gone".into()));
-        asked
+        requested
     };
     let first = connect(0);
     let [Request::Feature(shown), Request::Attach(_)] = &first[..] else { panic!("{first:?}") };
-    let what = postcard::to_allocvec(&UseInvitation { secret }).unwrap();
-    assert_eq!((shown.number, &shown.what), (UseInvitation::NUMBER, &what));
+    let payload = postcard::to_allocvec(&UseInvitation { secret }).unwrap();
+    assert_eq!((shown.number, &shown.what), (UseInvitation::NUMBER, &payload));
     assert!(matches!(connect(100)[..], [Request::Attach(_)]));
 }
 
@@ -213,7 +216,7 @@ fn a_stopping_server_hands_over_without_an_error() {
 #[test]
 fn detach_ends_client_and_fails_pending_requests() {
     let (mut client, conn) = attached();
-    ask(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, Ask::Rooms);
     client.handle(at(2), Input::Command(Command::Detach));
     let sent = requests(&mut client);
     let Some(Request::Detach(plain)) = sent.last() else { panic!() };
@@ -264,7 +267,7 @@ fn late_inputs_of_old_connection_are_ignored() {
     client.handle(at(200), Input::Stranger(old, "who".into()));
     client.handle(at(200), Input::Disconnected(old, "gone".into()));
     client.handle(at(200), Input::Item(old, Item::Leaving(Moving { servers: vec![] })));
-    assert_eq!((drain(&mut client), client.server()), (vec![], Some(&slot("s2"))));
+    assert_eq!((drain(&mut client), client.server()), (vec![], Some(&server_name("s2"))));
     client.handle(at(200), Input::Item(new, Item::Leaving(Moving { servers: vec![] })));
     assert_eq!(client.server(), None);
 }
@@ -275,7 +278,7 @@ fn outage_duration_is_reported() {
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 350, conn, welcome("s2"));
-    let told = events(&mut client);
-    let [ClientEvent::Attached(attached)] = &told[..] else { panic!("{told:?}") };
+    let emitted = events(&mut client);
+    let [ClientEvent::Attached(attached)] = &emitted[..] else { panic!("{emitted:?}") };
     assert_eq!(attached.outage, Some(ms(250)));
 }

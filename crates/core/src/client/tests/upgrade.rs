@@ -15,10 +15,10 @@ fn upgrade_is_invisible_to_application() {
     let change = [Output::Hangup(conn), Output::Dial(Conn(2), "s1:1".into())];
     assert_eq!(offered(&mut client, conn), change);
     accept(&mut client, 11, Conn(2), welcome("s1"));
-    let told = events(&mut client);
+    let emitted = events(&mut client);
     assert!(
-        matches!(&told[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
-        "{told:?}"
+        matches!(&emitted[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
+        "{emitted:?}"
     );
 }
 
@@ -32,10 +32,10 @@ fn no_upgrade_while_response_is_pending() {
     assert_eq!(offered(&mut client, conn), [], "it is on one disk");
     let replicated = Replicated { mids: vec![(send.mid, 2)] };
     client.handle(at(10), Input::Item(conn, Item::Replicated(replicated)));
-    ask(&mut client, 10, 2, Ask::Rooms);
-    let [Request::Rooms(asked)] = &requests(&mut client)[..] else { panic!("not asked") };
+    submit(&mut client, 10, 2, Ask::Rooms);
+    let [Request::Rooms(requested)] = &requests(&mut client)[..] else { panic!("not asked") };
     assert_eq!(offered(&mut client, conn), [], "a list was asked for");
-    let request = read::<ListRooms>(asked).request;
+    let request = read::<ListRooms>(requested).request;
     let rooms = RoomList { request, rooms: vec![], more: false };
     client.handle(at(10), Input::Item(conn, Item::Rooms(rooms)));
     assert_eq!(offered(&mut client, Conn(9)), [], "that is another connection");

@@ -21,16 +21,16 @@ impl Broadcast {
     /// Hands the next batch to the disk if it is idle. The next batch accumulates while an fsync
     /// runs.
     pub(super) fn start_write(&mut self, now: Now) {
-        if let Some((token, batch)) = self.writing.start(now.time, &self.floors) {
+        if let Some((token, batch)) = self.writing.start(now.time, &self.cutoffs) {
             self.out.push_back(Output::Persist(token, batch));
         }
     }
 
     /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
     /// `None` starts a new sweep once the previous one is finished.
-    pub fn sweep(&mut self, floors: RetentionCutoffs, after: SweepAfter) {
-        self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.floors, &floors)));
-        self.floors = floors;
+    pub fn sweep(&mut self, cutoffs: RetentionCutoffs, after: SweepAfter) {
+        self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.cutoffs, &cutoffs)));
+        self.cutoffs = cutoffs;
     }
 
     /// Makes the next write erase some superseded register writes, resuming at `after`.
@@ -75,7 +75,7 @@ impl Broadcast {
     /// link under load, which in a mesh exceeds the size of the events.
     pub(super) fn announce(&mut self, now: Now) {
         let due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
-        let mut telling: Vec<(LinkId, Vec<Log>)> = Vec::new();
+        let mut announcing: Vec<(LinkId, Vec<Log>)> = Vec::new();
         for (id, link) in &mut self.links {
             let goes = std::mem::take(&mut link.touched) || due(link.ack_at);
             let logs: Vec<Log> =
@@ -90,10 +90,10 @@ impl Broadcast {
                     continue;
                 };
             if !logs.is_empty() {
-                telling.push((*id, logs));
+                announcing.push((*id, logs));
             }
         }
-        for (id, logs) in telling {
+        for (id, logs) in announcing {
             let haves: Vec<Have> = logs
                 .into_iter()
                 .filter_map(|log| {
@@ -132,7 +132,7 @@ impl Broadcast {
     /// # Errors
     /// The generation that fences it.
     pub fn admits(&self, peer: &Peer) -> Result<(), u64> {
-        match self.slots.get(&peer.slot) {
+        match self.name_holders.get(&peer.slot) {
             Some(holder)
                 if holder.generation > peer.generation
                     || (holder.generation == peer.generation && holder.server != peer.server) =>
@@ -144,7 +144,7 @@ impl Broadcast {
     }
 
     /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
-    pub(super) fn hold_slot(&mut self, peer: &Peer) {
+    pub(super) fn hold_server_name(&mut self, peer: &Peer) {
         self.set_holder(NameHolder {
             slot: peer.slot.clone(),
             server: peer.server,
@@ -154,7 +154,7 @@ impl Broadcast {
     }
 
     pub(super) fn set_holder(&mut self, holder: NameHolder) {
-        let old = self.slots.insert(holder.slot.clone(), holder.clone());
+        let old = self.name_holders.insert(holder.slot.clone(), holder.clone());
         if old.as_ref() == Some(&holder) {
             return;
         }
@@ -174,21 +174,21 @@ impl Broadcast {
 
     /// On how many voters' disks an event is known to be.
     pub fn replicas(&self, event: EventId) -> usize {
-        let has = |slot: &&Slot| self.on_disk_of(slot, event.log) >= event.seq;
+        let has = |server_name: &&Slot| self.on_disk_of(server_name, event.log) >= event.seq;
         let names = self.members.all.iter().map(|server| &server.name);
-        names.filter(|slot| self.members.counts(slot)).filter(has).count()
+        names.filter(|server_name| self.members.counts(server_name)).filter(has).count()
     }
 
     /// How many events of a log are stored by a quorum.
     pub fn replicated_upto(&self, log: Log) -> u64 {
-        self.members.reached_by_quorum(|slot| self.on_disk_of(slot, log))
+        self.members.reached_by_quorum(|server_name| self.on_disk_of(server_name, log))
     }
 
     /// How many events of a log are known to be on the newest disk of the named server. A
     /// rolled-back disk does not count, and neither does a forked log, since peers may hold
     /// different events under its numbers.
-    pub fn on_disk_of(&self, slot: &Slot, log: Log) -> u64 {
-        let holder = self.slots.get(slot).map(|holder| holder.server);
+    pub fn on_disk_of(&self, server_name: &Slot, log: Log) -> u64 {
+        let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         if holder == Some(self.server) {
             let counts = self.disk_health != Standing::RolledBack;
             return if counts { self.durable.upto(log) } else { 0 };
@@ -196,14 +196,14 @@ impl Broadcast {
         if self.is_forked(log) {
             return 0;
         }
-        let sound = holder.filter(|server| !self.rolled_back.contains(server));
-        let disk = sound.and_then(|server| self.disks.get(&server));
+        let healthy = holder.filter(|server| !self.rolled_back.contains(server));
+        let disk = healthy.and_then(|server| self.disks.get(&server));
         disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
     }
 
     /// How many of these events are not known to be on that server's disk.
-    pub fn missing_on(&self, slot: &Slot, of: &Vector) -> u64 {
-        let holder = self.slots.get(slot).map(|holder| holder.server);
+    pub fn missing_on(&self, server_name: &Slot, of: &Vector) -> u64 {
+        let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         let disk = holder.and_then(|server| self.disks.get(&server));
         // A rolled-back disk still has what it announced of this run.
         let rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
@@ -221,12 +221,12 @@ impl Broadcast {
 
     /// The holder of each server name, as far as this server knows.
     pub fn holders(&self) -> impl Iterator<Item = &NameHolder> {
-        self.slots.values()
+        self.name_holders.values()
     }
 
     /// The minor version that a server spoke when it was last linked, in this or an earlier run.
-    pub(crate) fn last_minor_version(&self, slot: &Slot) -> Option<u16> {
-        self.slots.get(slot)?.minor
+    pub(crate) fn last_minor_version(&self, server_name: &Slot) -> Option<u16> {
+        self.name_holders.get(server_name)?.minor
     }
 
     /// What this server holds and not every server is known to hold: what a token must carry.
@@ -271,7 +271,7 @@ impl Broadcast {
 
     /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
     pub fn claims(&self, log: Log) -> u64 {
-        if self.is_forked(log) { 0 } else { self.most_held(log) }
+        if self.is_forked(log) { 0 } else { self.furthest_held(log) }
     }
 
     /// Whether two different events were seen under one id in this log.
@@ -305,8 +305,9 @@ impl Broadcast {
 /// that is erased, and nothing new was stored there. Otherwise each sweep would scan all that other
 /// rooms retain forever.
 fn erased_upto(before: &RetentionCutoffs, now: &RetentionCutoffs) -> SweepAfter {
-    let floor_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
-    let risen = now.iter().map(|(room, ms)| (floor_before(room), *ms)).filter(|(old, ms)| old < ms);
+    let cutoff_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
+    let risen =
+        now.iter().map(|(room, ms)| (cutoff_before(room), *ms)).filter(|(old, ms)| old < ms);
     let lowest = risen.map(|(old, _)| old).min().filter(|old| *old > 0)?;
     let mid = Mid::new(u128::from(lowest.saturating_add(1)) << 80);
     Some(Identity { room: RoomId::new(0), account: AccountId::new(0), mid })

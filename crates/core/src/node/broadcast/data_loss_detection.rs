@@ -85,12 +85,12 @@ impl Broadcast {
         if bug!(AccusedForGood) || !self.rolled_back.remove(&peer.server) {
             return;
         }
-        let what = format!(
+        let message = format!(
             "the disk {} of {} holds all that it announced, and counts toward the majority \
              again: the one that held less was a copy",
             peer.server, peer.slot
         );
-        self.out.push_back(Output::Log(Severity::Info, what));
+        self.out.push_back(Output::Log(Severity::Info, message));
     }
 
     /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at
@@ -117,13 +117,13 @@ impl Broadcast {
         }
     }
 
-    fn rolled_back(&mut self, link: LinkId, slot: &str, server: ServerId, lost: RolledBack) {
+    fn rolled_back(&mut self, link: LinkId, server_name: &str, server: ServerId, lost: RolledBack) {
         if self.rolled_back.insert(server) {
             let RolledBack { log, announced, held } = lost;
             self.out.push_back(Output::Log(
                 Severity::Error,
                 format!(
-                    "ROLLED BACK: the disk {server} of {slot} announced {announced} events of \
+                    "ROLLED BACK: the disk {server} of {server_name} announced {announced} events of \
                      log {log} and holds {held} now: an older state was restored, or a copy was \
                      started. It does not count toward the majority until it is wiped and \
                      rejoins as a new server."
@@ -137,7 +137,7 @@ impl Broadcast {
     }
 
     /// Handles a peer's report that this server's disk holds less than it announced.
-    pub fn on_rolled_back(&mut self, slot: &str, lost: RolledBack) {
+    pub fn on_rolled_back(&mut self, server_name: &str, lost: RolledBack) {
         if self.disk_health == Standing::RolledBack {
             return;
         }
@@ -146,7 +146,7 @@ impl Broadcast {
         self.out.push_back(Output::Log(
             Severity::Error,
             format!(
-                "ROLLED BACK: {slot} knows that this disk held {announced} events of log {log}; \
+                "ROLLED BACK: {server_name} knows that this disk held {announced} events of log {log}; \
                  it holds {held}. An older state of the data folder was restored, or a copy of \
                  it was started. This server keeps replicating and serving, but does not count \
                  toward the majority. Make sure that no other copy of it runs, then wipe it: it \
@@ -155,9 +155,9 @@ impl Broadcast {
         ));
     }
 
-    pub(super) fn set_disk_health(&mut self, standing: Standing) {
-        self.disk_health = standing;
-        self.writing.next.disk_health = Some(standing);
+    pub(super) fn set_disk_health(&mut self, disk_health: Standing) {
+        self.disk_health = disk_health;
+        self.writing.next.disk_health = Some(disk_health);
     }
 
     /// The health of this server's disk.
@@ -173,8 +173,8 @@ impl Broadcast {
             && self.durable.covers_all(&self.claimed())
         {
             self.set_disk_health(Standing::Sound);
-            let what = "the damaged disk has caught up with all other servers, and counts toward the majority again";
-            self.out.push_back(Output::Log(Severity::Info, what.into()));
+            let message = "the damaged disk has caught up with all other servers, and counts toward the majority again";
+            self.out.push_back(Output::Log(Severity::Info, message.into()));
         }
     }
 }

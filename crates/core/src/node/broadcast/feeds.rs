@@ -265,11 +265,11 @@ impl Broadcast {
     pub(super) fn overflow(&mut self, link: LinkId) {
         let Some(slow) = self.links.get_mut(&link) else { return };
         slow.live_queued = 0;
-        let what = format!(
+        let message = format!(
             "slow peer {}: send queue dropped, it will request the missed events",
             slow.peer.slot
         );
-        self.out.push_back(Output::Log(Severity::Info, what));
+        self.out.push_back(Output::Log(Severity::Info, message));
         for state in self.logs.values_mut() {
             state.feeding.muted.insert(link);
         }

@@ -23,11 +23,12 @@ impl Broadcast {
     /// feed. Servers outside the configuration have no plan.
     fn is_planned(&self, of: &Slot, from: &Slot, to: &Slot) -> bool {
         let all = &self.members.all;
-        let place = |slot: &Slot| all.iter().position(|server| server.name == *slot);
-        let (Some(of), Some(from), Some(to)) = (place(of), place(from), place(to)) else {
+        let position =
+            |server_name: &Slot| all.iter().position(|server| server.name == *server_name);
+        let (Some(of), Some(from), Some(to)) = (position(of), position(from), position(to)) else {
             return true;
         };
-        let behind = |place: usize| (place + all.len() - to) % all.len();
+        let behind = |position: usize| (position + all.len() - to) % all.len();
         let skipped = usize::from(behind(of) < behind(from));
         from == of || behind(from) - skipped < self.feeds.max()
     }
@@ -50,8 +51,8 @@ impl Broadcast {
         // it.
         let others: Vec<(LinkId, Slot)> =
             self.links.iter().map(|(id, l)| (*id, l.peer.slot.clone())).collect();
-        for (id, slot) in others.iter().filter(|(id, _)| *id != link) {
-            self.plan_one(Log::of(peer.origin), &peer.slot, *id, slot, known);
+        for (id, server_name) in others.iter().filter(|(id, _)| *id != link) {
+            self.plan_one(Log::of(peer.origin), &peer.slot, *id, server_name, known);
         }
     }
 
@@ -59,9 +60,10 @@ impl Broadcast {
         let me = &self.members.me;
         let (gives, gets) = (self.is_planned(of, me, peer), self.is_planned(of, peer, me));
         let own = log == self.own;
-        let asked = self.links.get(&link).is_some_and(|link| link.early_grafts.contains(&log));
+        let is_requested =
+            self.links.get(&link).is_some_and(|link| link.early_grafts.contains(&log));
         let Some(state) = self.logs.get_mut(&log) else { return };
-        if !gives && !asked && known == LogKnown::Now {
+        if !gives && !is_requested && known == LogKnown::Now {
             state.feeding.mute(link);
         }
         if !gets && !own {

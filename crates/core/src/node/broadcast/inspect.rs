@@ -11,8 +11,8 @@ impl Broadcast {
     /// separate from the other invariants because it scans every log of every link.
     pub fn assert_repair_pending(&self) {
         for (log, upto) in self.links.values().flat_map(|link| &link.has) {
-            let asks = self.waiting.contains(log) || self.lacking(*log, *upto) == 0;
-            assert!(asks, "{log}: a link has more, and nobody waits for it or asks");
+            let is_requested = self.waiting.contains(log) || self.lacking(*log, *upto) == 0;
+            assert!(is_requested, "{log}: a link has more, and nobody waits for it or asks");
         }
     }
 

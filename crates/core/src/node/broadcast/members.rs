@@ -22,7 +22,7 @@ impl Broadcast {
     pub(crate) fn set_members(&mut self, members: Members, roster: &Roster) {
         self.members = members;
         for member in &roster.members {
-            if self.slots.get(&member.name).is_none_or(|old| old.server != member.disk) {
+            if self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk) {
                 self.set_holder(NameHolder {
                     slot: member.name.clone(),
                     server: member.disk,
@@ -83,7 +83,7 @@ impl Broadcast {
         self.durable.upto(self.own) == self.held_of(self.own)
     }
 
-    pub(crate) fn log(&mut self, severity: Severity, what: String) {
-        self.out.push_back(Output::Log(severity, what));
+    pub(crate) fn log(&mut self, severity: Severity, message: String) {
+        self.out.push_back(Output::Log(severity, message));
     }
 }

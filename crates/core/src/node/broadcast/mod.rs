@@ -117,7 +117,7 @@ pub struct Broadcast {
     durable: Arc<Vector>,
     /// What other disks hold, as announced by their servers.
     disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
-    slots: BTreeMap<Slot, NameHolder>,
+    name_holders: BTreeMap<Slot, NameHolder>,
     /// The health of this server's disk.
     disk_health: Standing,
     /// Disks that hold less than they announced.
@@ -125,7 +125,7 @@ pub struct Broadcast {
     /// Which disks hold which files. Marks cover these as well as the logs.
     pub(crate) files: FileLedger,
     /// The retention cutoffs.
-    floors: RetentionCutoffs,
+    cutoffs: RetentionCutoffs,
     pushing: Vec<PendingPush>,
     writing: WriteQueue,
     last_read: u64,
@@ -168,11 +168,11 @@ impl Broadcast {
             waiting: BTreeSet::new(),
             durable: Arc::new(loaded.logs.iter().map(|l| (l.log, l.upto)).collect()),
             disks,
-            slots: loaded.slots.iter().map(|h| (h.slot.clone(), h.clone())).collect(),
+            name_holders: loaded.slots.iter().map(|h| (h.slot.clone(), h.clone())).collect(),
             disk_health: loaded.disk_health,
             rolled_back: BTreeSet::new(),
             files: FileLedger::new(&loaded.files),
-            floors: RetentionCutoffs::default(),
+            cutoffs: RetentionCutoffs::default(),
             pushing: Vec::new(),
             writing: WriteQueue::default(),
             last_read: 0,
@@ -187,7 +187,7 @@ impl Broadcast {
             out: VecDeque::new(),
         };
         broadcast.digest_at = now.time + broadcast.timing.digest_period;
-        broadcast.hold_slot(&Peer {
+        broadcast.hold_server_name(&Peer {
             slot: config.me.slot.clone(),
             generation: config.me.generation,
             server: config.me.server,
@@ -240,7 +240,7 @@ impl Broadcast {
 
     /// Handles a new link: starts pushing to it and exchanges what both sides hold.
     pub fn link_up(&mut self, peer: Peer, link: LinkId) {
-        self.hold_slot(&peer);
+        self.hold_server_name(&peer);
         let log = Log::of(peer.origin);
         let known = if self.logs.contains_key(&log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(log);
@@ -344,8 +344,8 @@ impl Broadcast {
                 Ok(())
             }
             Frame::RolledBack(lost) => {
-                let slot = self.links.get(&link).map(|link| link.peer.slot.to_string());
-                self.on_rolled_back(&slot.unwrap_or_default(), lost);
+                let server_name = self.links.get(&link).map(|link| link.peer.slot.to_string());
+                self.on_rolled_back(&server_name.unwrap_or_default(), lost);
                 Ok(())
             }
             Frame::Hello(_)
@@ -493,8 +493,9 @@ impl Broadcast {
         for (id, link) in &self.links {
             let queued = link.live_queued;
             assert!(queued <= self.limits.live_queue_bytes, "{id:?}: live queue over its bound");
-            let told = link.unannounced.is_empty() || link.announce_at.or(link.ack_at).is_some();
-            assert!(told, "{id:?}: what is durable will be announced");
+            let is_announced =
+                link.unannounced.is_empty() || link.announce_at.or(link.ack_at).is_some();
+            assert!(is_announced, "{id:?}: what is durable will be announced");
         }
         self.writing.assert_invariants();
     }

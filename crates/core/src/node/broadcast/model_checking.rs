@@ -54,8 +54,8 @@ impl Broadcast {
     pub fn timers(&self) -> Vec<Timer> {
         let repairs = self.waiting.iter().copied().map(Timer::Repair);
         let waits = |link: &Link| link.announce_at.or(link.ack_at).is_some();
-        let telling = self.links.iter().filter(|(_, link)| waits(link));
-        let announces = telling.map(|(id, _)| Timer::Announce(*id));
+        let announcing = self.links.iter().filter(|(_, link)| waits(link));
+        let announces = announcing.map(|(id, _)| Timer::Announce(*id));
         let digests = self.links.keys().copied().map(Timer::Digest);
         repairs.chain(announces).chain(digests).collect()
     }

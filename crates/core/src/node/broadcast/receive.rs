@@ -214,7 +214,7 @@ impl Broadcast {
         self.waiting.remove(&log);
         let held = state.held();
         let peer = self.links.get(&link).map_or_else(String::new, |l| l.peer.slot.to_string());
-        let what = if log == self.own {
+        let message = if log == self.own {
             format!(
                 "FORK: {peer} has events of this run ({log}) that this server never created, as \
                  if the machine had been cloned. This server no longer accepts writes (reads \
@@ -227,7 +227,7 @@ impl Broadcast {
                  wipe the server whose copy is wrong."
             )
         };
-        self.out.push_back(Output::Log(Severity::Error, what));
+        self.out.push_back(Output::Log(Severity::Error, message));
         // The log's origin may not have seen the conflicting events.
         let makers = self.links.iter().filter(|(_, link)| link.peer.origin == log.origin);
         for maker in makers.map(|(id, _)| *id).collect::<Vec<_>>() {

@@ -59,17 +59,17 @@ impl Repair {
     pub(super) fn set_deadlines(&mut self, then: Time) {
         self.announced = self.announced.map(|(_, target)| (then, target));
         self.hole = self.hole.map(|(_, link)| (then, link));
-        self.pending = self.pending.map(|asked| PendingWant {
+        self.pending = self.pending.map(|pending| PendingWant {
             until: then,
             backoff: Duration::from_micros(1),
-            ..asked
+            ..pending
         });
     }
 
     pub(super) fn deadline(&self) -> Option<Time> {
         // While a request is outstanding, the other timers wait for it.
         match self.pending {
-            Some(asked) => Some(asked.until),
+            Some(pending) => Some(pending.until),
             None => {
                 let announced = self.announced.map(|(at, _)| at);
                 let hole = self.hole.map(|(at, _)| at);
@@ -86,7 +86,7 @@ impl Broadcast {
         now: Now,
         link: LinkId,
         haves: &[Have],
-        told: Announcement,
+        announcement: Announcement,
     ) -> Result<(), String> {
         if haves.len() > HAVES_MAX {
             return Err(format!("more than {HAVES_MAX} prefixes in one frame"));
@@ -101,7 +101,7 @@ impl Broadcast {
                 return Err(format!("more than {} logs", super::LOGS_MAX));
             }
             self.link_has(link, have.log, have.upto);
-            if told == Announcement::Incremental {
+            if announcement == Announcement::Incremental {
                 self.count_disk(server, have.log, have.upto);
             }
             let Some(state) = self.logs.get_mut(&have.log) else { continue };
@@ -118,7 +118,7 @@ impl Broadcast {
             }
             // Request what a new peer holds immediately. Incrementally announced events are
             // probably in flight.
-            let delay = match told {
+            let delay = match announcement {
                 Announcement::Incremental => self.timing.ihave_timeout,
                 Announcement::Full => Duration::ZERO,
             };
@@ -132,7 +132,7 @@ impl Broadcast {
             }
             self.waiting.insert(have.log);
         }
-        if told == Announcement::Full {
+        if announcement == Announcement::Full {
             self.gather_vector(link, haves);
         }
         Ok(())
@@ -151,9 +151,9 @@ impl Broadcast {
         let Some(from) = self.links.get_mut(&link) else { return };
         // Equal hashes are as good as the full vector: the peer's disk holds what ours does, or did
         // when we sent the digest.
-        let asked =
-            from.pending_digest.take_if(|(asked, _)| *asked == hash).map(|(_, vector)| vector);
-        let held = if hash == now { Some(self.durable.clone()) } else { asked };
+        let pending =
+            from.pending_digest.take_if(|(pending, _)| *pending == hash).map(|(_, vector)| vector);
+        let held = if hash == now { Some(self.durable.clone()) } else { pending };
         let Some(held) = held else {
             self.send_vector(link);
             return;
@@ -199,23 +199,23 @@ impl Broadcast {
     /// Updates the repair state after events of the log were applied.
     pub(super) fn progressed(&mut self, now: Now, log: Log) {
         let timeout = self.timing.ihave_timeout;
-        let most = self.most_held(log);
+        let furthest = self.furthest_held(log);
         let Some(state) = self.logs.get_mut(&log) else { return };
         let next = state.next;
         if state.repair.announced.is_some_and(|(_, target)| target < next) {
             // Newer announcements get a time-out of their own.
-            state.repair.announced = (most >= next).then_some((now.time + timeout, most));
+            state.repair.announced = (furthest >= next).then_some((now.time + timeout, furthest));
         }
         if state.repair.hole.is_some() && state.buffer.is_empty() {
             state.repair.hole = None;
             // Events that did not fit in the buffer may never be announced again.
-            if most >= next {
-                state.repair.announced.get_or_insert((now.time + timeout, most));
+            if furthest >= next {
+                state.repair.announced.get_or_insert((now.time + timeout, furthest));
             }
         }
-        if let Some(asked) = &mut state.repair.pending {
-            asked.backoff = self.timing.want_retry_min;
-            if most < next {
+        if let Some(pending) = &mut state.repair.pending {
+            pending.backoff = self.timing.want_retry_min;
+            if furthest < next {
                 state.repair.pending = None;
             }
         }
@@ -230,22 +230,24 @@ impl Broadcast {
     }
 
     /// The furthest any live link claims to hold.
-    pub(super) fn most_held(&self, log: Log) -> u64 {
+    pub(super) fn furthest_held(&self, log: Log) -> u64 {
         self.links.values().map(|link| link.has(log)).max().unwrap_or(0)
     }
 
     /// Handles a log's repair timer by requesting what is missing.
     pub(super) fn repair(&mut self, now: Now, log: Log) {
-        let (most, full) = (self.most_held(log), self.is_full());
+        let (furthest, full) = (self.furthest_held(log), self.is_full());
         let Some(state) = self.logs.get_mut(&log) else { return };
         let last = state.repair.pending.take();
         state.repair.announced = None;
         let hole = state.repair.hole.take();
-        if bug!(TwoWants) && last.is_some_and(|asked| asked.backoff > self.timing.want_retry_min) {
+        if bug!(TwoWants)
+            && last.is_some_and(|pending| pending.backoff > self.timing.want_retry_min)
+        {
             self.note_timers(log);
             return;
         }
-        if most < state.next {
+        if furthest < state.next {
             // No live peer claims it. A new link or `Have` restarts the repair.
             self.note_timers(log);
             return;
@@ -263,12 +265,12 @@ impl Broadcast {
         // Request a hole from the link that revealed it, and retry a failed request elsewhere.
         let best = able.first().copied();
         let link = match (last, hole) {
-            (Some(asked), _) => able.iter().find(|id| **id != asked.link).copied().or(best),
+            (Some(pending), _) => able.iter().find(|id| **id != pending.link).copied().or(best),
             (None, Some((_, link))) if able.contains(&link) => Some(link),
             (None, _) => best,
         };
-        let backoff = last.map_or(self.timing.want_retry_min, |asked| {
-            asked.backoff.saturating_mul(2).min(self.timing.want_retry_max)
+        let backoff = last.map_or(self.timing.want_retry_min, |pending| {
+            pending.backoff.saturating_mul(2).min(self.timing.want_retry_max)
         });
         if let Some(link) = link {
             self.send_want(now, log, link, backoff);
@@ -311,15 +313,17 @@ impl Broadcast {
         log: Log,
         answer: RangeStatus,
     ) {
-        let most = self.most_held(log);
+        let furthest = self.furthest_held(log);
         let retry = self.timing.want_retry_min;
         let round_trip = self.round_trip(link);
         let Some(state) = self.logs.get_mut(&log) else { return };
         let next = state.next;
-        let Some(asked) = state.repair.pending.filter(|asked| asked.link == link) else { return };
+        let Some(pending) = state.repair.pending.filter(|pending| pending.link == link) else {
+            return;
+        };
         if answer == RangeStatus::Partial {
             let until = now.time + round_trip + retry.saturating_mul(4);
-            state.repair.pending = Some(PendingWant { until, ..asked });
+            state.repair.pending = Some(PendingWant { until, ..pending });
             return;
         }
         let has = self.links.get(&link).map_or(0, |l| l.has(log));
@@ -327,10 +331,10 @@ impl Broadcast {
         if has >= next && !full && answer == RangeStatus::Done {
             // The peer has more, so request the next window from it.
             self.send_want(now, log, link, retry);
-        } else if most >= next {
+        } else if furthest >= next {
             // Other peers have more, this one sent nothing, or the disk must catch up first.
             if let Some(state) = self.logs.get_mut(&log) {
-                state.repair.pending = Some(PendingWant { until: now.time + retry, ..asked });
+                state.repair.pending = Some(PendingWant { until: now.time + retry, ..pending });
             }
         } else if let Some(state) = self.logs.get_mut(&log) {
             state.repair.pending = None;
@@ -341,7 +345,7 @@ impl Broadcast {
     /// Redirects the requests of a lost link to another one.
     pub(super) fn redirect_wants(&mut self, now: Now, log: Log, link: LinkId) {
         let Some(state) = self.logs.get_mut(&log) else { return };
-        if state.repair.pending.is_some_and(|asked| asked.link == link) {
+        if state.repair.pending.is_some_and(|pending| pending.link == link) {
             state.repair.pending = None;
             self.repair(now, log);
         } else if state.repair.hole.is_some_and(|(_, from)| from == link) {
@@ -367,14 +371,14 @@ impl Broadcast {
     }
 
     fn sum_claimed(&self, of: impl Fn(Log, u64) -> u64) -> u64 {
-        let mut most: BTreeMap<Log, u64> = BTreeMap::new();
+        let mut furthest: BTreeMap<Log, u64> = BTreeMap::new();
         for link in self.links.values() {
             for (log, upto) in &link.has {
-                let held = most.entry(*log).or_insert(0);
+                let held = furthest.entry(*log).or_insert(0);
                 *held = (*held).max(*upto);
             }
         }
-        most.iter().fold(0, |sum, (log, upto)| sum.saturating_add(of(*log, *upto)))
+        furthest.iter().fold(0, |sum, (log, upto)| sum.saturating_add(of(*log, *upto)))
     }
 
     /// The [lag](Self::lag) behind one link.

@@ -54,12 +54,12 @@ impl Broadcast {
         let Some(state) = self.logs.get_mut(&log) else {
             // Either an earlier run of this server claimed the log, or the peer linked to the log's
             // origin before this server did.
-            let asker = self
+            let requester = self
                 .links
                 .get_mut(&link)
-                .filter(|asker| asker.early_grafts.len() < EARLY_GRAFTS_MAX);
-            if let Some(asker) = asker.filter(|_| push == Push::Start) {
-                asker.early_grafts.insert(log);
+                .filter(|requester| requester.early_grafts.len() < EARLY_GRAFTS_MAX);
+            if let Some(requester) = requester.filter(|_| push == Push::Start) {
+                requester.early_grafts.insert(log);
             }
             return Ok(());
         };
@@ -70,8 +70,8 @@ impl Broadcast {
             return Ok(());
         }
         let to = to.min(state.held());
-        if let Some(asker) = self.links.get_mut(&link) {
-            asker.serving.queue.insert(log, (from, to));
+        if let Some(requester) = self.links.get_mut(&link) {
+            requester.serving.queue.insert(log, (from, to));
         }
         self.pump(link);
         Ok(())
@@ -79,13 +79,13 @@ impl Broadcast {
 
     /// Continues serving every link whose window has room.
     pub(super) fn pump_all(&mut self) {
-        let asking: Vec<LinkId> = self
+        let requesters: Vec<LinkId> = self
             .links
             .iter()
             .filter(|(_, l)| l.serving.active.is_some() || !l.serving.queue.is_empty())
             .map(|(id, _)| *id)
             .collect();
-        for link in asking {
+        for link in requesters {
             self.pump(link);
         }
     }
@@ -166,9 +166,10 @@ impl Broadcast {
             | Rows::Searched(_)
             | Rows::Busy
             | Rows::Scrubbed(_) => Vec::new(),
-            Rows::Failed(why) => {
-                let what = format!("could not read log {} from {}: {why}", active.log, active.next);
-                self.out.push_back(Output::Log(crate::io::Severity::Error, what));
+            Rows::Failed(error) => {
+                let message =
+                    format!("could not read log {} from {}: {error}", active.log, active.next);
+                self.out.push_back(Output::Log(crate::io::Severity::Error, message));
                 Vec::new()
             }
         };

@@ -53,13 +53,13 @@ impl WriteQueue {
     pub(super) fn start(
         &mut self,
         now: Time,
-        floors: &RetentionCutoffs,
+        cutoffs: &RetentionCutoffs,
     ) -> Option<(PersistToken, Arc<Batch>)> {
         if self.in_flight.is_some() || (self.next.can_wait() && !self.is_time_due) {
             return None;
         }
         self.is_time_due = false;
-        self.next.floors = floors.clone();
+        self.next.floors = cutoffs.clone();
         let mut batch = std::mem::take(&mut self.next);
         let fits = chunks(&batch.entries, BATCH_BYTES_MAX).next().map_or(0, <[Entry]>::len);
         self.next.entries = batch.entries.split_off(fits);

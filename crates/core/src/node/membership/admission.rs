@@ -56,9 +56,10 @@ impl Membership {
         if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
             return Err("a roster that this cluster's authority did not sign".into());
         }
-        if let Some(what) = contradiction(peer, ours, theirs).filter(|_| !bug!(ConflictIgnored)) {
-            self.conflict = Some((peer.server, what.clone()));
-            return Err(what);
+        if let Some(message) = contradiction(peer, ours, theirs).filter(|_| !bug!(ConflictIgnored))
+        {
+            self.conflict = Some((peer.server, message.clone()));
+            return Err(message);
         }
         if was_removed(ours, peer) && !bug!(RemovedServerBelieved) {
             return Ok(());

@@ -153,7 +153,7 @@ impl Membership {
 
     /// Describes a roster that contradicts this server's, if one was met.
     pub fn conflict(&self) -> Option<&str> {
-        self.conflict.as_ref().map(|(_, what)| what.as_str())
+        self.conflict.as_ref().map(|(_, message)| message.as_str())
     }
 
     /// This server's relation to the cluster.
@@ -250,7 +250,7 @@ impl Membership {
         let relink = self.state == self.saved && std::mem::take(&mut self.must_relink);
         let refusal = |peer: &Peer| match self.admits(peer) {
             Ok(()) => relink.then(|| "reconnecting with a new roster".to_owned()),
-            Err(why) => Some(why),
+            Err(error) => Some(error),
         };
         self.peers.iter().filter_map(|(link, at)| Some((*link, refusal(&at.peer)?))).collect()
     }

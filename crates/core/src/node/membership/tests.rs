@@ -75,16 +75,16 @@ impl Cluster {
         }
     }
 
-    fn ask(&mut self, at: usize, change: &RosterChange) -> Progress {
+    fn request(&mut self, at: usize, change: &RosterChange) -> Progress {
         self.0.replicas[at].as_mut().unwrap().change_roster(self.0.now, change)
     }
 
     /// Repeats a request until it is done or refused.
     fn change(&mut self, at: usize, change: &RosterChange) -> Result<(), String> {
         for _ in 0..1000 {
-            match self.ask(at, change) {
+            match self.request(at, change) {
                 Progress::Done => return Ok(()),
-                Progress::Refused(why) => return Err(why),
+                Progress::Refused(reason) => return Err(reason),
                 Progress::Working(_) => self.run(Duration::from_millis(50)),
             }
         }

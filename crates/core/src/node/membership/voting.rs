@@ -71,11 +71,11 @@ impl Membership {
         let ballot = Ballot { round: voting.round, proposer: self.me.origin };
         let limit = BALLOT_LIMIT.saturating_mul(voting.attempts).min(BALLOT_LIMIT_MAX);
         voting.proposal = Some((Proposal::new(ballot, Arc::new(next)), now + limit));
-        self.ask_voters(broadcast, now, &current, ballot, VoteStep::Prepare);
+        self.request_votes(broadcast, now, &current, ballot, VoteStep::Prepare);
         self.schedule_check(now);
     }
 
-    fn ask_voters(
+    fn request_votes(
         &mut self,
         broadcast: &mut Broadcast,
         now: Time,
@@ -138,7 +138,9 @@ impl Membership {
         }
         match proposal.on_response(current, from, step) {
             ProposalStep::Wait => {}
-            ProposalStep::Request(step) => self.ask_voters(broadcast, now, current, ballot, step),
+            ProposalStep::Request(step) => {
+                self.request_votes(broadcast, now, current, ballot, step)
+            }
             ProposalStep::Decided(roster) => self.decided(broadcast, now, roster),
             ProposalStep::Lost(promised) => {
                 self.voting.round = self.voting.round.max(promised.round);

@@ -45,12 +45,12 @@ impl Source {
 }
 
 fn about(outputs: &[Output]) -> Vec<String> {
-    let all = logged(outputs).into_iter().map(|(_, what)| what.to_string());
-    all.filter(|what| what.contains("caught up") || what.contains("catch")).collect()
+    let all = logged(outputs).into_iter().map(|(_, message)| message.to_string());
+    all.filter(|message| message.contains("caught up") || message.contains("catch")).collect()
 }
 
 /// The catch-up messages logged at this time.
-fn told(replica: &mut Replica, ms: u64) -> Vec<String> {
+fn progress_logs(replica: &mut Replica, ms: u64) -> Vec<String> {
     replica.handle_timeout(at(ms));
     about(&outputs(replica))
 }
@@ -59,9 +59,9 @@ fn told(replica: &mut Replica, ms: u64) -> Vec<String> {
 fn take(replica: &mut Replica, frame: Frame, ms: u64) -> Vec<String> {
     replica.handle(at(ms), Input::Frame(LINK, frame));
     let all = outputs(replica);
-    let mut said = about(&all);
-    said.extend(written(replica, persist(&all), ms));
-    said
+    let mut emitted = about(&all);
+    emitted.extend(written(replica, persist(&all), ms));
+    emitted
 }
 
 /// Completes a write and all writes queued behind it.
@@ -71,17 +71,17 @@ fn written(
     ms: u64,
 ) -> Vec<String> {
     assert!(write.is_some(), "it is written");
-    let mut said = Vec::new();
+    let mut emitted = Vec::new();
     while let Some((token, batch)) = write {
         let outcomes = vec![Outcome::NoMessage; batch.entries.len()];
         let done = Committed { outcomes, ..Committed::default() };
         replica.handle(at(ms), Input::Persisted(token, done));
         let all = outputs(replica);
-        said.extend(about(&all));
+        emitted.extend(about(&all));
         write = persist(&all);
     }
-    said.extend(told(replica, ms));
-    said
+    emitted.extend(progress_logs(replica, ms));
+    emitted
 }
 
 const BEGUN: &str = "catching up: 20000 events behind; clients are sent to other servers meanwhile";
@@ -91,22 +91,22 @@ fn progress_counts_only_durable_events() {
     let (mut replica, mut source) = (linked(), Source::new());
     outputs(&mut replica);
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
-    assert_eq!(told(&mut replica, 1000), [BEGUN]);
+    assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
 
     // Events that are not on disk yet count neither for the progress nor for the state.
     replica.handle(at(2000), Input::Frame(LINK, source.next(19_000)));
     assert_eq!((replica.node.broadcast.lag(), replica.node.broadcast.missing()), (20_000, 1000));
     assert_eq!(replica.state(), ServerState::CatchingUp);
     let write = persist(&outputs(&mut replica));
-    assert_eq!(told(&mut replica, 5999), [""; 0]);
+    assert_eq!(progress_logs(&mut replica, 5999), [""; 0]);
     // The lag is checked five times a second.
     let line = "catching up: 0 of 20000 events, 0.0 MB, 0.0 MB/s";
-    assert_eq!(told(&mut replica, 6199), [line]);
+    assert_eq!(progress_logs(&mut replica, 6199), [line]);
 
     // 19,000 events of 1,000 bytes in 10.2 s, after which it has nearly caught up.
     assert_eq!(written(&mut replica, write, 11_000), [""; 0]);
     let ended = "caught up: 19000 of 20000 events, 19.0 MB, 1.8 MB/s";
-    assert_eq!(told(&mut replica, 11_200), [ended]);
+    assert_eq!(progress_logs(&mut replica, 11_200), [ended]);
     assert_eq!(replica.state(), ServerState::Ready);
     assert_eq!(take(&mut replica, source.next(1000), 12_000), [""; 0], "told once");
 }
@@ -115,15 +115,15 @@ fn progress_counts_only_durable_events() {
 fn progress_is_logged_every_five_seconds() {
     let (mut replica, mut source) = (linked(), Source::new());
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
-    assert_eq!(told(&mut replica, 1000), [BEGUN]);
-    let mut said = Vec::new();
+    assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
+    let mut emitted = Vec::new();
     for second in 2..=16 {
-        said.extend(take(&mut replica, source.next(1000), second * 1000));
+        emitted.extend(take(&mut replica, source.next(1000), second * 1000));
     }
     let line = |mb: u64, speed: u64| {
         format!("catching up: {mb}000 of 20000 events, {mb}.0 MB, 0.{speed} MB/s")
     };
-    assert_eq!(said, [line(4, 8), line(9, 9), line(14, 9)], "without what has just come");
+    assert_eq!(emitted, [line(4, 8), line(9, 9), line(14, 9)], "without what has just come");
     // During a catch-up, completion is checked even without inputs.
     let due = replica.node.catch_up.next_deadline().expect("a deadline");
     assert!(due <= at(16_200).time);
@@ -133,11 +133,11 @@ fn progress_is_logged_every_five_seconds() {
 fn losing_all_links_is_not_caught_up() {
     let (mut replica, mut source) = (linked(), Source::new());
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
-    assert_eq!(told(&mut replica, 1000), [BEGUN]);
+    assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
     assert_eq!(take(&mut replica, source.next(1000), 2000), [""; 0]);
     replica.handle(at(3000), Input::LinkDown(LINK));
-    let what = "no server is connected to catch up from; 1000 events so far";
-    assert_eq!(told(&mut replica, 3000), [what]);
+    let message = "no server is connected to catch up from; 1000 events so far";
+    assert_eq!(progress_logs(&mut replica, 3000), [message]);
     assert_eq!(replica.node.catch_up.next_deadline(), None);
 }
 
@@ -146,10 +146,10 @@ fn small_gap_is_not_logged() {
     let (mut replica, source) = (linked(), Source::new());
     let lag = replica.node.config.limits.attach_lag as u64;
     replica.handle(at(1000), Input::Frame(LINK, source.holds(lag)));
-    assert_eq!(told(&mut replica, 1000), [""; 0]);
+    assert_eq!(progress_logs(&mut replica, 1000), [""; 0]);
     replica.handle(at(1100), Input::Frame(LINK, source.holds(lag + 1)));
-    assert_eq!(told(&mut replica, 1199), [""; 0], "it is looked five times a second");
-    assert_eq!(told(&mut replica, 1200).len(), 1);
+    assert_eq!(progress_logs(&mut replica, 1199), [""; 0], "it is looked five times a second");
+    assert_eq!(progress_logs(&mut replica, 1200).len(), 1);
 }
 
 #[test]
@@ -166,14 +166,14 @@ fn large_or_slow_startup_is_logged() {
         replica.handle(at(4), Input::Frame(LINK, vector));
         assert_eq!(replica.state(), ServerState::CatchingUp);
         if begun > 4 {
-            assert_eq!(told(&mut replica, begun - 6), [""; 0], "{missing}");
+            assert_eq!(progress_logs(&mut replica, begun - 6), [""; 0], "{missing}");
         }
-        let what = format!(
+        let message = format!(
             "catching up: {missing} events behind; clients are sent to other servers meanwhile"
         );
-        assert_eq!(told(&mut replica, begun + 200), [what]);
+        assert_eq!(progress_logs(&mut replica, begun + 200), [message]);
         take(&mut replica, source.next(missing), begun + 1000);
-        let whole = told(&mut replica, begun + 1200);
+        let whole = progress_logs(&mut replica, begun + 1200);
         assert!(whole[0].starts_with(&format!("caught up: {missing} of {missing} events")));
         assert_eq!(replica.state(), ServerState::Ready);
     }
@@ -186,7 +186,7 @@ fn startup_reports_loss_of_only_source() {
     let Frame::Have(haves) = source.holds(500) else { unreachable!() };
     replica.handle(at(4), Input::Frame(LINK, Frame::Vector(haves)));
     replica.handle(at(4900), Input::LinkDown(LINK));
-    assert_eq!(told(&mut replica, 5200), [""; 0]);
+    assert_eq!(progress_logs(&mut replica, 5200), [""; 0]);
     assert_eq!(replica.state(), ServerState::CatchingUp, "it may come back");
 }
 
@@ -213,15 +213,15 @@ fn server_far_behind_rejects_clients() {
     };
     outputs(&mut replica);
     replica.handle(at(6), Input::Request(SessionId(1), Request::Attach(attach)));
-    let told = outputs(&mut replica);
-    let refused = told.iter().find_map(|output| match output {
+    let emitted = outputs(&mut replica);
+    let refused = emitted.iter().find_map(|output| match output {
         Output::Deliver { item, .. } => match &**item {
             Item::Refused(refused) => Some((refused.code, refused.reason.as_str())),
             _ => None,
         },
         _ => None,
     });
-    let why = "this server is still catching up; connect to another one";
-    assert_eq!(refused, Some((Code::NotReady, why)));
-    assert!(told.contains(&Output::CloseSession(SessionId(1))));
+    let reason = "this server is still catching up; connect to another one";
+    assert_eq!(refused, Some((Code::NotReady, reason)));
+    assert!(emitted.contains(&Output::CloseSession(SessionId(1))));
 }

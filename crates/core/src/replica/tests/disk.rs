@@ -8,21 +8,21 @@ fn write_failure_and_recovery_are_logged() {
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     let topic = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
     replica.node.append(at(2), Hlc::default(), about, &topic).unwrap();
-    let said = outputs(&mut replica);
-    let token = said.iter().find_map(|output| match output {
+    let emitted = outputs(&mut replica);
+    let token = emitted.iter().find_map(|output| match output {
         Output::Persist(token, _) => Some(*token),
         _ => None,
     });
     let token = token.unwrap();
     replica.handle(at(3), Input::PersistFailed(token, "full".into()));
     assert_eq!(replica.state(), ServerState::ReadOnly);
-    let what = "the disk refused a write: full; writes are rejected until it recovers";
-    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, what)]);
+    let message = "the disk refused a write: full; writes are rejected until it recovers";
+    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, message)]);
     let outcomes = vec![Outcome::NoMessage; 2];
     replica.handle(at(4), Input::Persisted(token, Committed { outcomes, ..Committed::default() }));
     assert_eq!(replica.state(), ServerState::Ready);
-    let what = "the disk accepts writes again";
-    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, what)]);
+    let message = "the disk accepts writes again";
+    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, message)]);
 }
 
 #[test]
@@ -32,8 +32,8 @@ fn full_disk_is_logged_and_still_replicates() {
     replica.handle(at(3), full());
     replica.handle(at(3), full());
     assert_eq!(replica.state(), ServerState::ReadOnly);
-    let what = "full; client writes are rejected until there is free space (reads and replication continue)";
-    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, what)], "once");
+    let message = "full; client writes are rejected until there is free space (reads and replication continue)";
+    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, message)], "once");
 
     replica.handle(at(4), Input::Frame(LINK, pushed(1)));
     assert!(save(&mut replica).is_some_and(|batch| batch.entries.len() == 1));
@@ -41,8 +41,8 @@ fn full_disk_is_logged_and_still_replicates() {
 
     replica.handle(at(5), Input::DiskSpace(Ok(())));
     assert_eq!(replica.state(), ServerState::Ready);
-    let what = "the disk has free space again: accepting writes";
-    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, what)]);
+    let message = "the disk has free space again: accepting writes";
+    assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, message)]);
 }
 
 #[test]
@@ -51,13 +51,13 @@ fn full_disk_redirects_clients_once_if_peers_exist() {
     let mut replica = linked();
     replica.handle(at(2), Input::SessionUp(SessionId(1)));
     // Repeated reports of the same state have no effect.
-    let lines = [(Input::DiskSpace(Ok(())), (0, 0)), (full(), (1, 1)), (full(), (0, 0))];
-    for (input, (sent, said)) in lines {
-        let words = format!("{input:?}");
+    let cases = [(Input::DiskSpace(Ok(())), (0, 0)), (full(), (1, 1)), (full(), (0, 0))];
+    for (input, (sent, emitted)) in cases {
+        let events = format!("{input:?}");
         replica.handle(at(3), input);
         let mut other = replica.clone();
-        assert_eq!(leaving(&mut replica), sent, "{words}");
-        assert_eq!(logged(&outputs(&mut other)).len(), said, "{words}");
+        assert_eq!(leaving(&mut replica), sent, "{events}");
+        assert_eq!(logged(&outputs(&mut other)).len(), emitted, "{events}");
     }
     replica.handle(at(4), Input::DiskSpace(Ok(())));
     replica.handle(at(4), Input::LinkDown(LINK));
@@ -67,11 +67,11 @@ fn full_disk_redirects_clients_once_if_peers_exist() {
 
 #[test]
 fn repaired_disk_counts_once_all_peers_announced() {
-    let standing = |links: &[u8]| {
+    let disk_health = |links: &[u8]| {
         let mut replica = of_three(Standing::Lossy, links);
         replica.handle_timeout(at(100));
         replica.node.broadcast.disk_health()
     };
-    assert_eq!(standing(&[3]), Standing::Lossy);
-    assert_eq!(standing(&[2, 3]), Standing::Sound);
+    assert_eq!(disk_health(&[3]), Standing::Lossy);
+    assert_eq!(disk_health(&[2, 3]), Standing::Sound);
 }

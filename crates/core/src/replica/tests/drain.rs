@@ -95,8 +95,8 @@ fn clients_are_redirected_to_responsive_servers_or_all() {
         }
         outputs(&mut replica);
         replica.handle(at(stops_at), Input::Stop);
-        let said = outputs(&mut replica);
-        let servers = said.iter().find_map(|output| match output {
+        let emitted = outputs(&mut replica);
+        let servers = emitted.iter().find_map(|output| match output {
             Output::Deliver { item, .. } => match &**item {
                 Item::Leaving(moving) => Some(moving.servers.clone()),
                 _ => None,

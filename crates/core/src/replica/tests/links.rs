@@ -24,22 +24,22 @@ fn round_trip_is_known_after_first_pong() {
 #[test]
 fn a_link_that_falls_silent_is_suspected_pinged_and_closed() {
     let mut replica = linked();
-    let mut said = Vec::new();
+    let mut emitted = Vec::new();
     for ms in (100..=5100).step_by(100) {
         replica.handle_timeout(at(ms));
         let outputs = outputs(&mut replica);
         let pings = frames(&outputs).iter().filter(|(_, f)| matches!(f, Frame::Ping(_))).count();
-        said.extend(std::iter::repeat_n((ms, "ping"), pings));
+        emitted.extend(std::iter::repeat_n((ms, "ping"), pings));
         if outputs.iter().any(|output| matches!(output, Output::Close(..))) {
-            said.push((ms, "close"));
+            emitted.push((ms, "close"));
         }
         let suspect = replica.node.broadcast.rank(LINK, Log::of(Origin::at(0, 7))).0;
         let expected = (2001..5001).contains(&ms);
         assert_eq!(suspect, expected || ms >= 5001, "at {ms} ms");
     }
-    let first: Vec<u64> = said.iter().map(|(ms, _)| *ms).take(3).collect();
+    let first: Vec<u64> = emitted.iter().map(|(ms, _)| *ms).take(3).collect();
     assert_eq!(first, [100, 600, 1100]);
-    assert_eq!(said.last(), Some(&(5100, "close")));
+    assert_eq!(emitted.last(), Some(&(5100, "close")));
     assert_eq!(replica.node.unreachable(), [slot(2)]);
 }
 
@@ -55,8 +55,8 @@ fn traffic_clears_suspicion() {
     let leaving = Frame::Leaving(Leaving {});
     replica.handle(at(2200), Input::Frame(LINK, leaving));
     assert!(!suspect(&replica));
-    let said = outputs(&mut replica);
-    assert!(logged(&said).contains(&(Severity::Info, "s2 is about to stop")), "{said:?}");
+    let emitted = outputs(&mut replica);
+    assert!(logged(&emitted).contains(&(Severity::Info, "s2 is about to stop")), "{emitted:?}");
 }
 
 #[test]
@@ -65,12 +65,12 @@ fn protocol_violation_closes_link() {
         let mut replica = linked();
         outputs(&mut replica);
         replica.handle(at(5), Input::Frame(LINK, frame));
-        let said = outputs(&mut replica);
+        let emitted = outputs(&mut replica);
         let closed = |output: &Output| matches!(output, Output::Close(link, _) if *link == LINK);
-        assert!(said.iter().any(closed), "{said:?}");
-        let [(Severity::Warn, why)] = logged(&said)[..] else { panic!("{said:?}") };
+        assert!(emitted.iter().any(closed), "{emitted:?}");
+        let [(Severity::Warn, reason)] = logged(&emitted)[..] else { panic!("{emitted:?}") };
         assert_eq!(replica.node.unreachable(), [slot(2)]);
-        why.to_string()
+        reason.to_string()
     };
     let hello = crate::wire::frame::Hello {
         minor: 0,
@@ -88,8 +88,8 @@ fn protocol_violation_closes_link() {
         to: 0,
         push: crate::wire::frame::Push::Start,
     };
-    let why = "closed the link to s2: it sent a request for event 0; events are numbered from 1";
-    assert_eq!(cut(Frame::Want(want)), why);
+    let reason = "closed the link to s2: it sent a request for event 0; events are numbered from 1";
+    assert_eq!(cut(Frame::Want(want)), reason);
 }
 
 #[test]
@@ -105,30 +105,30 @@ fn older_certificate_is_rejected() {
     replica.handle(at(5), Input::LinkUp(LinkId(2), peer(1, 3)));
     outputs(&mut replica);
     assert_eq!(replica.admits(&peer(1, 3)), Ok(()));
-    let why = "fenced: s2 is held by the certificate of generation 1, yours is 0. Wipe this \
+    let reason = "fenced: s2 is held by the certificate of generation 1, yours is 0. Wipe this \
                server, or restore it as a new one.";
-    assert_eq!(replica.admits(&peer(0, 2)), Err(why.to_string()));
+    assert_eq!(replica.admits(&peer(0, 2)), Err(reason.to_string()));
     replica.handle(at(6), Input::LinkUp(LinkId(3), peer(0, 2)));
-    let said = outputs(&mut replica);
-    assert!(said.contains(&Output::Close(LinkId(3), why.into())), "{said:?}");
-    assert_eq!(logged(&said)[0].0, Severity::Error);
+    let emitted = outputs(&mut replica);
+    assert!(emitted.contains(&Output::Close(LinkId(3), reason.into())), "{emitted:?}");
+    assert_eq!(logged(&emitted)[0].0, Severity::Error);
     assert_eq!(replica.node.unreachable(), [] as [Slot; 0], "the other one stays");
 }
 
 #[test]
 fn clock_skew_and_correction_are_logged_once() {
     let mut replica = linked();
-    let tells = |replica: &mut Replica, ms, clock_ms| {
+    let report_clock = |replica: &mut Replica, ms, clock_ms| {
         let pong = Ping { sent_micros: at(ms).time.as_micros(), clock_ms };
         replica.handle(at(ms), Input::Frame(LINK, Frame::Pong(pong)));
-        let said = outputs(replica);
-        logged(&said).iter().map(|(severity, _)| *severity).collect::<Vec<_>>()
+        let emitted = outputs(replica);
+        logged(&emitted).iter().map(|(severity, _)| *severity).collect::<Vec<_>>()
     };
     let wall = at(0).wall_ms;
-    assert_eq!(tells(&mut replica, 10, wall - 9000), [Severity::Error]);
+    assert_eq!(report_clock(&mut replica, 10, wall - 9000), [Severity::Error]);
     assert_eq!(replica.state(), ServerState::Fenced);
-    assert_eq!(tells(&mut replica, 11, wall - 9000), []);
-    assert_eq!(tells(&mut replica, 12, wall), [Severity::Info]);
+    assert_eq!(report_clock(&mut replica, 11, wall - 9000), []);
+    assert_eq!(report_clock(&mut replica, 12, wall), [Severity::Info]);
     assert_eq!(replica.state(), ServerState::Ready);
 }
 
@@ -156,14 +156,14 @@ fn presence_is_sent_to_existing_links() {
         };
         let attach = crate::wire::session::Request::Attach(attach);
         replica.handle(at(2), Input::Request(SessionId(1), attach));
-        let said = outputs(replica);
+        let emitted = outputs(replica);
         let sent = |output: &Output| match output {
             Output::Send { links, frame, .. } if matches!(**frame, Frame::Presence(_)) => {
                 Some(links.clone())
             }
             _ => None,
         };
-        said.iter().filter_map(sent).collect::<Vec<_>>()
+        emitted.iter().filter_map(sent).collect::<Vec<_>>()
     };
     assert_eq!(presence(&mut linked()), [[LINK]]);
     let mut alone = linked();

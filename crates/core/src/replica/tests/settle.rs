@@ -14,7 +14,7 @@ use crate::wire::frame::{SERVER_MINOR, SETTLES_FROM};
 const TAKEN: &str = "\"zoe\" is taken; choose another nick";
 
 /// A response as text: the user's name, why it was rejected, or that it succeeded.
-fn words(item: &Item) -> Option<String> {
+fn describe_item(item: &Item) -> Option<String> {
     match item {
         Item::Welcome(welcome) => Some(welcome.nick.clone()),
         Item::Named(named) => Some(named.nick.clone()),
@@ -39,7 +39,7 @@ impl Servers {
         all.minor = minor;
         links.iter().for_each(|(a, b)| all.link(*a, *b));
         let mut servers = Self { all, sessions: Vec::new() };
-        servers.turn();
+        servers.run_until_idle();
         servers.pass(1200);
         servers
     }
@@ -49,7 +49,7 @@ impl Servers {
     }
 
     /// Runs until nothing is in flight except frames that are held back.
-    fn turn(&mut self) {
+    fn run_until_idle(&mut self) {
         self.all.settle();
         self.replicas().for_each(Replica::assert_invariants);
     }
@@ -57,7 +57,7 @@ impl Servers {
     fn pass(&mut self, ms: u64) {
         for _ in 0..ms / 10 {
             self.all.advance(Duration::from_millis(10));
-            self.turn();
+            self.run_until_idle();
         }
     }
 
@@ -76,12 +76,14 @@ impl Servers {
     /// Attaches a guest under this name and returns their session and token.
     fn guest(&mut self, n: usize, nick: &str) -> (SessionId, Vec<u8>) {
         let id = self.attach(n, Some(nick), Vec::new());
-        self.turn();
-        let welcome = self.all.delivered.iter().find_map(|told| match &*told.item {
-            Item::Welcome(welcome) if told.sessions.contains(&id) => Some(welcome.token.clone()),
+        self.run_until_idle();
+        let welcome = self.all.delivered.iter().find_map(|delivery| match &*delivery.item {
+            Item::Welcome(welcome) if delivery.sessions.contains(&id) => {
+                Some(welcome.token.clone())
+            }
             _ => None,
         });
-        assert_eq!(self.heard(id), [nick]);
+        assert_eq!(self.transcript(id), [nick]);
         // The next event gets a later timestamp.
         self.pass(10);
         (id, welcome.unwrap())
@@ -90,13 +92,14 @@ impl Servers {
     /// Requests the name zoe.
     fn request_name(&mut self, id: SessionId) {
         let nick = Nick { request: RequestId(7), nick: "zoe".into() };
-        let asked = nick.with_mid(RequestId(7), Mid::at(WALL_MS, id.0.into()));
-        self.all.input(self.sessions[id.0 as usize - 1], Input::Request(id, asked));
+        let requested = nick.with_mid(RequestId(7), Mid::at(WALL_MS, id.0.into()));
+        self.all.input(self.sessions[id.0 as usize - 1], Input::Request(id, requested));
     }
 
-    fn heard(&mut self, id: SessionId) -> Vec<String> {
-        let heard = self.all.delivered.extract_if(.., |told| told.sessions.contains(&id));
-        heard.filter_map(|told| words(&told.item)).collect()
+    fn transcript(&mut self, id: SessionId) -> Vec<String> {
+        let received =
+            self.all.delivered.extract_if(.., |replicated| replicated.sessions.contains(&id));
+        received.filter_map(|replicated| describe_item(&replicated.item)).collect()
     }
 
     /// How many names each server granted provisionally.
@@ -116,8 +119,8 @@ fn exactly_one_concurrent_name_request_succeeds() {
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     servers.request_name(ann);
     servers.request_name(bob);
-    servers.turn();
-    assert_eq!([ann, bob].map(|id| servers.heard(id)), [["zoe"], [TAKEN]]);
+    servers.run_until_idle();
+    assert_eq!([ann, bob].map(|id| servers.transcript(id)), [["zoe"], [TAKEN]]);
     let goes_by_it = |replica: &Replica| replica.rooms().account("bob").is_some();
     assert!(servers.replicas().all(goes_by_it), "the user has their own name again");
     assert_eq!(servers.provisional_names(), [0, 0]);
@@ -129,17 +132,17 @@ fn name_granted_elsewhere_is_rejected() {
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     for id in [bob, ann] {
         servers.request_name(id);
-        servers.turn();
+        servers.run_until_idle();
     }
-    assert_eq!([ann, bob].map(|id| servers.heard(id)), [[TAKEN], ["zoe"]]);
+    assert_eq!([ann, bob].map(|id| servers.transcript(id)), [[TAKEN], ["zoe"]]);
 }
 
 #[test]
 fn second_concurrent_guest_gets_a_suffix() {
     let mut servers = two();
     let ids = [0, 1].map(|n| servers.attach(n, Some("zoe"), Vec::new()));
-    servers.turn();
-    let [first, second] = ids.map(|id| servers.heard(id).concat());
+    servers.run_until_idle();
+    let [first, second] = ids.map(|id| servers.transcript(id).concat());
     assert_eq!((first.as_str(), second.split('~').next()), ("zoe", Some("zoe")));
     assert_eq!(second.len(), "zoe~123456".len());
 }
@@ -150,12 +153,12 @@ fn exactly_one_concurrent_registration_succeeds() {
     let ids = [(0, "ann"), (1, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     for (n, id) in ids.into_iter().enumerate() {
         let (name, password) = ("zoe".to_string(), Secret::new("correct horse"));
-        let what = RegisterAccount { name, password, device: "laptop".into() };
-        let asked = kit::feature_request(RequestId(8), Mid::at(WALL_MS, id.0.into()), &what);
-        servers.all.input(n, Input::Request(id, asked));
+        let feature = RegisterAccount { name, password, device: "laptop".into() };
+        let requested = kit::feature_request(RequestId(8), Mid::at(WALL_MS, id.0.into()), &feature);
+        servers.all.input(n, Input::Request(id, requested));
     }
-    servers.turn();
-    assert_eq!(ids.map(|id| servers.heard(id)), [vec!["zoe", "done"], vec![TAKEN]]);
+    servers.run_until_idle();
+    assert_eq!(ids.map(|id| servers.transcript(id)), [vec!["zoe", "done"], vec![TAKEN]]);
 }
 
 #[test]
@@ -165,14 +168,14 @@ fn silent_server_is_awaited_for_250_ms() {
     servers.all.is_partitioned = true;
     [ann, bob].into_iter().for_each(|id| servers.request_name(id));
     servers.pass(240);
-    assert_eq!([ann, bob].map(|id| servers.heard(id).len()), [0, 0]);
+    assert_eq!([ann, bob].map(|id| servers.transcript(id).len()), [0, 0]);
     servers.pass(10);
-    assert_eq!([ann, bob].map(|id| servers.heard(id)), [["zoe"], ["zoe"]], "for now");
+    assert_eq!([ann, bob].map(|id| servers.transcript(id)), [["zoe"], ["zoe"]], "for now");
     assert_eq!(servers.provisional_names(), [1, 1]);
     servers.all.is_partitioned = false;
     servers.pass(100);
-    assert_eq!(servers.heard(ann), [] as [&str; 0]);
-    assert!(servers.heard(bob).concat().starts_with("zoe~"), "as after any partition");
+    assert_eq!(servers.transcript(ann), [] as [&str; 0]);
+    assert!(servers.transcript(bob).concat().starts_with("zoe~"), "as after any partition");
 }
 
 #[test]
@@ -181,11 +184,14 @@ fn lost_server_is_not_awaited() {
     let (ann, _) = servers.guest(0, "ann");
     servers.all.is_partitioned = true;
     servers.request_name(ann);
-    servers.turn();
-    assert_eq!(servers.heard(ann), [] as [&str; 0]);
+    servers.run_until_idle();
+    assert_eq!(servers.transcript(ann), [] as [&str; 0]);
     servers.all.unlink(1);
-    servers.turn();
-    assert_eq!((servers.heard(ann), servers.provisional_names()), (vec!["zoe".into()], vec![1, 0]));
+    servers.run_until_idle();
+    assert_eq!(
+        (servers.transcript(ann), servers.provisional_names()),
+        (vec!["zoe".into()], vec![1, 0])
+    );
 }
 
 #[test]
@@ -194,7 +200,7 @@ fn partitioned_users_both_get_name_provisionally() {
     let ids = [(1, "ann"), (2, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     ids.into_iter().for_each(|id| servers.request_name(id));
     servers.pass(500);
-    let [first, second] = ids.map(|id| servers.heard(id));
+    let [first, second] = ids.map(|id| servers.transcript(id));
     assert_eq!((first.concat().as_str(), second[0].as_str()), ("zoe", "zoe"));
     assert!(second[1].starts_with("zoe~"), "once the server knows of the other account");
 }
@@ -207,8 +213,8 @@ fn server_without_settling_peers_answers_immediately() {
     for mut servers in [alone, among_older] {
         let (ann, _) = servers.guest(0, "ann");
         servers.request_name(ann);
-        servers.turn();
-        assert_eq!(servers.heard(ann), ["zoe"]);
+        servers.run_until_idle();
+        assert_eq!(servers.transcript(ann), ["zoe"]);
     }
 }
 
@@ -217,13 +223,13 @@ fn retry_at_next_server_makes_one_claim() {
     let mut servers = two();
     let (ann, token) = servers.guest(0, "ann");
     servers.request_name(ann);
-    servers.turn();
+    servers.run_until_idle();
     let again = servers.attach(1, None, token);
     let nick = Nick { request: RequestId(9), nick: "zoe".into() };
-    let asked = nick.with_mid(RequestId(9), Mid::at(WALL_MS, ann.0.into()));
-    servers.all.input(1, Input::Request(again, asked));
-    servers.turn();
-    assert_eq!(servers.heard(again), ["zoe", "zoe"], "on attach, and in the response");
+    let requested = nick.with_mid(RequestId(9), Mid::at(WALL_MS, ann.0.into()));
+    servers.all.input(1, Input::Request(again, requested));
+    servers.run_until_idle();
+    assert_eq!(servers.transcript(again), ["zoe", "zoe"], "on attach, and in the response");
     let events = servers.all.disks[1].logs.values().flatten().map(|entry| &entry.event);
     assert_eq!(events.filter(|event| event.kind == event::Nick::KIND).count(), 2);
 }

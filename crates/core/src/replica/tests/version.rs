@@ -81,9 +81,9 @@ fn change_rejection_names_blocking_servers() {
 
 #[test]
 fn changes_wait_until_all_servers_support_them() {
-    let may = |minor| linked_with(&[(2, minor), (3, NEW)]).node.check_changes_supported();
-    let why = "s2 runs an older version of chatty-server; upgrade it";
-    assert_eq!([OLD, NEW].map(may), [Err(why.into()), Ok(())]);
+    let allowed = |minor| linked_with(&[(2, minor), (3, NEW)]).node.check_changes_supported();
+    let reason = "s2 runs an older version of chatty-server; upgrade it";
+    assert_eq!([OLD, NEW].map(allowed), [Err(reason.into()), Ok(())]);
 }
 
 #[test]
@@ -93,8 +93,8 @@ fn last_known_version_counts_while_unlinked() {
     assert_eq!(write(&mut replica.clone()), Ok(()));
     replica.handle(at(2), Input::LinkUp(LinkId(4), peer(3, OLD)));
     replica.handle(at(2), Input::LinkDown(LinkId(4)));
-    let why = "s3 runs an older version of chatty-server; upgrade it";
-    assert_eq!(write(&mut replica), Err(why.into()));
+    let reason = "s3 runs an older version of chatty-server; upgrade it";
+    assert_eq!(write(&mut replica), Err(reason.into()));
 }
 
 /// A run of `s1` on this disk that links to these servers.
@@ -120,23 +120,23 @@ fn last_known_version_survives_restart() {
     run(&mut disk, &[(2, NEW), (3, NEW)]);
     assert_eq!(write(&mut run(&mut disk, &[(2, NEW)])), Ok(()), "s3 is away");
     run(&mut disk, &[(3, OLD)]);
-    let why = "s3 runs an older version of chatty-server; upgrade it";
-    assert_eq!(write(&mut run(&mut disk, &[])), Err(why.into()));
+    let reason = "s3 runs an older version of chatty-server; upgrade it";
+    assert_eq!(write(&mut run(&mut disk, &[])), Err(reason.into()));
 }
 
 #[test]
 fn older_server_is_disconnected_before_change_is_forwarded() {
     let mut replica = linked_with(&[(2, NEW), (3, OLD)]);
     replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(1)));
-    let said = outputs(&mut replica);
-    assert!(said.contains(&Output::Close(LinkId(3), too_old(3))), "{said:?}");
+    let emitted = outputs(&mut replica);
+    assert!(emitted.contains(&Output::Close(LinkId(3), too_old(3))), "{emitted:?}");
     let reaches_it = |output: &Output| match output {
         Output::Send { links, frame, .. } => {
             links.contains(&LinkId(3)) && matches!(**frame, Frame::Events(_) | Frame::Range(_))
         }
         _ => false,
     };
-    assert!(!said.iter().any(reaches_it), "{said:?}");
+    assert!(!emitted.iter().any(reaches_it), "{emitted:?}");
     assert_eq!(replica.node.unreachable(), [slot(3)]);
     // It may come back as soon as it is upgraded, and this server writes changes too.
     let admitted = [OLD, NEW].map(|minor| replica.admits(&peer(3, minor)));
@@ -188,9 +188,9 @@ fn disk_and_replica_report_use_of_changes() {
 #[test]
 fn new_feature_waits_for_all_servers_but_old_ones_do_not() {
     let mut replica = linked_with(&[(2, NEW), (3, NEXT)]);
-    let why = "s2 runs an older version of chatty-server; upgrade it";
+    let reason = "s2 runs an older version of chatty-server; upgrade it";
     let written = [1, FUTURE_FEATURE].map(|feature| write_of(&mut replica, feature));
-    assert_eq!(written, [Ok(()), Err(why.into())]);
+    assert_eq!(written, [Ok(()), Err(reason.into())]);
     assert_eq!(write_of(&mut linked_with(&[(2, NEXT), (3, NEXT)]), FUTURE_FEATURE), Ok(()));
 }
 
@@ -199,8 +199,9 @@ fn first_use_disconnects_only_servers_lacking_the_feature() {
     let after = |feature| {
         let mut replica = linked_with(&[(2, NEXT), (3, NEW)]);
         replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(feature)));
-        let said = outputs(&mut replica).into_iter();
-        let closed = said.filter(|output| matches!(output, Output::Close(..))).collect::<Vec<_>>();
+        let emitted = outputs(&mut replica).into_iter();
+        let closed =
+            emitted.filter(|output| matches!(output, Output::Close(..))).collect::<Vec<_>>();
         assert_eq!(write(&mut replica), Ok(()), "an older feature changes nothing of that");
         (closed, replica.admits(&peer(3, NEW)))
     };
@@ -214,7 +215,7 @@ fn first_use_disconnects_only_servers_lacking_the_feature() {
 /// How often a server logs that it is too old.
 fn advice(replica: &mut Replica) -> usize {
     let is_advice = |output: &&Output| match output {
-        Output::Log(_, what) => what.starts_with("this server runs an older version"),
+        Output::Log(_, message) => message.starts_with("this server runs an older version"),
         _ => false,
     };
     outputs(replica).iter().filter(is_advice).count()
@@ -222,15 +223,15 @@ fn advice(replica: &mut Replica) -> usize {
 
 #[test]
 fn outdated_server_warns_once_per_run_and_keeps_links() {
-    let told = |feature| {
+    let reported = |feature| {
         let mut replica = linked_with(&[(2, NEXT), (3, NEW)]);
-        let told = [1, 2].map(|_time| {
+        let reported = [1, 2].map(|_time| {
             replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(feature)));
             advice(&mut replica)
         });
-        (told, replica.node.links.len())
+        (reported, replica.node.links.len())
     };
-    assert_eq!([told(1), told(UNKNOWN)], [([0, 0], 2), ([1, 0], 2)]);
+    assert_eq!([reported(1), reported(UNKNOWN)], [([0, 0], 2), ([1, 0], 2)]);
     let starts = |disk: LoadedState| advice(&mut Replica::new(config(1, 3), &disk, 1, at(0)));
     assert_eq!([1, UNKNOWN].map(|feature| starts(changed_disk(feature))), [0, 1]);
 }

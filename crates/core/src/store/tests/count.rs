@@ -37,8 +37,8 @@ fn newest_messages_are_retained() {
 #[test]
 fn delayed_message_ages_by_its_id_and_evicts_no_other() {
     let mut disk = Disk::default();
-    let said = [(1, 1), (2, 2), (3, 3), (4, 4), (5, 5), (6, 2), (7, 7)];
-    disk.append(&said.map(|(n, id)| waited(n, id)));
+    let messages = [(1, 1), (2, 2), (3, 3), (4, 4), (5, 5), (6, 2), (7, 7)];
+    disk.append(&messages.map(|(n, id)| waited(n, id)));
     assert_eq!(stays_from(&disk, 4).0, Some(3), "7, 5, 4 and 3; not 6, which was said before them");
     assert_eq!(stays_from(&disk, 5).0, Some(2), "and both of that millisecond");
     // All messages of an outage arrive at its end.

@@ -29,7 +29,7 @@ pub(super) fn message(seq: u64, at: u64, n: u64) -> Event {
     }
 }
 
-pub(super) fn floor(seq: u64, at: u64, ms: u64) -> Event {
+pub(super) fn cutoff_event(seq: u64, at: u64, ms: u64) -> Event {
     let body = Body::Floor(Floor { ms });
     Event {
         actor: AccountId::new(0),
@@ -51,12 +51,12 @@ pub(super) fn key(origin: u128, seq: u64, at: u64) -> Key {
 /// The texts of a room, oldest first.
 pub(super) fn page(disk: &Disk) -> Vec<String> {
     let query = Query::Page { room: ROOM, before: Key::MAX, limit: 1000, within: disk.within() };
-    let Rows::Page(lines, false) = disk.read(&query) else { panic!("not a whole page") };
+    let Rows::Page(entries, false) = disk.read(&query) else { panic!("not a whole page") };
     let text = |event: &Event| match event.body() {
         Some(Body::Msg(msg)) => msg.text,
         other => panic!("{other:?}"),
     };
-    lines.iter().map(|line| text(&line.event)).collect()
+    entries.iter().map(|entry| text(&entry.event)).collect()
 }
 
 /// Scrubs the whole disk.
@@ -78,7 +78,7 @@ pub(super) fn scrubbed(disk: &Disk) -> (u64, Option<String>) {
 }
 
 #[track_caller]
-pub(super) fn assert_sound(disk: &Disk) {
+pub(super) fn assert_healthy(disk: &Disk) {
     let events = disk.logs.values().map(|log| log.len() as u64).sum();
     assert_eq!(scrubbed(disk), (events, None));
 }

@@ -32,12 +32,12 @@ fn message(seq: u64, at: u64, n: u64, room: RoomId, actor: u128) -> Event {
     }
 }
 
-fn texts(lines: &[Line]) -> Vec<String> {
-    let text = |line: &Line| match line.event.body() {
+fn texts(entries: &[Line]) -> Vec<String> {
+    let text = |entry: &Line| match entry.event.body() {
         Some(Body::Msg(msg)) => msg.text,
         _ => "?".into(),
     };
-    lines.iter().map(text).collect()
+    entries.iter().map(text).collect()
 }
 
 /// Messages 1 to `n` of account 1 in one room.
@@ -50,49 +50,53 @@ fn talk(n: u64) -> Disk {
 
 fn page(disk: &Disk, before: Key, limit: usize, within: u64) -> (Vec<String>, bool) {
     let within = Arc::new([(log(1), within)].into_iter().collect());
-    let Rows::Page(lines, more) = disk.read(&Query::Page { room: ROOM, before, limit, within })
+    let Rows::Page(entries, more) = disk.read(&Query::Page { room: ROOM, before, limit, within })
     else {
         panic!("no page")
     };
-    (texts(&lines), more)
+    (texts(&entries), more)
 }
 
 #[test]
 fn page_ends_with_timeline_or_reports_more() {
     let disk = talk(5);
-    let said = |texts: &[&str], more| (texts.iter().map(|t| (*t).to_string()).collect(), more);
-    assert_eq!(page(&disk, Key::MAX, 2, 5), said(&["4", "5"], true));
-    assert_eq!(page(&disk, Key::MAX, 5, 5), said(&["1", "2", "3", "4", "5"], false));
-    assert_eq!(page(&disk, Key::MAX, 6, 5), said(&["1", "2", "3", "4", "5"], false));
+    let page_of = |texts: &[&str], more| (texts.iter().map(|t| (*t).to_string()).collect(), more);
+    assert_eq!(page(&disk, Key::MAX, 2, 5), page_of(&["4", "5"], true));
+    assert_eq!(page(&disk, Key::MAX, 5, 5), page_of(&["1", "2", "3", "4", "5"], false));
+    assert_eq!(page(&disk, Key::MAX, 6, 5), page_of(&["1", "2", "3", "4", "5"], false));
     let third = disk.logs[&log(1)][2].event.key(log(1).origin);
-    assert_eq!(page(&disk, third, 9, 5), said(&["1", "2"], false));
-    assert_eq!(page(&disk, third, 1, 5), said(&["2"], true));
-    assert_eq!(page(&disk, Key::MAX, 2, 3), said(&["2", "3"], true), "of what is durable");
-    assert_eq!(page(&Disk::default(), Key::MAX, 2, 0), said(&[], false));
+    assert_eq!(page(&disk, third, 9, 5), page_of(&["1", "2"], false));
+    assert_eq!(page(&disk, third, 1, 5), page_of(&["2"], true));
+    assert_eq!(page(&disk, Key::MAX, 2, 3), page_of(&["2", "3"], true), "of what is durable");
+    assert_eq!(page(&Disk::default(), Key::MAX, 2, 0), page_of(&[], false));
 }
 
 #[test]
 fn message_moving_to_undurable_key_is_shown_at_old_key() {
     let mut disk = Disk::default();
-    let said = [10, 20, 30].iter().zip(1..);
-    let events: Vec<_> = said.map(|(at, n)| (log(1), message(n, *at, n, ROOM, 1))).collect();
+    let messages = [10, 20, 30].iter().zip(1..);
+    let events: Vec<_> = messages.map(|(at, n)| (log(1), message(n, *at, n, ROOM, 1))).collect();
     disk.append(&events);
     disk.append(&[(log(2), message(1, 5, 2, ROOM, 1))]);
     let page = |before: Key, limit, logs: &[(Log, u64)]| {
         let within = Arc::new(logs.iter().copied().collect());
         let query = Query::Page { room: ROOM, before, limit, within };
-        let Rows::Page(lines, more) = disk.read(&query) else { panic!("no page") };
-        (texts(&lines).concat(), more)
+        let Rows::Page(entries, more) = disk.read(&query) else { panic!("no page") };
+        (texts(&entries).concat(), more)
     };
-    let told = |texts: &str, more| (texts.to_string(), more);
+    let result_of = |texts: &str, more| (texts.to_string(), more);
     let (one, both) = ([(log(1), 3)], [(log(1), 3), (log(2), 1)]);
-    assert_eq!(page(Key::MAX, 9, &one), told("123", false));
-    assert_eq!(page(Key::MAX, 9, &both), told("213", false));
+    assert_eq!(page(Key::MAX, 9, &one), result_of("123", false));
+    assert_eq!(page(Key::MAX, 9, &both), result_of("213", false));
     // Its old key is after the end of this page, so a reader paging back already has it.
     let second = disk.logs[&log(1)][1].event.key(log(1).origin);
-    assert_eq!(page(second, 9, &one), told("1", false));
-    assert_eq!(page(second, 9, &both), told("21", false));
-    assert_eq!(page(Key::MAX, 9, &[(log(1), 1)]), told("1", false), "no place of it is durable");
+    assert_eq!(page(second, 9, &one), result_of("1", false));
+    assert_eq!(page(second, 9, &both), result_of("21", false));
+    assert_eq!(
+        page(Key::MAX, 9, &[(log(1), 1)]),
+        result_of("1", false),
+        "no place of it is durable"
+    );
 }
 
 #[test]
@@ -117,13 +121,13 @@ fn missed_entries_are_ordered_and_limited_to_client_rooms() {
         (log(2), message(1, 2, 10, ROOM, 2)),
         (log(2), message(2, 9, 11, RoomId::new(8), 2)),
     ]);
-    let told = |rows: Rows| match rows {
-        Rows::Since(lines) => texts(&lines),
+    let result_of = |rows: Rows| match rows {
+        Rows::Since(entries) => texts(&entries),
         other => panic!("{other:?}"),
     };
-    assert_eq!(told(since(&disk, &[], 100, 1 << 20)), ["1", "2", "10", "3"]);
-    assert_eq!(told(since(&disk, &[(1, 2)], 100, 1 << 20)), ["10", "3"]);
-    assert_eq!(told(since(&disk, &[(1, 3), (2, 2)], 0, 0)), [] as [&str; 0]);
+    assert_eq!(result_of(since(&disk, &[], 100, 1 << 20)), ["1", "2", "10", "3"]);
+    assert_eq!(result_of(since(&disk, &[(1, 2)], 100, 1 << 20)), ["10", "3"]);
+    assert_eq!(result_of(since(&disk, &[(1, 3), (2, 2)], 0, 0)), [] as [&str; 0]);
 }
 
 #[test]
@@ -132,7 +136,7 @@ fn oversized_replay_returns_earliest_start_of_all_logs() {
     disk.append(&[(log(2), message(1, 4, 10, ROOM, 2))]);
     let key =
         |n: u128, seq: u64, at: u64| Key { hlc: Hlc::from_bits(at), origin: Origin::new(n), seq };
-    assert!(matches!(since(&disk, &[], 6, 1 << 20), Rows::Since(lines) if lines.len() == 6));
+    assert!(matches!(since(&disk, &[], 6, 1 << 20), Rows::Since(entries) if entries.len() == 6));
     assert_eq!(since(&disk, &[], 5, 1 << 20), Rows::TooFar(key(1, 1, 1)));
     assert_eq!(since(&disk, &[(1, 4)], 1, 1 << 20), Rows::TooFar(key(2, 1, 4)));
     assert_eq!(since(&disk, &[(2, 1)], 4, 1 << 20), Rows::TooFar(key(1, 1, 1)));
@@ -146,29 +150,29 @@ fn aliased_message_is_returned_once() {
     let mut disk = Disk::default();
     // Message 1: as event 1 of log 1, and with a larger key as event 1 of log 2.
     disk.append(&[(log(1), message(1, 10, 1, ROOM, 1)), (log(2), message(1, 20, 1, ROOM, 1))]);
-    let told = |cursor: &[(u128, u64)]| match since(&disk, cursor, 100, 1 << 20) {
-        Rows::Since(lines) => lines.iter().map(|line| line.origin.bits()).collect::<Vec<_>>(),
+    let result_of = |cursor: &[(u128, u64)]| match since(&disk, cursor, 100, 1 << 20) {
+        Rows::Since(entries) => entries.iter().map(|entry| entry.origin.bits()).collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };
-    assert_eq!(told(&[]), [1], "the smaller one");
-    assert_eq!(told(&[(1, 1)]), [] as [u128; 0], "it has it under the other");
-    assert_eq!(told(&[(2, 1)]), [] as [u128; 0]);
+    assert_eq!(result_of(&[]), [1], "the smaller one");
+    assert_eq!(result_of(&[(1, 1)]), [] as [u128; 0], "it has it under the other");
+    assert_eq!(result_of(&[(2, 1)]), [] as [u128; 0]);
 }
 
 #[test]
 fn expired_messages_are_not_returned() {
     let mut disk = talk(3);
-    let floor = Body::Floor(Floor { ms: MS + 2 });
+    let cutoff = Body::Floor(Floor { ms: MS + 2 });
     let event = Event {
-        kind: floor.kind(),
-        body: floor.encode(),
+        kind: cutoff.kind(),
+        body: cutoff.encode(),
         actor: AccountId::new(0),
         mid: Mid::new(0),
         ..message(4, 50, 0, ROOM, 0)
     };
     disk.append(&[(log(1), event)]);
-    let Rows::Since(lines) = since(&disk, &[], 100, 1 << 20) else { panic!("no lines") };
-    assert_eq!(texts(&lines), ["3", "?"], "and the floor itself");
+    let Rows::Since(entries) = since(&disk, &[], 100, 1 << 20) else { panic!("no lines") };
+    assert_eq!(texts(&entries), ["3", "?"], "and the floor itself");
     assert_eq!(page(&disk, Key::MAX, 9, 9), (vec!["3".to_string()], false));
 }
 
@@ -181,8 +185,8 @@ fn waiting(disk: &Disk, seen: u64, limit: usize, bytes_max: usize, scan_max: usi
 }
 
 fn waits(rows: Rows) -> (Vec<String>, Option<u64>) {
-    let Rows::Waiting(lines, cut) = rows else { panic!("no lines") };
-    (texts(&lines), cut.first().map(|(_, key)| key.seq))
+    let Rows::Waiting(entries, cut) = rows else { panic!("no lines") };
+    (texts(&entries), cut.first().map(|(_, key)| key.seq))
 }
 
 #[test]
@@ -207,12 +211,12 @@ fn unread_messages_exclude_read_and_own_ones() {
 #[test]
 fn many_keys_are_scanned_in_steps() {
     let disk = talk(700);
-    let (lines, cut) = waits(waiting(&disk, 0, 600, 1 << 20, 1000));
-    assert_eq!((lines.len(), lines[0].as_str(), cut), (600, "101", None));
-    let (lines, _) = waits(waiting(&disk, 0, 1000, 1 << 20, 600));
-    assert_eq!((lines.len(), lines[0].as_str()), (600, "101"));
-    let (lines, _) = waits(waiting(&disk, 0, 1000, 1 << 20, 10_000));
-    assert_eq!(lines.len(), 700);
+    let (entries, cut) = waits(waiting(&disk, 0, 600, 1 << 20, 1000));
+    assert_eq!((entries.len(), entries[0].as_str(), cut), (600, "101", None));
+    let (entries, _) = waits(waiting(&disk, 0, 1000, 1 << 20, 600));
+    assert_eq!((entries.len(), entries[0].as_str()), (600, "101"));
+    let (entries, _) = waits(waiting(&disk, 0, 1000, 1 << 20, 10_000));
+    assert_eq!(entries.len(), 700);
 }
 
 #[test]
@@ -229,9 +233,9 @@ fn one_conversation_leaves_the_next_its_share() {
         let rooms = rooms.iter().map(|room| (*room, Vector::new())).collect();
         let (account, within) = (AccountId::new(9), disk.within());
         let query = Query::Waiting { account, rooms, within, limit: 100, bytes_max, scan_max };
-        let Rows::Waiting(lines, cut) = disk.read(&query) else { panic!("no lines") };
+        let Rows::Waiting(entries, cut) = disk.read(&query) else { panic!("no lines") };
         let counts: Vec<usize> = (1..=3)
-            .map(|n| lines.iter().filter(|l| l.event.room == RoomId::new(n)).count())
+            .map(|n| entries.iter().filter(|l| l.event.room == RoomId::new(n)).count())
             .collect();
         (counts, cut.len())
     };
@@ -257,7 +261,7 @@ fn satisfied_conversation_passes_on_unused_scan_budget() {
     // The first uses 256 of its 600 keys in one step, which leaves 944.
     let (limit, bytes_max, scan_max) = (256, 1 << 20, 1200);
     let query = Query::Waiting { account, rooms, within, limit, bytes_max, scan_max };
-    let Rows::Waiting(lines, _) = disk.read(&query) else { panic!("no lines") };
-    let of = |room| lines.iter().filter(|line| line.event.room == room).count();
+    let Rows::Waiting(entries, _) = disk.read(&query) else { panic!("no lines") };
+    let of = |room| entries.iter().filter(|entry| entry.event.room == room).count();
     assert_eq!((of(one), of(two)), (256, 1));
 }

@@ -27,14 +27,14 @@ fn library() -> Disk {
 #[test]
 fn a_scrub_reads_every_log_and_then_every_room() {
     let disk = library();
-    assert_sound(&disk);
+    assert_healthy(&disk);
     let rooms = [ROOM, RoomId::new(9)];
     let within = disk.within();
-    let mut way = Vec::new();
+    let mut path = Vec::new();
     let mut at = scrub::start(&within, &rooms);
     while let Some(next) = at {
         let Ok(piece) = scrub::step(&disk, &next, &within, &rooms);
-        way.push(match next {
+        path.push(match next {
             ScrubPosition::Log(log, from, _) => format!("{} of {}", from, log.origin.bits()),
             ScrubPosition::Room(at) => format!("room {} after {}", at.room, at.found.messages),
             other => panic!("{other:?}"),
@@ -43,9 +43,9 @@ fn a_scrub_reads_every_log_and_then_every_room() {
     }
     let first = format!("room {}", rooms[0]);
     let (second, last) = (format!("{first} after 0"), format!("room {} after 0", rooms[1]));
-    let more = [1024, 2048].map(|lines| format!("{first} after {lines}"));
+    let more = [1024, 2048].map(|count| format!("{first} after {count}"));
     let pieces = ["1 of 1", "1 of 2", "1 of 3", &second, &more[0], &more[1], &last];
-    assert_eq!(way, pieces);
+    assert_eq!(path, pieces);
     assert_eq!(scrub::start(&Vector::new(), &[]), None);
     assert_eq!(
         scrub::start(&Vector::new(), &[ROOM]),
@@ -70,7 +70,7 @@ fn long_log_is_read_in_steps() {
     let chain = disk.logs[&log(1)][17].chain;
     let next = Some(ScrubPosition::Log(log(1), 19, chain));
     assert_eq!(piece, ScrubStep { next, events: 18, ..ScrubStep::default() }, "over 256 KiB");
-    assert_sound(&disk);
+    assert_healthy(&disk);
 }
 
 #[test]

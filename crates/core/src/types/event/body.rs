@@ -235,11 +235,11 @@ impl Besides {
     /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(&self.mentions);
-        let is_said = self.manner == Manner::Said;
-        if !(self.access.is_empty() && is_said) {
+        let is_plain = self.manner == Manner::Said;
+        if !(self.access.is_empty() && is_plain) {
             bytes.extend(crate::types::to_bytes(&self.access));
         }
-        if !is_said {
+        if !is_plain {
             bytes.extend(crate::types::to_bytes(&self.manner));
         }
         bytes

@@ -55,8 +55,8 @@ impl Tokens {
     fn push(&mut self, c: char, source: &Range<usize>, is_in_token: bool) -> bool {
         let is_mark = !c.is_ascii() && is_combining_mark(c);
         let is_unspaced = is_emoji(c) || (is_unspaced_script(c) && c.is_alphabetic());
-        let is_kept = if is_mark { is_in_token } else { is_unspaced || c.is_alphanumeric() };
-        if !is_kept {
+        let is_retained = if is_mark { is_in_token } else { is_unspaced || c.is_alphanumeric() };
+        if !is_retained {
             return false;
         }
         let start = self.folded.len();

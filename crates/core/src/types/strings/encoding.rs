@@ -62,8 +62,8 @@ mod tests {
         let latin = b"# a\n# f\xfcr uns\n".to_vec();
         let unmarked: Vec<u8> = "# a\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (file, line) in [(latin, "line 2"), (unmarked, "line 1")] {
-            let told = decode_text(file).unwrap_err();
-            assert!(told.starts_with(line) && told.contains("UTF-8"), "{told}");
+            let error = decode_text(file).unwrap_err();
+            assert!(error.starts_with(line) && error.contains("UTF-8"), "{error}");
         }
         assert!(decode_text(vec![0xff, 0xfe, 0x20]).unwrap_err().contains("UTF-8"));
     }

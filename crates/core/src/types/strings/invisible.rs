@@ -52,8 +52,8 @@ mod tests {
         ];
         for c in unseen {
             for name in [format!("ann{c}"), format!("{c}ann"), format!("a{c}nn"), c.to_string()] {
-                let why = check_nick(&name).unwrap_err();
-                assert!(why.contains(&format!("U+{:04X}", u32::from(c))), "{why}");
+                let error = check_nick(&name).unwrap_err();
+                assert!(error.contains(&format!("U+{:04X}", u32::from(c))), "{error}");
                 assert!(check_room(&name).is_err(), "{name:?}");
             }
         }
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn user_name_given_as_room_is_explained() {
-        let why = check_room("@dana").unwrap_err();
-        assert!(why.contains("\"@dana\" is a user, not a room"), "{why}");
+        let error = check_room("@dana").unwrap_err();
+        assert!(error.contains("\"@dana\" is a user, not a room"), "{error}");
     }
 }

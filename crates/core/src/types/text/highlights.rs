@@ -116,8 +116,8 @@ mod tests {
             word in "(a|b|ab|a b|é|王){1,3}",
             text in "(a|b|A| |@|-|é|王|`|http://a|\n){0,12}",
         ) {
-            let calls = mentions_me(&spans(&text, &MentionMatcher::new("", [word.as_str()], [])));
-            prop_assert_eq!(!words(&[word.as_str()]).find_in(&text).is_empty(), calls, "{:?}", word);
+            let mentions = mentions_me(&spans(&text, &MentionMatcher::new("", [word.as_str()], [])));
+            prop_assert_eq!(!words(&[word.as_str()]).find_in(&text).is_empty(), mentions, "{:?}", word);
         }
     }
 }

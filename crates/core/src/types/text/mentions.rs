@@ -41,27 +41,27 @@ impl MentionMatcher {
     pub fn new<'w, 'p>(
         me: &str,
         words: impl IntoIterator<Item = &'w str>,
-        people: impl IntoIterator<Item = &'p str>,
+        users: impl IntoIterator<Item = &'p str>,
     ) -> Self {
-        let mut callers = Self::default();
-        callers.add(me, Mentioned::Me);
+        let mut matcher = Self::default();
+        matcher.add(me, Mentioned::Me);
         for word in words {
-            callers.add(word, Mentioned::Me);
+            matcher.add(word, Mentioned::Me);
         }
-        for name in people.into_iter().take(PEOPLE_MAX) {
-            callers.add(name, Mentioned::Somebody);
+        for name in users.into_iter().take(PEOPLE_MAX) {
+            matcher.add(name, Mentioned::Somebody);
         }
-        callers
+        matcher
     }
 
-    fn add(&mut self, name: &str, called: Mentioned) {
+    fn add(&mut self, name: &str, mentioned: Mentioned) {
         let Some(letters) = letters_of(name) else { return };
-        let mut place = 0;
+        let mut index = 0;
         for letter in letters {
             let new = self.next.len() + 1;
-            place = *self.next.entry((place, letter)).or_insert(new);
+            index = *self.next.entry((index, letter)).or_insert(new);
         }
-        self.ends.entry(place).or_insert(called);
+        self.ends.entry(index).or_insert(mentioned);
     }
 }
 
@@ -75,19 +75,19 @@ pub(super) fn letters_of(name: &str) -> Option<impl Iterator<Item = char>> {
 impl Matcher for &MentionMatcher {
     /// Finds the longest match.
     fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Mentioned)> {
-        let mut place = 0;
+        let mut index = 0;
         let mut found = None;
         for (at, c) in text.char_indices() {
             *steps += 1;
             for letter in folded(c) {
-                let Some(next) = self.next.get(&(place, letter)) else { return found };
-                place = *next;
+                let Some(next) = self.next.get(&(index, letter)) else { return found };
+                index = *next;
             }
             let end = at + c.len_utf8();
-            if let Some(called) = self.ends.get(&place)
+            if let Some(mentioned) = self.ends.get(&index)
                 && !word_continues(c, text[end..].chars())
             {
-                found = Some((end, *called));
+                found = Some((end, *mentioned));
             }
         }
         found

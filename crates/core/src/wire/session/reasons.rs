@@ -115,9 +115,9 @@ impl Why {
 
     /// The table of `docs/scripts.md`.
     pub fn table() -> String {
-        let row = |why: &Self| {
-            let (word, code) = (why.word(), Code::from(*why));
-            format!("| `{word}` | {} | {} | `{code:?}` |", why.meaning(), why.number())
+        let row = |reason: &Self| {
+            let (keyword, code) = (reason.word(), Code::from(*reason));
+            format!("| `{keyword}` | {} | {} | `{code:?}` |", reason.meaning(), reason.number())
         };
         let head = ["| `why` | meaning | number | code |", "|---|---|---|---|"];
         let rows = Self::ALL.iter().map(row);
@@ -126,8 +126,8 @@ impl Why {
 }
 
 impl From<Why> for u16 {
-    fn from(why: Why) -> Self {
-        why.number()
+    fn from(code: Why) -> Self {
+        code.number()
     }
 }
 
@@ -135,7 +135,7 @@ impl From<Why> for u16 {
 impl From<Code> for Why {
     fn from(code: Code) -> Self {
         // The codes come first in the list.
-        let nearest = Self::ALL.iter().find(|why| Code::from(**why) == code);
+        let nearest = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
         nearest.copied().unwrap_or(Self::Other)
     }
 }
@@ -147,10 +147,10 @@ mod tests {
     #[test]
     fn reasons_have_unique_wire_numbers() {
         assert!(Why::ALL.is_sorted_by(|one, other| one.number() < other.number()));
-        for why in Why::ALL {
-            let bytes = postcard::to_allocvec(why).unwrap();
-            assert_eq!(bytes, postcard::to_allocvec(&why.number()).unwrap());
-            assert_eq!(postcard::from_bytes(&bytes), Ok(*why));
+        for reason in Why::ALL {
+            let bytes = postcard::to_allocvec(reason).unwrap();
+            assert_eq!(bytes, postcard::to_allocvec(&reason.number()).unwrap());
+            assert_eq!(postcard::from_bytes(&bytes), Ok(*reason));
         }
     }
 
@@ -170,9 +170,13 @@ mod tests {
 
     #[test]
     fn every_code_is_a_reason_of_the_same_name() {
-        let plain = Why::ALL.iter().filter(|why| !why.is_finer());
-        let names = plain.map(|why| (format!("{why:?}"), format!("{:?}", Code::from(*why))));
+        let plain = Why::ALL.iter().filter(|reason| !reason.is_finer());
+        let names =
+            plain.map(|reason| (format!("{reason:?}"), format!("{:?}", Code::from(*reason))));
         let names: Vec<(String, String)> = names.collect();
-        assert!(names.len() == 13 && names.iter().all(|(why, code)| why == code), "{names:?}");
+        assert!(
+            names.len() == 13 && names.iter().all(|(reason, code)| reason == code),
+            "{names:?}"
+        );
     }
 }

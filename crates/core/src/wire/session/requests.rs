@@ -34,7 +34,7 @@ impl Target {
     /// The room's name, or `None` if the target is a user.
     pub fn room_name(&self) -> Option<&str> {
         match self {
-            Self::Room(said) => Some(id_and_name(said).1),
+            Self::Room(room_ref) => Some(id_and_name(room_ref).1),
             Self::Nick(_) | Self::Account(_) => None,
         }
     }
@@ -189,8 +189,8 @@ pub struct Asked {
 /// Omits the payload, which may contain a password.
 impl fmt::Debug for Asked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { request, mid, number, what } = self;
-        write!(f, "Asked({}, {mid}, number {number}, {} bytes)", request.0, what.len())
+        let Self { request, mid, number, what: payload } = self;
+        write!(f, "Asked({}, {mid}, number {number}, {} bytes)", request.0, payload.len())
     }
 }
 

@@ -60,17 +60,17 @@ pub fn check_room(name: &str) -> Result<(), String> {
 /// The name follows the id, so that a server that does not know the room yet can create it and a
 /// rejection can mention it. If the name leaves no space for the id, only the name is used.
 pub fn by_id(room: RoomId, name: &str) -> String {
-    let said = format!("#{room} {name}");
-    if said.len() <= ROOM_BYTES_MAX { said } else { name.to_owned() }
+    let room_ref = format!("#{room} {name}");
+    if room_ref.len() <= ROOM_BYTES_MAX { room_ref } else { name.to_owned() }
 }
 
 /// Splits a room reference into its id, if it has one, and its name. A name has no spaces and never
 /// starts with `#`.
-pub fn id_and_name(said: &str) -> (Option<RoomId>, &str) {
-    let by_id = said.strip_prefix('#').and_then(|said| said.split_once(' '));
+pub fn id_and_name(room_ref: &str) -> (Option<RoomId>, &str) {
+    let by_id = room_ref.strip_prefix('#').and_then(|room_ref| room_ref.split_once(' '));
     match by_id.map(|(room, name)| (room.parse::<RoomId>(), name)) {
         Some((Ok(room), name)) => (Some(room), name),
-        _ => (None, said),
+        _ => (None, room_ref),
     }
 }
 
@@ -95,10 +95,10 @@ pub fn check_nick(nick: &str) -> Result<(), String> {
     name_chars(nick, "nick")
 }
 
-fn name_chars(name: &str, what: &str) -> Result<(), String> {
+fn name_chars(name: &str, label: &str) -> Result<(), String> {
     match name.chars().find(|c| is_invisible(*c)) {
         Some(c) => Err(format!(
-            "a {what} name can't contain spaces, control characters or invisible characters (found U+{:04X})",
+            "a {label} name can't contain spaces, control characters or invisible characters (found U+{:04X})",
             u32::from(c)
         )),
         None => Ok(()),
@@ -124,17 +124,17 @@ mod tests {
     fn room_reference_has_id_unless_name_is_too_long() {
         let room = RoomId::new(7);
         for (name, id) in [("tea".to_owned(), Some(room)), ("😀".repeat(ROOM_CHARS_MAX), None)] {
-            let said = by_id(room, &name);
-            assert!(said.len() <= ROOM_BYTES_MAX);
-            assert_eq!(id_and_name(&said), (id, name.as_str()));
+            let room_ref = by_id(room, &name);
+            assert!(room_ref.len() <= ROOM_BYTES_MAX);
+            assert_eq!(id_and_name(&room_ref), (id, name.as_str()));
         }
     }
 
     #[test]
     fn room_name_cannot_look_like_a_reference() {
         assert!(check_room(&by_id(RoomId::new(7), "tea")).is_err());
-        for said in ["tea", "#tea", "#tea pot", "#"] {
-            assert_eq!(id_and_name(said), (None, said));
+        for room_ref in ["tea", "#tea", "#tea pot", "#"] {
+            assert_eq!(id_and_name(room_ref), (None, room_ref));
         }
     }
 }

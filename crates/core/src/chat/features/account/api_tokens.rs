@@ -98,10 +98,10 @@ pub(crate) fn check(
     id: ApiTokenId,
 ) -> Result<Option<LoginClaims>, Refusal> {
     let Some(stored) = register(rooms, account, id) else {
-        let why = "this server has not received that API token yet; try another server";
-        return Err((Why::NotReady, why.into()));
+        let reason = "this server has not received that API token yet; try another server";
+        return Err((Why::NotReady, reason.into()));
     };
-    let why = match stored {
+    let reason = match stored {
         None if !bug!(RevokedApiTokenWorks) => "this API token was revoked; create a new one",
         Some(Stored { login, .. })
             if rooms.accepts_token(account, login.as_ref()).is_err()
@@ -112,7 +112,7 @@ pub(crate) fn check(
         }
         stored => return Ok(stored.and_then(|stored| stored.login)),
     };
-    Err((Why::BadToken, why.into()))
+    Err((Why::BadToken, reason.into()))
 }
 
 fn seal(key: &TokenKey, account: AccountId, id: ApiTokenId) -> Secret {
@@ -202,8 +202,8 @@ impl FeatureHandler for CreateApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.name.trim().is_empty() || self.name.contains(char::is_control) {
-            let why = "a token's name can't be empty or contain control characters";
-            return Err((Why::Invalid, why.into()));
+            let reason = "a token's name can't be empty or contain control characters";
+            return Err((Why::Invalid, reason.into()));
         }
         let (account, own) = (context.account(), RoomId::own(context.account()));
         // A retry yields the same token on any server.
@@ -219,8 +219,9 @@ impl FeatureHandler for CreateApiToken {
             return Ok(());
         }
         if active(context.rooms(), account).count() >= ACTIVE_MAX {
-            let why = format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
-            return Err((Why::Full, why));
+            let reason =
+                format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
+            return Err((Why::Full, reason));
         }
         let full = format!("this account has reached the limit of {STORED_MAX} created API tokens");
         context.require_capacity(API_TOKEN, own, id.subkey(), STORED_MAX, full)?;
@@ -302,9 +303,9 @@ impl FeatureHandler for RevokeApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let why = "your account has no such API token; check the list of tokens";
+        let reason = "your account has no such API token; check the list of tokens";
         let stored = register(context.rooms(), account, self.id);
-        if stored.ok_or((Why::Unknown, why.to_owned()))?.is_none() {
+        if stored.ok_or((Why::Unknown, reason.to_owned()))?.is_none() {
             context.done();
             return Ok(());
         }
@@ -317,6 +318,6 @@ impl FeatureHandler for RevokeApiToken {
 }
 
 /// Ends the sessions of a revoked token.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.end_old_logins();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.end_old_logins();
 }

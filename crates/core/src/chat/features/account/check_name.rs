@@ -28,8 +28,13 @@ impl Feature for CheckName {
 impl CheckName {
     /// The request as it is sent.
     pub fn before_attach(&self, request: RequestId) -> Request {
-        let what = crate::types::to_bytes(self);
-        Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(self);
+        Request::Feature(Asked {
+            request,
+            mid: Mid::default(),
+            number: Self::NUMBER,
+            what: payload,
+        })
     }
 }
 
@@ -42,12 +47,12 @@ impl FeatureHandler for CheckName {
         vec![TextField::name(&self.name)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_before_attach()?;
-        if turn.admits_newcomer() && turn.rooms().account(&self.name).is_some() {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_before_attach()?;
+        if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
             return Err((Why::NameTaken, NAME_IN_USE.into()));
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }

@@ -17,9 +17,10 @@ use crate::chat::features::{
 use crate::chat::register_kinds::{DELETED_ACCOUNT, ERASED_ACCOUNT};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
+use crate::chat::sessions::request::write::Author;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::time::Hlc;
 use crate::wire::session::Why;
 
 /// The reason with which a deleted account's sessions end and its tokens are refused.
@@ -91,8 +92,8 @@ impl FeatureHandler for DeleteAccount {
         }
         for identity in identities {
             // Without the change's ID, so that a retry is not taken for complete.
-            let by = (context.account(), None, Hlc::default());
-            let erasure = (ERASED_ACCOUNT, RoomId::cluster(), identity.bits());
+            let by = Author::without_session(context.account());
+            let erasure = FeatureKey::new(ERASED_ACCOUNT, RoomId::cluster(), identity.bits());
             context.change_as(by, erasure, Merge::First, &())?;
         }
         let feature = if self.messages { ERASED_ACCOUNT } else { DELETED_ACCOUNT };
@@ -112,13 +113,13 @@ impl DeleteAccount {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
         if owner(rooms) == Some(self.account) {
-            let why = "the owner's account can't be deleted; transfer ownership first";
-            return Err((Why::Forbidden, why.into()));
+            let reason = "the owner's account can't be deleted; transfer ownership first";
+            return Err((Why::Forbidden, reason.into()));
         }
         if rooms.deleted_accounts() >= DELETED_MAX {
-            let why =
+            let reason =
                 format!("this cluster has reached the limit of {DELETED_MAX} deleted accounts");
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
         // A server that has not heard of the current owner could still delete their account, and
         // ownership would then return to a former owner.
@@ -127,23 +128,23 @@ impl DeleteAccount {
         if context.is_everywhere(grant) {
             return Ok(context.has_heard_peers(grant));
         }
-        let why = "a former owner's account can only be deleted once every server knows the new \
+        let reason = "a former owner's account can only be deleted once every server knows the new \
                    owner; try again when all servers are connected";
-        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, why.into()))
+        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason.into()))
     }
 }
 
 /// Ends the account's sessions, and removes it from everyone's lists.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let account = after.subject();
-    if let Some(refusal) = deletion(after.rooms(), account) {
-        after.end_sessions(account, refusal);
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let account = context.subject();
+    if let Some(refusal) = deletion(context.rooms(), account) {
+        context.end_sessions(account, refusal);
     }
-    after.forget_account(account);
-    if after.change.feature == ERASED_ACCOUNT {
-        after.hide_messages_of(account);
+    context.forget_account(account);
+    if context.change.feature == ERASED_ACCOUNT {
+        context.hide_messages_of(account);
     }
-    if owners(after.rooms()).contains(&account) {
-        owner::changed(after);
+    if owners(context.rooms()).contains(&account) {
+        owner::changed(context);
     }
 }

@@ -80,10 +80,10 @@ impl FeatureHandler for ListDevices {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let this = turn.device();
-        let kept = turn.rooms().devices(turn.account()).into_iter();
-        let mut devices: Vec<Device> = kept
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let this = context.device();
+        let stored = context.rooms().devices(context.account()).into_iter();
+        let mut devices: Vec<Device> = stored
             .map(|(id, since, device)| Device {
                 id,
                 name: device.name,
@@ -93,11 +93,11 @@ impl FeatureHandler for ListDevices {
             .collect();
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
-        turn.answer(Item::Fact(DeviceList { devices }.to_fact()));
-        if let Some(resets) = PasswordResets::of(turn.rooms(), turn.account()) {
-            turn.answer(Item::Fact(resets.to_fact()));
+        context.answer(Item::Fact(DeviceList { devices }.to_fact()));
+        if let Some(resets) = PasswordResets::of(context.rooms(), context.account()) {
+            context.answer(Item::Fact(resets.to_fact()));
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -128,27 +128,27 @@ impl FeatureHandler for RevokeDevice {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if turn.device() == Some(self.device) {
-            let why = "you are using that device; log it out from another one";
-            return Err((Why::Forbidden, why.into()));
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.device() == Some(self.device) {
+            let reason = "you are using that device; log it out from another one";
+            return Err((Why::Forbidden, reason.into()));
         }
-        let Some((_, device)) = turn.rooms().device(turn.account(), self.device) else {
-            let why = "your account has no such device; check the device list";
-            return Err((Why::Unknown, why.into()));
+        let Some((_, device)) = context.rooms().device(context.account(), self.device) else {
+            let reason = "your account has no such device; check the device list";
+            return Err((Why::Unknown, reason.into()));
         };
-        if device.access != DeviceAccess::TakenBack || !turn.is_caught_up() {
-            let room = RoomId::own(turn.account());
+        if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
+            let room = RoomId::own(context.account());
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
             let merge = if bug!(TakenBackForNow) { Merge::Last } else { device.access.merge() };
-            turn.change(FEATURE_ID, room, self.device.bits(), merge, &device)?;
+            context.change(FEATURE_ID, room, self.device.bits(), merge, &device)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 /// Ends the sessions of a revoked device.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.end_old_logins();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.end_old_logins();
 }

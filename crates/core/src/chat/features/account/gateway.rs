@@ -46,9 +46,9 @@ impl FeatureHandler for StartGateway {
         vec![self.profile.text(), device_text(&self.device)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.profile.check()?;
-        turn.start_gateway(self)
+        context.start_gateway(self)
     }
 }
 
@@ -61,8 +61,8 @@ impl FeatureHandler for Synchronize {
         cost::LOOKUP
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.synchronize()
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.synchronize()
     }
 }
 
@@ -79,7 +79,7 @@ impl FeatureHandler for Quit {
         vec![TextField { what: "reason", text: &self.0, max: TOPIC_BYTES_MAX }]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.quit(&self.0)
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.quit(&self.0)
     }
 }

@@ -43,11 +43,11 @@ impl Tell for LoggedIn {}
 impl Login {
     /// Decodes it, or returns `None` for another request. Trailing fields from newer clients are
     /// ignored.
-    pub(crate) fn read(asked: &Asked) -> Option<Self> {
-        if asked.number != Self::NUMBER {
+    pub(crate) fn read(feature_request: &Asked) -> Option<Self> {
+        if feature_request.number != Self::NUMBER {
             return None;
         }
-        postcard::take_from_bytes(&asked.what).ok().map(|(login, _)| login)
+        postcard::take_from_bytes(&feature_request.what).ok().map(|(login, _)| login)
     }
 }
 
@@ -60,7 +60,7 @@ impl FeatureHandler for Login {
         vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]
     }
 
-    fn execute(&self, _turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, _context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         Err((Why::Invalid, "log in before attaching, on a new connection".into()))
     }
 }

@@ -30,29 +30,29 @@ impl FeatureHandler for Nick {
         vec![TextField::name(&self.nick)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_nick(&self.nick).map_err(|why| (Why::Invalid, why))?;
-        if turn.rooms().is_visitor(turn.account()) {
-            let id = turn.id;
-            match turn.gateway().name_visitor(id, &self.nick)? {
-                Progress::Done => turn.answer_with_name(),
-                Progress::Waiting => turn.rerun_when_durable(),
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_nick(&self.nick).map_err(|error| (Why::Invalid, error))?;
+        if context.rooms().is_visitor(context.account()) {
+            let id = context.id;
+            match context.gateway().name_visitor(id, &self.nick)? {
+                Progress::Done => context.answer_with_name(),
+                Progress::Waiting => context.rerun_when_durable(),
             }
-        } else if turn.claim_nick(&self.nick)? == ClaimStatus::Settled {
-            turn.answer_with_name();
+        } else if context.claim_nick(&self.nick)? == ClaimStatus::Settled {
+            context.answer_with_name();
         }
         Ok(())
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if turn.claim_nick_retry(&self.nick)? == ClaimStatus::Settled {
-            turn.answer_with_name();
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.claim_nick_retry(&self.nick)? == ClaimStatus::Settled {
+            context.answer_with_name();
         }
         Ok(())
     }
 }
 
 /// Shows the change to users who share a room with the account.
-pub(crate) fn changed(after: &mut CommitContext<'_, event::Nick>) {
-    after.show_to_neighbours();
+pub(crate) fn changed(context: &mut CommitContext<'_, event::Nick>) {
+    context.show_to_neighbours();
 }

@@ -34,22 +34,23 @@ impl FeatureHandler for ChangePassword {
         vec![password_text(&self.old), password_text(&self.new)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.new
-            .check_new_with(turn.node.config.limits.password_chars)
-            .map_err(|why| (Why::Invalid, why))?;
-        let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
+            .check_new_with(context.node.config.limits.password_chars)
+            .map_err(|error| (Why::Invalid, error))?;
+        let hash =
+            context.rooms().password(context.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
-            let why = "you are a guest and have no password; register to set one";
-            return Err((Why::Forbidden, why.into()));
+            let reason = "you are a guest and have no password; register to set one";
+            return Err((Why::Forbidden, reason.into()));
         };
         let (given, new) = (self.old.clone(), self.new.clone());
         if let PasswordCheck::NewHash(hash) =
-            turn.check_password(PasswordWork::Change { given, hash, new })?
+            context.check_password(PasswordWork::Change { given, hash, new })?
         {
-            let device = turn.device_name();
-            turn.set_password(hash, &device)?;
-            turn.done();
+            let device = context.device_name();
+            context.set_password(hash, &device)?;
+            context.done();
         }
         Ok(())
     }

@@ -11,8 +11,9 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
-use crate::store::register::RegisterKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
@@ -71,8 +72,10 @@ pub(crate) fn end_subscription(
     let found = subscriptions(&chat.rooms, account).find(|(_, it)| it.id() == id);
     let Some((_, Subscription { endpoint, .. })) = found else { return };
     for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
-        let (by, register) =
-            ((account, None, Hlc::default()), (PUSH_SUBSCRIPTION, RoomId::own(account), subkey));
+        let (by, register) = (
+            Author::without_session(account),
+            FeatureKey::new(PUSH_SUBSCRIPTION, RoomId::own(account), subkey),
+        );
         // If this server can't write, the next one to try the subscription ends it.
         _ = chat.write_change(node, now, by, register, Merge::Last, &None::<Stored>);
     }
@@ -183,10 +186,10 @@ impl FeatureHandler for SubscribePush {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
-        Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|why| (Why::Invalid, why))?;
+        Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|error| (Why::Invalid, error))?;
         if !self.subscription.has_valid_keys() {
-            let why = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
-            return Err((Why::Invalid, why.into()));
+            let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
+            return Err((Why::Invalid, reason.into()));
         }
         let (rooms, account) = (context.rooms(), context.account());
         let new = Some(Stored { subscription: self.subscription.clone(), login: context.login() });
@@ -327,12 +330,12 @@ impl NotifyAllRooms {
 impl Tell for NotifyAllRooms {}
 
 /// Sends the new list of rooms to the user's devices.
-pub(crate) fn notify_all_changed(after: &mut CommitContext<'_>) {
-    after.changed_push_settings();
-    after.changed_for_own_devices();
+pub(crate) fn notify_all_changed(context: &mut CommitContext<'_>) {
+    context.changed_push_settings();
+    context.changed_for_own_devices();
 }
 
 /// Considers the account for pushes from now on.
-pub(crate) fn subscription_changed(after: &mut CommitContext<'_>) {
-    after.add_push_subscriber();
+pub(crate) fn subscription_changed(context: &mut CommitContext<'_>) {
+    context.add_push_subscriber();
 }

@@ -41,30 +41,31 @@ impl FeatureHandler for RegisterAccount {
         vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_nick(&self.name).map_err(|why| (Why::Invalid, why))?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
         check_device(&self.device)?;
-        turn.require_free_nick(&self.name)?;
-        let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
+        context.require_free_nick(&self.name)?;
+        let hash =
+            context.rooms().password(context.account()).map(|password| password.hash.to_string());
         let work = match hash {
             Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
             None => {
                 self.password
-                    .check_new_with(turn.node.config.limits.password_chars)
-                    .map_err(|why| (Why::Invalid, why))?;
+                    .check_new_with(context.node.config.limits.password_chars)
+                    .map_err(|error| (Why::Invalid, error))?;
                 PasswordWork::Hash(self.password.clone())
             }
         };
-        let proved = turn.check_password(work)?;
+        let proved = context.check_password(work)?;
         if proved == PasswordCheck::Pending
-            || turn.register_name(&self.name, &proved)? == ClaimStatus::Pending
+            || context.register_name(&self.name, &proved)? == ClaimStatus::Pending
         {
             return Ok(());
         }
         if let PasswordCheck::NewHash(hash) = proved {
-            turn.set_password(hash, &self.device)?;
+            context.set_password(hash, &self.device)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -82,16 +83,16 @@ pub(crate) fn device_text(device: &str) -> TextField<'_> {
 /// Validates a device name.
 pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     if device.is_empty() || device.contains(char::is_control) {
-        let why = "the device name can't be empty or contain control characters";
-        return Err((Why::Invalid, why.into()));
+        let reason = "the device name can't be empty or contain control characters";
+        return Err((Why::Invalid, reason.into()));
     }
     Ok(())
 }
 
 /// Updates where the user can post, and ends sessions that used an old password.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.changed_everywhere(after.event.actor);
-    after.end_old_logins();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.changed_everywhere(context.event.actor);
+    context.end_old_logins();
 }
 
 #[cfg(test)]

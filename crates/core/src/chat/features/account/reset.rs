@@ -157,17 +157,17 @@ impl ResetTarget {
 }
 
 /// Builds a reset link to a cluster's `chatty://` URL or to an address of the web app.
-pub fn link_to(place: &str, secret: &Secret) -> Secret {
-    let place = place.trim_end_matches('/');
-    let mark = if place.contains('#') { "/" } else { "/#" };
-    Secret::new(format!("{place}{mark}reset/{}", secret.reveal()))
+pub fn link_to(base_url: &str, secret: &Secret) -> Secret {
+    let base_url = base_url.trim_end_matches('/');
+    let mark = if base_url.contains('#') { "/" } else { "/#" };
+    Secret::new(format!("{base_url}{mark}reset/{}", secret.reveal()))
 }
 
 /// Splits a reset link into its place and its secret, which may be incomplete. Returns `None` for any other text.
 pub fn split_link(link: &str) -> Option<(&str, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;
-    let place = rest.strip_suffix("reset")?.strip_suffix(['/', '#'])?;
-    link.contains('#').then(|| (place, Secret::new(secret)))
+    let base_url = rest.strip_suffix("reset")?.strip_suffix(['/', '#'])?;
+    link.contains('#').then(|| (base_url, Secret::new(secret)))
 }
 
 /// A link as it is stored.
@@ -206,8 +206,8 @@ impl StoredLink {
             ));
         }
         if rooms.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
-            let why = format!("{nick} has reached the limit of {RESETS_MAX} password resets.");
-            return Err((Why::Full, why));
+            let reason = format!("{nick} has reached the limit of {RESETS_MAX} password resets.");
+            return Err((Why::Full, reason));
         }
         let name = rooms.registered_name(account).map_or(nick, str::to_owned);
         let target = ResetTarget { name, account };
@@ -226,18 +226,23 @@ impl StoredLink {
         postcard::from_bytes(value).ok()
     }
 
-    /// The response to the link's creator, with a link to each of `places`.
-    pub(crate) fn reveal(self, account: AccountId, random: &[u8], places: &[String]) -> ResetLink {
+    /// The response to the link's creator, with a link to each of `base_urls`.
+    pub(crate) fn reveal(
+        self,
+        account: AccountId,
+        random: &[u8],
+        base_urls: &[String],
+    ) -> ResetLink {
         let target = ResetTarget { name: self.name, account };
         let secret = target.secret(random);
-        let links = places.iter().map(|place| link_to(place, &secret)).collect();
+        let links = base_urls.iter().map(|base_url| link_to(base_url, &secret)).collect();
         ResetLink { name: target.name, links, secret, expires_ms: self.expires_ms }
     }
 
     fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
         if rooms.is_account_deleted(account) {
-            let why = "This password reset link is for an account that was deleted.";
-            return Err((Why::BadLink, why.into()));
+            let reason = "This password reset link is for an account that was deleted.";
+            return Err((Why::BadLink, reason.into()));
         }
         let current = rooms.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
@@ -249,7 +254,7 @@ impl StoredLink {
         if self.by.is_some() && self.owners != owners(rooms) {
             return Err(ended("was made before the chat changed owner"));
         }
-        suspension(rooms, now_ms, account).map_or(Ok(()), |why| Err((Why::Forbidden, why)))
+        suspension(rooms, now_ms, account).map_or(Ok(()), |reason| Err((Why::Forbidden, reason)))
     }
 }
 
@@ -266,19 +271,19 @@ fn ended(how: &str) -> Refusal {
 }
 
 /// The random part of the requester's link. A retry gets the same bytes at any server.
-fn random_part(turn: &RequestContext<'_>) -> Vec<u8> {
-    turn.new_secret().bytes().unwrap_or_default()
+fn random_part(context: &RequestContext<'_>) -> Vec<u8> {
+    context.new_secret().bytes().unwrap_or_default()
 }
 
 impl MakeResetLink {
-    fn answer(self, turn: &mut RequestContext<'_>, link: StoredLink) -> Result<(), Refusal> {
+    fn answer(self, context: &mut RequestContext<'_>, link: StoredLink) -> Result<(), Refusal> {
         let stored = link.digest;
-        let link = link.reveal(self.account, &random_part(turn), &turn.link_bases());
-        if digest(turn.token_key(), &link.secret) != stored {
+        let link = link.reveal(self.account, &random_part(context), &context.link_bases());
+        if digest(context.token_key(), &link.secret) != stored {
             return Err((Why::Conflict, "A newer reset link has replaced this one.".into()));
         }
-        turn.answer(Item::Fact(link.to_fact()));
-        turn.done();
+        context.answer(Item::Fact(link.to_fact()));
+        context.done();
         Ok(())
     }
 }
@@ -288,77 +293,83 @@ impl FeatureHandler for MakeResetLink {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
         // Otherwise an unattended session would be enough to take the owner's account.
-        if self.account == turn.account() {
-            let why =
+        if self.account == context.account() {
+            let reason =
                 "To reset your own password, run `chatty-server reset-password NICK` on a server.";
-            return Err((Why::Forbidden, why.into()));
+            return Err((Why::Forbidden, reason.into()));
         }
-        let (key, by, random) = (turn.token_key(), Some(turn.account()), random_part(turn));
-        let link = StoredLink::new(turn.rooms(), key, turn.clock_ms(), self.account, by, &random)?;
-        turn.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &link)?;
-        self.answer(turn, link)
+        let (key, by, random) =
+            (context.token_key(), Some(context.account()), random_part(context));
+        let link =
+            StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
+        context.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &link)?;
+        self.answer(context, link)
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        match StoredLink::of(turn.rooms(), self.account) {
-            Some(link) => self.answer(turn, link),
-            None => self.execute(turn),
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        match StoredLink::of(context.rooms(), self.account) {
+            Some(link) => self.answer(context, link),
+            None => self.execute(context),
         }
     }
 }
 
 impl ResetPassword {
     /// Identifies this attempt across retries. It also names the new password in tokens.
-    fn attempt(&self, turn: &RequestContext<'_>) -> Mid {
-        let bytes = crate::types::to_bytes(&(turn.change_id(), &self.secret, &self.device));
-        Mid::new(turn.token_key().sign(ATTEMPTS, &bytes))
+    fn attempt(&self, context: &RequestContext<'_>) -> Mid {
+        let bytes = crate::types::to_bytes(&(context.change_id(), &self.secret, &self.device));
+        Mid::new(context.token_key().sign(ATTEMPTS, &bytes))
     }
 
     /// Returns the link if it can still be used.
-    fn link(&self, turn: &RequestContext<'_>, account: AccountId) -> Result<StoredLink, Refusal> {
-        if !turn.has_quorum() {
-            let why = "a password reset needs a majority of the servers; try again later";
-            return Err((Why::NotReady, why.into()));
+    fn link(
+        &self,
+        context: &RequestContext<'_>,
+        account: AccountId,
+    ) -> Result<StoredLink, Refusal> {
+        if !context.has_quorum() {
+            let reason = "a password reset needs a majority of the servers; try again later";
+            return Err((Why::NotReady, reason.into()));
         }
-        let digest = digest(turn.token_key(), &self.secret);
-        let link = StoredLink::of(turn.rooms(), account).filter(|link| link.digest == digest);
+        let digest = digest(context.token_key(), &self.secret);
+        let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
         let link = link.ok_or_else(|| ended("is unknown, or a newer link has replaced it"))?;
-        link.check(turn.rooms(), turn.clock_ms(), account)?;
+        link.check(context.rooms(), context.clock_ms(), account)?;
         Ok(link)
     }
 
     /// Writes the record first, so that no server has the new password without it.
     fn write(
         &self,
-        turn: &mut RequestContext<'_>,
+        context: &mut RequestContext<'_>,
         account: AccountId,
         link: &StoredLink,
         hash: &str,
     ) -> Result<(), Refusal> {
-        let (rooms, password) = (turn.rooms(), self.attempt(turn));
+        let (rooms, password) = (context.rooms(), self.attempt(context));
         let id = rooms.device_named(account, &self.device);
         let id = id.ok_or_else(|| (Why::Forbidden, DEVICE_NAME_EXHAUSTED.to_owned()))?;
         // A guest's name is registered too, or it would be freed after a month away.
         let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
         let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
-        turn.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
-        turn.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
+        context.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
+        context.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
         if let Some(name) = name {
-            turn.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
+            context.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
         }
         let device =
             StoredDevice { name: self.device.clone(), password, access: DeviceAccess::Open };
-        turn.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
-        turn.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))
+        context.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
+        context.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))
     }
 
     /// The credentials of this device, once this attempt's password is the account's.
-    fn credentials(&self, turn: &RequestContext<'_>, account: AccountId) -> Option<LoginClaims> {
-        let rooms = turn.rooms();
-        let password = rooms.password(account).filter(|set| set.event == self.attempt(turn))?;
+    fn credentials(&self, context: &RequestContext<'_>, account: AccountId) -> Option<LoginClaims> {
+        let rooms = context.rooms();
+        let password = rooms.password(account).filter(|set| set.event == self.attempt(context))?;
         let mut devices = rooms.devices(account).into_iter();
         let (device, ..) = devices.find(|(.., device)| device.name == self.device)?;
         Some(LoginClaims { password: password.event, set_at: password.set_at, device })
@@ -376,48 +387,48 @@ impl FeatureHandler for ResetPassword {
     }
 
     /// Runs again after each wait: for the claim, the other servers, the hash, and the disk.
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_before_attach()?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_before_attach()?;
         let Some(ResetTarget { account, .. }) = ResetTarget::of(&self.secret) else {
-            let why = "This password reset link is incomplete. Copy all of it.";
-            return Err((Why::BadLink, why.into()));
+            let reason = "This password reset link is incomplete. Copy all of it.";
+            return Err((Why::BadLink, reason.into()));
         };
         self.password
-            .check_new_with(turn.node.config.limits.password_chars)
-            .map_err(|why| (Why::Invalid, why))?;
+            .check_new_with(context.node.config.limits.password_chars)
+            .map_err(|reason| (Why::Invalid, reason))?;
         check_device(&self.device)?;
-        if let Some(given) = self.credentials(turn, account) {
-            let token = turn.token_for(account, given);
-            turn.answer(Item::Fact(LoggedIn { account, token }.to_fact()));
+        if let Some(given) = self.credentials(context, account) {
+            let token = context.token_for(account, given);
+            context.answer(Item::Fact(LoggedIn { account, token }.to_fact()));
             return Ok(());
         }
         // The link may have been made a moment ago, and still be on its way to this disk.
-        if !turn.has_caught_up() {
+        if !context.has_caught_up() {
             return Ok(());
         }
-        let (link, attempt) = (self.link(turn, account)?, self.attempt(turn));
-        let Some((claim, winner)) = claim(turn.rooms(), account, &link) else {
-            turn.write_own_of(account, RESET_CLAIM, link.digest, Merge::First, &attempt)?;
-            turn.rerun_when_settled();
+        let (link, attempt) = (self.link(context, account)?, self.attempt(context));
+        let Some((claim, winner)) = claim(context.rooms(), account, &link) else {
+            context.write_own_of(account, RESET_CLAIM, link.digest, Merge::First, &attempt)?;
+            context.rerun_when_settled();
             return Ok(());
         };
         if winner != attempt && !bug!(ResetLinkReused) {
             return Err(ended("was already used"));
         }
-        if !turn.has_heard_peers(claim) {
+        if !context.has_heard_peers(claim) {
             return Ok(());
         }
         let PasswordCheck::NewHash(hash) =
-            turn.check_password(PasswordWork::Hash(self.password.clone()))?
+            context.check_password(PasswordWork::Hash(self.password.clone()))?
         else {
             return Ok(());
         };
         // A server that was cut off a moment ago still counts its links.
-        if !turn.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
+        if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
             return Err((Why::Busy, "the reset has not reached a majority of servers yet".into()));
         }
-        self.write(turn, account, &link, &hash)?;
-        turn.rerun_when_durable();
+        self.write(context, account, &link, &hash)?;
+        context.rerun_when_durable();
         Ok(())
     }
 }

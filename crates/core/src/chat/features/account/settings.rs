@@ -65,8 +65,8 @@ impl Settings {
             Ok((setting, Switch::On)) => Some(setting),
             _ => None,
         };
-        let kept = rooms.features(FEATURE_ID, RoomId::own(account));
-        let mut settings: Vec<Setting> = kept.filter_map(|(_, value, _)| made(value)).collect();
+        let stored = rooms.features(FEATURE_ID, RoomId::own(account));
+        let mut settings: Vec<Setting> = stored.filter_map(|(_, value, _)| made(value)).collect();
         settings.sort_unstable();
         Self { settings }
     }
@@ -74,8 +74,8 @@ impl Settings {
 
 /// Whether one user ignores another.
 pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bool {
-    let kept = rooms.feature(FEATURE_ID, RoomId::own(account), Setting::Ignored(other).subkey());
-    let to = kept.and_then(|(value, _)| postcard::from_bytes::<(Setting, Switch)>(value).ok());
+    let stored = rooms.feature(FEATURE_ID, RoomId::own(account), Setting::Ignored(other).subkey());
+    let to = stored.and_then(|(value, _)| postcard::from_bytes::<(Setting, Switch)>(value).ok());
     to.is_some_and(|(_, to)| to == Switch::On)
 }
 
@@ -88,8 +88,8 @@ impl Setting {
     fn check(&self) -> Result<(), Refusal> {
         match self {
             Self::Word(word) if word.is_empty() || word.contains(char::is_control) => {
-                let why = "a highlight word can't be empty or contain control characters";
-                Err((Why::Invalid, why.into()))
+                let reason = "a highlight word can't be empty or contain control characters";
+                Err((Why::Invalid, reason.into()))
             }
             _ => Ok(()),
         }
@@ -108,33 +108,33 @@ impl FeatureHandler for ChangeSetting {
         }
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.what.check()?;
-        let (room, about) = (RoomId::own(turn.account()), self.what.subkey());
-        let Settings { settings } = Settings::of(turn.rooms(), turn.account());
+        let (room, about) = (RoomId::own(context.account()), self.what.subkey());
+        let Settings { settings } = Settings::of(context.rooms(), context.account());
         let is_made = settings.contains(&self.what);
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
-            let why = format!(
+            let reason = format!(
                 "you have reached the limit of {SETTINGS_MAX} active settings; remove one first"
             );
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
-        if is_made != (self.to == Switch::On) || !turn.is_caught_up() {
+        if is_made != (self.to == Switch::On) || !context.is_caught_up() {
             let full = format!(
                 "you have reached the limit of {SETTINGS_STORED_MAX} settings; you can still change existing ones"
             );
-            turn.require_capacity(FEATURE_ID, room, about, SETTINGS_STORED_MAX, full)?;
-            turn.change(FEATURE_ID, room, about, Merge::Last, &(&self.what, self.to))?;
+            context.require_capacity(FEATURE_ID, room, about, SETTINGS_STORED_MAX, full)?;
+            context.change(FEATURE_ID, room, about, Merge::Last, &(&self.what, self.to))?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 /// Updates the user's devices, and recomputes unread counts with the new settings.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.changed_unread_settings();
-    after.changed_push_settings();
-    after.changed_for_own_devices();
-    after.changed_blocked_users();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.changed_unread_settings();
+    context.changed_push_settings();
+    context.changed_for_own_devices();
+    context.changed_blocked_users();
 }

@@ -33,38 +33,40 @@ impl FeatureHandler for Appoint {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
-        if turn.rooms().nick(self.account).is_none() {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        if context.rooms().nick(self.account).is_none() {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
         if self.room == RoomId::cluster() {
-            turn.rooms().require_account(self.account)?;
+            context.rooms().require_account(self.account)?;
         }
         if self.rank > Rank::Member
-            && suspension(turn.rooms(), turn.clock_ms(), self.account).is_some()
+            && suspension(context.rooms(), context.clock_ms(), self.account).is_some()
         {
-            let why =
-                format!("{} is suspended; lift the suspension first", turn.nick_of(self.account));
-            return Err((Why::Forbidden, why));
+            let reason = format!(
+                "{} is suspended; lift the suspension first",
+                context.nick_of(self.account)
+            );
+            return Err((Why::Forbidden, reason));
         }
         match (self.room == RoomId::cluster(), self.rank) {
             // A cluster never loses its owner: ownership can only be transferred.
-            (true, Rank::Founder) if owner(turn.rooms()) != Some(self.account) => {
-                turn.transfer_cluster(self.account)?;
+            (true, Rank::Founder) if owner(context.rooms()) != Some(self.account) => {
+                context.transfer_cluster(self.account)?;
             }
             (true, Rank::Founder) => {}
-            (true, rank) => self.write(turn, rank)?,
+            (true, rank) => self.write(context, rank)?,
             (false, Rank::Op) => {
-                self.check_unmoderated(turn)?;
-                self.write(turn, Rank::Op)?;
+                self.check_unmoderated(context)?;
+                self.write(context, Rank::Op)?;
             }
             (false, _) => {
-                let why = "in a room without moderators you can only appoint a moderator";
-                return Err((Why::Invalid, why.into()));
+                let reason = "in a room without moderators you can only appoint a moderator";
+                return Err((Why::Invalid, reason.into()));
             }
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -72,31 +74,31 @@ impl FeatureHandler for Appoint {
 impl Appoint {
     /// Checks that the room has no active moderators. The appointee must already be a member, so
     /// this grants no new read access.
-    fn check_unmoderated(&self, turn: &RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, name) = (turn.rooms(), turn.name_of(self.room)?);
-        let is_there = |account| suspension(rooms, turn.clock_ms(), account).is_none();
-        let mut ops = rooms
+    fn check_unmoderated(&self, context: &RequestContext<'_>) -> Result<(), Refusal> {
+        let (rooms, name) = (context.rooms(), context.name_of(self.room)?);
+        let is_there = |account| suspension(rooms, context.clock_ms(), account).is_none();
+        let mut moderators = rooms
             .members(self.room)
             .filter(|account| rooms.rank(self.room, *account) > Rank::Member);
-        if ops.any(is_there) && !bug!(OwnerMeddles) {
-            let why = format!(
+        if moderators.any(is_there) && !bug!(OwnerMeddles) {
+            let reason = format!(
                 "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first"
             );
-            return Err((Why::Forbidden, why));
+            return Err((Why::Forbidden, reason));
         }
         if !rooms.is_member(self.room, self.account) {
-            let nick = turn.nick_of(self.account);
-            let why =
+            let nick = context.nick_of(self.account);
+            let reason =
                 format!("{nick} is not a member of {name}; only members can become moderators");
-            return Err((Why::PersonNotIn, why));
+            return Err((Why::PersonNotIn, reason));
         }
         Ok(())
     }
 
-    fn write(&self, turn: &mut RequestContext<'_>, rank: Rank) -> Result<(), Refusal> {
-        if turn.rooms().rank(self.room, self.account) == rank && turn.is_caught_up() {
+    fn write(&self, context: &mut RequestContext<'_>, rank: Rank) -> Result<(), Refusal> {
+        if context.rooms().rank(self.room, self.account) == rank && context.is_caught_up() {
             return Ok(());
         }
-        set_rank(turn, self.room, self.account, rank)
+        set_rank(context, self.room, self.account, rank)
     }
 }

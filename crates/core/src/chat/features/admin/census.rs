@@ -93,27 +93,27 @@ pub struct Place {
 }
 
 impl Resident {
-    fn of(turn: &RequestContext<'_>, account: AccountId) -> Self {
-        let (rooms, presence) = (turn.rooms(), turn.presence());
+    fn of(context: &RequestContext<'_>, account: AccountId) -> Self {
+        let (rooms, presence) = (context.rooms(), context.presence());
         let gone = || presence.gone_since(account).map_or(Seen::Unknown, Seen::Until);
         Self {
             account,
-            nick: turn.nick_of(account),
+            nick: context.nick_of(account),
             kind: if rooms.has_registered(account) { Kind::Registered } else { Kind::Guest },
             seen: if presence.is_attached(account) { Seen::Now } else { gone() },
             rooms: bounded(rooms.memberships(account).count()),
             rank: cluster_role(rooms, account),
-            suspended: suspension(rooms, turn.clock_ms(), account),
+            suspended: suspension(rooms, context.clock_ms(), account),
         }
     }
 }
 
 impl Place {
     fn of(rooms: &Rooms, room: RoomId, name: &str) -> Self {
-        let is_op = |account: &AccountId| rooms.rank(room, *account) > Rank::Member;
+        let is_moderator = |account: &AccountId| rooms.rank(room, *account) > Rank::Member;
         let members = bounded(rooms.members(room).count());
-        let ops = bounded(rooms.members(room).filter(is_op).count());
-        Self { room, name: name.to_owned(), members, ops }
+        let moderators = bounded(rooms.members(room).filter(is_moderator).count());
+        Self { room, name: name.to_owned(), members, ops: moderators }
     }
 }
 
@@ -142,37 +142,37 @@ impl FeatureHandler for GetCensus {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
         let entries = match self {
             Self::People(_) => LIST_ENTRIES_MAX,
             // This scans all rooms, and the members of those listed.
-            Self::Rooms(_) => turn.rooms().count(),
+            Self::Rooms(_) => context.rooms().count(),
         };
-        if !turn.pay_list(entries) {
+        if !context.pay_list(entries) {
             return Ok(());
         }
         match *self {
             Self::People(after) => {
-                let seen = &*turn;
+                let seen = &*context;
                 let accounts = seen.rooms().accounts_after(after).take(LIST_ENTRIES_MAX);
-                let people: Vec<Resident> =
+                let users: Vec<Resident> =
                     accounts.map(|account| Resident::of(seen, account)).collect();
-                turn.answer_list(people, |people, _| page_item(people, Vec::new()));
+                context.answer_list(users, |users, _| page_item(users, Vec::new()));
             }
             Self::Rooms(after) => {
-                let rooms = turn.rooms();
+                let rooms = context.rooms();
                 let behind = rooms.rooms().filter(|(room, _)| *room > after).take(LIST_ENTRIES_MAX);
                 let rooms: Vec<Place> =
                     behind.map(|(room, name)| Place::of(rooms, room, name)).collect();
-                turn.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
+                context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
             }
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
-fn page_item(people: Vec<Resident>, rooms: Vec<Place>) -> Item {
-    Item::Fact(CensusPage { people, rooms }.to_fact())
+fn page_item(users: Vec<Resident>, rooms: Vec<Place>) -> Item {
+    Item::Fact(CensusPage { people: users, rooms }.to_fact())
 }

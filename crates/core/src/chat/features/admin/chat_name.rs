@@ -86,11 +86,11 @@ impl FeatureHandler for SetChatName {
         vec![TextField::name(&self.name)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
-        let name = normalize(&self.name).map_err(|why| (Why::Invalid, why))?;
-        turn.change(CHAT_NAME, RoomId::cluster(), 0, Merge::Last, &name)?;
-        turn.done();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let name = normalize(&self.name).map_err(|error| (Why::Invalid, error))?;
+        context.change(CHAT_NAME, RoomId::cluster(), 0, Merge::Last, &name)?;
+        context.done();
         Ok(())
     }
 }
@@ -100,14 +100,14 @@ impl FeatureHandler for GetChatInfo {
         cost::LOOKUP
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.answer(Item::Fact(ChatInfo::of(turn.rooms(), turn.account()).to_fact()));
-        turn.done();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.answer(Item::Fact(ChatInfo::of(context.rooms(), context.account()).to_fact()));
+        context.done();
         Ok(())
     }
 }
 
 /// Sends the new name to everyone who is connected.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.changed_for_all_devices();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.changed_for_all_devices();
 }

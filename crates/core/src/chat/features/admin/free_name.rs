@@ -33,34 +33,34 @@ impl FeatureHandler for FreeName {
         Some(self.account)
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
-        let rooms = turn.rooms();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let rooms = context.rooms();
         let Some(nick) = rooms.nick(self.account) else {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         };
         if rooms.has_registered(self.account) {
-            let why = format!("{nick} is a registered name and can't be released");
-            return Err((Why::Forbidden, why));
+            let reason = format!("{nick} is a registered name and can't be released");
+            return Err((Why::Forbidden, reason));
         }
-        if turn.presence().is_attached(self.account) {
+        if context.presence().is_attached(self.account) {
             return Err((
                 Why::Forbidden,
                 format!("{nick} is online, so the name can't be released"),
             ));
         }
-        if !turn.has_quorum() {
+        if !context.has_quorum() {
             // The guest may be attached to an unreachable server.
-            let why = "this server can't reach enough other servers to tell who is online";
-            return Err((Why::NotReady, why.into()));
+            let reason = "this server can't reach enough other servers to tell who is online";
+            return Err((Why::NotReady, reason.into()));
         }
-        if !rooms.is_freed(self.account) || !turn.is_caught_up() {
+        if !rooms.is_freed(self.account) || !context.is_caught_up() {
             // Stored in the guest's own room, as if they had given up the name. It overrides their
             // claim to it.
             let claim = RegisterKey::Nick(self.account);
-            turn.store_for(self.account, (ACCOUNT, LAST_USED), &GuestUsage::Freed, claim)?;
+            context.store_for(self.account, ACCOUNT, LAST_USED, &GuestUsage::Freed, claim)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }

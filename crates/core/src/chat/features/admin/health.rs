@@ -32,8 +32,13 @@ impl Tell for HealthReport {}
 impl GetHealth {
     /// The request as it is sent without an account.
     pub fn before_attach(self, request: RequestId) -> Request {
-        let what = crate::types::to_bytes(&self);
-        Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(&self);
+        Request::Feature(Asked {
+            request,
+            mid: Mid::default(),
+            number: Self::NUMBER,
+            what: payload,
+        })
     }
 }
 
@@ -52,9 +57,9 @@ impl FeatureHandler for GetHealth {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.answer(Item::Fact(HealthReport { problems: turn.problems() }.to_fact()));
-        turn.done();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.answer(Item::Fact(HealthReport { problems: context.problems() }.to_fact()));
+        context.done();
         Ok(())
     }
 }

@@ -175,8 +175,9 @@ impl FeatureHandler for AssignIdentity {
             };
             rooms.require_account(account)?;
             if !is_unchanged && rooms.identities_of(account).count() >= HELD_MAX {
-                let why = format!("{nick} has reached the limit of {HELD_MAX} imported identities");
-                return Err((Why::Full, why));
+                let reason =
+                    format!("{nick} has reached the limit of {HELD_MAX} imported identities");
+                return Err((Why::Full, reason));
             }
         }
         let about = self.identity.bits();
@@ -187,23 +188,25 @@ impl FeatureHandler for AssignIdentity {
 }
 
 /// Shows an identity's rooms to its new holder, and closes the private ones for the previous one.
-pub(crate) fn assigned(after: &mut CommitContext<'_>) {
-    let identity = after.subject();
-    for room in Vec::from_iter(after.rooms().identity_rooms(identity)) {
-        after.members_changed(room);
-        let why = "the imported identity that made you a member is no longer yours";
-        after.evict_unauthorized(room, after.change.nick.clone(), why);
+pub(crate) fn assigned(context: &mut CommitContext<'_>) {
+    let identity = context.subject();
+    for room in Vec::from_iter(context.rooms().identity_rooms(identity)) {
+        context.members_changed(room);
+        let reason = "the imported identity that made you a member is no longer yours";
+        context.evict_unauthorized(room, context.change.nick.clone(), reason);
     }
-    if let Some(holder) = after.rooms().identity_holder(identity) {
-        after.changed_everywhere(holder);
+    if let Some(holder) = context.rooms().identity_holder(identity) {
+        context.changed_everywhere(holder);
     }
     // The event does not say who held it before on this server.
-    after.changed_for_all_devices();
+    context.changed_for_all_devices();
 }
 
 /// Shows a room to the holders of the identities that an import has added to it.
-pub(crate) fn members_imported(after: &mut CommitContext<'_>) {
-    let room = after.event.room;
-    after.members_changed(room);
-    Vec::from_iter(after.rooms().members(room)).into_iter().for_each(|who| after.changed_for(who));
+pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
+    let room = context.event.room;
+    context.members_changed(room);
+    Vec::from_iter(context.rooms().members(room))
+        .into_iter()
+        .for_each(|who| context.changed_for(who));
 }

@@ -58,14 +58,14 @@ pub fn cluster_role(rooms: &Rooms, account: AccountId) -> Rank {
 impl RequestContext<'_> {
     /// Checks that the requester owns the cluster.
     pub(crate) fn require_owner(&self) -> Result<(), Refusal> {
-        let why = match owner(self.rooms()) {
+        let reason = match owner(self.rooms()) {
             Some(owner) if owner == self.account() => return Ok(()),
             Some(_) => "only the owner of this cluster can do that",
             None => {
                 "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
             }
         };
-        Err((Why::Forbidden, why.into()))
+        Err((Why::Forbidden, reason.into()))
     }
 
     /// Transfers the cluster to another user.
@@ -83,12 +83,12 @@ impl RequestContext<'_> {
         )
     }
 
-    fn check_owner_limit(&self, most: usize) -> Result<(), Refusal> {
-        if self.rooms().features(FEATURE_ID, RoomId::cluster()).count() < most {
+    fn check_owner_limit(&self, max: usize) -> Result<(), Refusal> {
+        if self.rooms().features(FEATURE_ID, RoomId::cluster()).count() < max {
             return Ok(());
         }
-        let why = format!("this cluster has reached the limit of {most} owners");
-        Err((Why::Full, why))
+        let reason = format!("this cluster has reached the limit of {max} owners");
+        Err((Why::Full, reason))
     }
 }
 
@@ -101,29 +101,29 @@ impl FeatureHandler for ClaimOwnership {
         vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Some(pass), Some(bytes)) = (turn.pass(&self.secret), self.secret.bytes()) else {
-            let why = "this link is incomplete or belongs to another cluster; copy all of it";
-            return Err((Why::Invalid, why.into()));
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (Some(pass), Some(bytes)) = (context.pass(&self.secret), self.secret.bytes()) else {
+            let reason = "this link is incomplete or belongs to another cluster; copy all of it";
+            return Err((Why::Invalid, reason.into()));
         };
-        if is_redeemed(turn.rooms(), pass) {
-            return answer_claim(turn);
+        if is_redeemed(context.rooms(), pass) {
+            return answer_claim(context);
         }
-        check_unexpired(pass, turn.clock_ms())?;
-        if !turn.has_quorum() {
-            let why =
+        check_unexpired(pass, context.clock_ms())?;
+        if !context.has_quorum() {
+            let reason =
                 "this server can't reach enough other servers to tell who opened the link first";
-            return Err((Why::NotReady, why.into()));
+            return Err((Why::NotReady, reason.into()));
         }
-        turn.check_owner_limit(OWNERS_STORED_MAX)?;
-        let about = turn.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
-        let grant = Grant { since_ms: pass.made_ms, account: turn.account() };
-        turn.change(FEATURE_ID, RoomId::cluster(), about, Merge::First, &grant)?;
+        context.check_owner_limit(OWNERS_STORED_MAX)?;
+        let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
+        let grant = Grant { since_ms: pass.made_ms, account: context.account() };
+        context.change(FEATURE_ID, RoomId::cluster(), about, Merge::First, &grant)?;
         Err(not_replicated_yet())
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        answer_claim(turn)
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        answer_claim(context)
     }
 }
 
@@ -136,35 +136,35 @@ fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
     if pass.is_valid(now_ms) {
         return Ok(());
     }
-    let why =
+    let reason =
         "this link expired after a day; run `chatty-server owner` on a server to get a new one";
-    Err((Why::BadLink, why.into()))
+    Err((Why::BadLink, reason.into()))
 }
 
 /// Checks that a user without an account can be admitted to redeem this link.
 pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
     if is_redeemed(rooms, pass) {
-        let why =
+        let reason =
             "someone else opened this link first and owns this cluster; ask for an invitation";
-        return Err((Why::BadLink, why.into()));
+        return Err((Why::BadLink, reason.into()));
     }
     check_unexpired(pass, now_ms)
 }
 
 /// Confirms that the requester owns the cluster, or says who does.
-fn answer_claim(turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    let Some((about, grant)) = newest(turn.rooms()) else { return Err(not_replicated_yet()) };
-    if grant.account != turn.account() {
-        let owner = turn.nick_of(grant.account);
-        let why = format!(
+fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let Some((about, grant)) = newest(context.rooms()) else { return Err(not_replicated_yet()) };
+    if grant.account != context.account() {
+        let owner = context.nick_of(grant.account);
+        let reason = format!(
             "{owner} opened a link first and owns this cluster; ask {owner} or the server operator"
         );
-        return Err((Why::Forbidden, why));
+        return Err((Why::Forbidden, reason));
     }
-    if !turn.is_settled(&RegisterKey::Feature(FEATURE_ID, RoomId::cluster(), about)) {
+    if !context.is_settled(&RegisterKey::Feature(FEATURE_ID, RoomId::cluster(), about)) {
         return Err(not_replicated_yet());
     }
-    turn.done();
+    context.done();
     Ok(())
 }
 
@@ -175,15 +175,15 @@ fn not_replicated_yet() -> Refusal {
 
 /// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a
 /// former owner could see only as the owner.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    for account in owners(after.rooms()) {
-        after.changed_everywhere(account);
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    for account in owners(context.rooms()) {
+        context.changed_everywhere(account);
     }
-    after.changed_for_all_devices();
-    for room in after.open_rooms() {
-        if is_restricted(after.rooms(), room) {
-            let why = "the room is private, and you no longer own the cluster";
-            after.evict_unauthorized(room, after.change.nick.clone(), why);
+    context.changed_for_all_devices();
+    for room in context.open_rooms() {
+        if is_restricted(context.rooms(), room) {
+            let reason = "the room is private, and you no longer own the cluster";
+            context.evict_unauthorized(room, context.change.nick.clone(), reason);
         }
     }
 }

@@ -85,36 +85,36 @@ impl FeatureHandler for Suspend {
         vec![TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX }]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.require_owner()?;
-        if self.account == turn.account() {
-            let why = "the owner can't be suspended; transfer ownership first";
-            return Err((Why::Forbidden, why.into()));
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        if self.account == context.account() {
+            let reason = "the owner can't be suspended; transfer ownership first";
+            return Err((Why::Forbidden, reason.into()));
         }
-        if turn.rooms().nick(self.account).is_none() {
+        if context.rooms().nick(self.account).is_none() {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
-        let is_suspended = suspension(turn.rooms(), turn.clock_ms(), self.account).is_some();
-        if self.term == Term::Over && !is_suspended && turn.is_caught_up() {
+        let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
+        if self.term == Term::Over && !is_suspended && context.is_caught_up() {
             // A write would look like a suspension that has ended, and end the user's invitations.
-            turn.done();
+            context.done();
             return Ok(());
         }
         let (room, about) = (RoomId::cluster(), self.account.bits());
         let full =
             format!("the limit of {SUSPENDED_STORED_MAX} suspended accounts has been reached");
-        turn.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
-        turn.change(FEATURE_ID, room, about, Merge::Last, &(self.term, &self.reason))?;
-        turn.done();
+        context.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
+        context.change(FEATURE_ID, room, about, Merge::Last, &(self.term, &self.reason))?;
+        context.done();
         Ok(())
     }
 }
 
 /// Ends the user's sessions.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let account = after.subject();
-    if let Some(why) = suspension(after.rooms(), after.clock_ms(), account) {
-        after.end_sessions(account, (Why::Forbidden, why));
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let account = context.subject();
+    if let Some(reason) = suspension(context.rooms(), context.clock_ms(), account) {
+        context.end_sessions(account, (Why::Forbidden, reason));
     }
 }
 
@@ -127,22 +127,22 @@ mod tests {
 
     #[test]
     fn remaining_time_is_shown_in_hours_then_days() {
-        let told = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
-        let told = told.map(|ms| format_duration(ms).unwrap_or_default());
-        assert_eq!(told, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
+        let texts = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
+        let texts = texts.map(|ms| format_duration(ms).unwrap_or_default());
+        assert_eq!(texts, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
     }
 
     #[test]
     fn owner_is_never_suspended() {
         let (mut rooms, ann) = (Rooms::default(), AccountId::new(1));
-        let mut is_out_after = |feature, about, value: Vec<u8>| {
+        let mut is_suspended_after = |feature, about, value: Vec<u8>| {
             let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };
             rooms.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);
             suspension(&rooms, 9, ann).is_some()
         };
         let suspended = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
-        assert!(is_out_after(FEATURE_ID, ann.bits(), suspended));
+        assert!(is_suspended_after(FEATURE_ID, ann.bits(), suspended));
         let owns = postcard::to_allocvec(&(5_u64, ann)).unwrap();
-        assert!(!is_out_after(OWNER, 1, owns));
+        assert!(!is_suspended_after(OWNER, 1, owns));
     }
 }

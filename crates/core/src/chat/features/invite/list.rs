@@ -128,47 +128,47 @@ impl ListEntry for InvitationInfo {
 impl InvitationInfo {
     /// Describes an invitation to the requesting user.
     pub(super) fn of(
-        turn: &RequestContext<'_>,
+        context: &RequestContext<'_>,
         validator: &Validator<'_>,
         stored: &StoredInvitation,
     ) -> Self {
         let terms = stored.terms;
-        let visible = terms.room.filter(|room| turn.authorize(*room, Permission::Find).is_ok());
+        let visible = terms.room.filter(|room| context.authorize(*room, Permission::Find).is_ok());
         Self {
             id: InvitationId::of(stored.id),
-            creator: turn.nick_of(stored.creator),
+            creator: context.nick_of(stored.creator),
             has_room: terms.room.is_some(),
-            room: visible.and_then(|room| turn.name_of(room).ok()),
+            room: visible.and_then(|room| context.name_of(room).ok()),
             expires_ms: terms.until_ms,
             people: terms.people,
-            used: u32::try_from(turn.invitations().uses(stored.id)).unwrap_or(u32::MAX),
+            used: u32::try_from(context.invitations().uses(stored.id)).unwrap_or(u32::MAX),
             admits_newcomers: validator.admits_newcomers(stored),
         }
     }
 }
 
 /// Whether the requesting user can list and revoke an invitation.
-pub(super) fn can_manage(turn: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let (rooms, user) = (turn.rooms(), turn.account());
+pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
+    let (rooms, user) = (context.rooms(), context.account());
     let moderates =
-        |room| access::authorize(rooms, turn.clock_ms(), user, room, Permission::LetIn).is_ok();
+        |room| access::authorize(rooms, context.clock_ms(), user, room, Permission::LetIn).is_ok();
     stored.creator == user || owner(rooms) == Some(user) || stored.terms.room.is_some_and(moderates)
 }
 
 /// Charges for a pass over all invitations. If this returns false, the request was refused as busy.
-pub(super) fn pay_scan(turn: &mut RequestContext<'_>) -> bool {
-    let entries = turn.rooms().features(INVITATION, RoomId::cluster()).count();
-    turn.pay_list(entries)
+pub(super) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
+    let entries = context.rooms().features(INVITATION, RoomId::cluster()).count();
+    context.pay_list(entries)
 }
 
 /// The invitations that still admit somebody and that the requesting user can manage.
 pub(super) fn active(
-    turn: &RequestContext<'_>,
+    context: &RequestContext<'_>,
     validator: &Validator<'_>,
 ) -> Vec<StoredInvitation> {
     let is_active = |stored: &StoredInvitation| {
-        stored.terms.check(validator.now_ms, turn.invitations().uses(stored.id)).is_ok()
-            && can_manage(turn, stored)
+        stored.terms.check(validator.now_ms, context.invitations().uses(stored.id)).is_ok()
+            && can_manage(context, stored)
             && validator.check(stored.id, InvitationAudience::Accounts).is_ok()
     };
     StoredInvitation::all(validator.rooms).filter(is_active).collect()
@@ -183,20 +183,20 @@ impl FeatureHandler for ListInvitations {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !pay_scan(turn) {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !pay_scan(context) {
             return Ok(());
         }
-        let validator = Validator::new(turn.rooms(), turn.clock_ms());
-        let mut active = active(turn, &validator);
+        let validator = Validator::new(context.rooms(), context.clock_ms());
+        let mut active = active(context, &validator);
         active.sort_by_key(|stored| Reverse(stored.created));
-        let describe = |stored| InvitationInfo::of(turn, &validator, stored);
+        let describe = |stored| InvitationInfo::of(context, &validator, stored);
         let list = active.iter().take(LISTED_MAX).map(describe).collect();
         let is_first = Cell::new(true);
-        turn.answer_list(list, |invitations, _| {
+        context.answer_list(list, |invitations, _| {
             Item::Fact(InvitationList { invitations, is_first: is_first.take() }.to_fact())
         });
-        turn.done();
+        context.done();
         Ok(())
     }
 }

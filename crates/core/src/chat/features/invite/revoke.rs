@@ -87,88 +87,89 @@ impl FeatureHandler for RevokeInvitations {
         vec![TextField { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !pay_scan(turn) {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !pay_scan(context) {
             return Ok(());
         }
         match self {
-            Self::Id(id) => revoke_by_id(turn, *id)?,
-            Self::Link(secret) => revoke_link(turn, secret)?,
+            Self::Id(id) => revoke_by_id(context, *id)?,
+            Self::Link(secret) => revoke_link(context, secret)?,
             Self::All => {
-                for scope in scopes(turn) {
-                    cut_off(turn, scope)?;
+                for scope in scopes(context) {
+                    cut_off(context, scope)?;
                 }
             }
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 
     /// Finishes the writes of a server that died half-way. A cutoff is not moved: that would revoke newer links.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if *self != Self::All {
-            return self.execute(turn);
+            return self.execute(context);
         }
-        if !pay_scan(turn) {
+        if !pay_scan(context) {
             return Ok(());
         }
-        for scope in scopes(turn) {
-            if !turn.has_written(&cutoff_register(scope)) {
-                cut_off(turn, scope)?;
+        for scope in scopes(context) {
+            if !context.has_written(&cutoff_register(scope)) {
+                cut_off(context, scope)?;
             }
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 /// An invitation that the user cannot manage gets the same answer as one that does not exist.
-fn revoke_by_id(turn: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
-    let is_meant =
-        |stored: &StoredInvitation| InvitationId::of(stored.id) == id && can_manage(turn, stored);
+fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
+    let is_meant = |stored: &StoredInvitation| {
+        InvitationId::of(stored.id) == id && can_manage(context, stored)
+    };
     let meant: Vec<StoredInvitation> =
-        StoredInvitation::all(turn.rooms()).filter(is_meant).collect();
+        StoredInvitation::all(context.rooms()).filter(is_meant).collect();
     if meant.is_empty() {
-        let away = turn.unreachable();
+        let away = context.unreachable();
         if !away.is_empty() {
             return Err(unknown(&away));
         }
-        let why = format!("There is no invitation {id} that you can revoke. Check the list.");
-        return Err((Why::Unknown, why));
+        let reason = format!("There is no invitation {id} that you can revoke. Check the list.");
+        return Err((Why::Unknown, reason));
     }
-    meant.iter().try_for_each(|stored| revoke(turn, stored))
+    meant.iter().try_for_each(|stored| revoke(context, stored))
 }
 
-fn revoke_link(turn: &mut RequestContext<'_>, secret: &Secret) -> Result<(), Refusal> {
-    let stored = StoredInvitation::find(turn.rooms(), id(secret, turn.token_key())?);
-    let stored = stored.ok_or_else(|| unknown(&turn.unreachable()))?;
-    if !can_manage(turn, &stored) {
-        let why =
+fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), Refusal> {
+    let stored = StoredInvitation::find(context.rooms(), id(secret, context.token_key())?);
+    let stored = stored.ok_or_else(|| unknown(&context.unreachable()))?;
+    if !can_manage(context, &stored) {
+        let reason =
             "Only the invitation's creator, a moderator of its room or the owner can revoke it.";
-        return Err((Why::Forbidden, why.into()));
+        return Err((Why::Forbidden, reason.into()));
     }
-    revoke(turn, &stored)
+    revoke(context, &stored)
 }
 
-fn revoke(turn: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result<(), Refusal> {
-    if stored.is_revoked(turn.rooms()) {
+fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result<(), Refusal> {
+    if stored.is_revoked(context.rooms()) {
         return Ok(());
     }
-    turn.change(REVOKED, RoomId::cluster(), stored.id, Merge::First, &())
+    context.change(REVOKED, RoomId::cluster(), stored.id, Merge::First, &())
 }
 
 /// The cutoffs that together cover the user's list.
-fn scopes(turn: &RequestContext<'_>) -> BTreeSet<u128> {
-    let user = turn.account();
-    if owner(turn.rooms()) == Some(user) {
+fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
+    let user = context.account();
+    if owner(context.rooms()) == Some(user) {
         return [RoomId::cluster().bits()].into();
     }
-    let listed = active(turn, &Validator::new(turn.rooms(), turn.clock_ms()));
+    let listed = active(context, &Validator::new(context.rooms(), context.clock_ms()));
     let of_others = listed.iter().filter(|stored| stored.creator != user);
     let rooms = of_others.filter_map(|stored| stored.terms.room).map(RoomId::bits);
     rooms.chain([user.bits()]).collect()
 }
 
-fn cut_off(turn: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
-    turn.change(REVOKED_BEFORE, RoomId::cluster(), scope, Merge::Last, &())
+fn cut_off(context: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
+    context.change(REVOKED_BEFORE, RoomId::cluster(), scope, Merge::Last, &())
 }

@@ -74,14 +74,14 @@ impl<'a> Validator<'a> {
 
     /// Checks that the invitation is not revoked and that its creator can still admit such people.
     pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
-        let why = match StoredInvitation::find(self.rooms, id) {
+        let reason = match StoredInvitation::find(self.rooms, id) {
             Some(stored) if stored.is_revoked(self.rooms) => {
                 "this invitation was revoked; ask for a new one"
             }
             Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
             _ => "this invitation is no longer valid; ask for a new one",
         };
-        Err((Why::BadLink, why.into()))
+        Err((Why::BadLink, reason.into()))
     }
 
     /// Whether a valid invitation admits people without an account where guests are not allowed.
@@ -149,7 +149,7 @@ impl CreatorHistory<'_> {
             |about| self.is_unchanged(RegisterKey::Feature(policy::FEATURE_ID, room, about));
         let never_banned =
             self.is_unchanged(RegisterKey::Feature(ban::FEATURE_ID, room, creator.bits()))
-                && StoredBan::of(rooms, (room, creator))
+                && StoredBan::of(rooms, room, creator)
                     .is_none_or(|ban| ban.is_expired(created.hlc.ms()));
         // Outside a private room, moderators and the owner have no permissions in it.
         let kept_access = self.is_unchanged(RegisterKey::Member(room, creator))

@@ -86,12 +86,12 @@ impl FeatureHandler for WatchNicks {
         self.0.iter().map(|nick| TextField::name(nick)).collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.0.len() > WATCHED_NICKS_MAX {
             return Err((Why::Full, format!("you can watch at most {WATCHED_NICKS_MAX} names")));
         }
-        turn.watch_nicks(&self.0)?;
-        turn.done();
+        context.watch_nicks(&self.0)?;
+        context.done();
         Ok(())
     }
 }

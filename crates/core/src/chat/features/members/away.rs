@@ -33,13 +33,13 @@ impl FeatureHandler for SetAway {
         self.why.as_deref().map(reason).into_iter().collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if self.why.as_deref().is_some_and(|why| why.contains(char::is_control)) {
-            let why = "the reason can't contain line breaks or control characters";
-            return Err((Why::Invalid, why.into()));
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.why.as_deref().is_some_and(|reason| reason.contains(char::is_control)) {
+            let reason = "the reason can't contain line breaks or control characters";
+            return Err((Why::Invalid, reason.into()));
         }
-        turn.set_away(self.why.clone());
-        turn.done();
+        context.set_away(self.why.clone());
+        context.done();
         Ok(())
     }
 }

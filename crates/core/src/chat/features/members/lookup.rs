@@ -127,18 +127,18 @@ impl FeatureHandler for FindUsers {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let found = match self {
-            Self::InRoom(room) => in_room(turn, room)?,
-            Self::Named(nicks) => named(turn, nicks)?,
-            Self::Matching(pattern) => matching(turn, pattern),
+            Self::InRoom(room) => in_room(context, room)?,
+            Self::Named(nicks) => named(context, nicks)?,
+            Self::Matching(pattern) => matching(context, pattern),
             Self::Former(nick) => {
-                Some(turn.chat.gateways.users.former(nick).cloned().map(without_rooms).collect())
+                Some(context.chat.gateways.users.former(nick).cloned().map(without_rooms).collect())
             }
         };
         if let Some(found) = found {
-            turn.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
-            turn.done();
+            context.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
+            context.done();
         }
         Ok(())
     }
@@ -152,63 +152,65 @@ const fn without_rooms(user: User) -> FoundUser {
 }
 
 /// Whether the requester can see that a user is in a room.
-fn sees_member(turn: &RequestContext<'_>, room: RoomId, member: AccountId) -> bool {
-    turn.rooms().is_member(room, turn.account())
-        || (is_public(turn.rooms(), room) && !turn.chat.gateways.users.is_invisible(member))
+fn sees_member(context: &RequestContext<'_>, room: RoomId, member: AccountId) -> bool {
+    context.rooms().is_member(room, context.account())
+        || (is_public(context.rooms(), room) && !context.chat.gateways.users.is_invisible(member))
 }
 
 fn with_rooms(
-    turn: &RequestContext<'_>,
+    context: &RequestContext<'_>,
     account: AccountId,
     rooms: impl Iterator<Item = RoomId>,
 ) -> FoundUser {
-    let state = turn.rooms();
+    let state = context.rooms();
     let entry = |room| Some((state.name(room)?.to_owned(), privileges(state, room, account)));
-    FoundUser { user: user(turn.chat, account), rooms: rooms.filter_map(entry).collect() }
+    FoundUser { user: user(context.chat, account), rooms: rooms.filter_map(entry).collect() }
 }
 
-fn in_room(turn: &mut RequestContext<'_>, name: &str) -> Result<Found, Refusal> {
-    let room = turn.room_to_read(name)?;
-    Ok(turn.pay_list(turn.rooms().members(room).count()).then(|| {
-        let visible = turn.rooms().members(room).filter(|member| sees_member(turn, room, *member));
-        visible.map(|member| with_rooms(turn, member, [room].into_iter())).collect()
+fn in_room(context: &mut RequestContext<'_>, name: &str) -> Result<Found, Refusal> {
+    let room = context.room_to_read(name)?;
+    Ok(context.pay_list(context.rooms().members(room).count()).then(|| {
+        let visible =
+            context.rooms().members(room).filter(|member| sees_member(context, room, *member));
+        visible.map(|member| with_rooms(context, member, [room].into_iter())).collect()
     }))
 }
 
-fn named(turn: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
+fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
     if nicks.len() > NAMES_MAX {
         return Err((Why::Invalid, format!("look up at most {NAMES_MAX} names at a time")));
     }
-    let rooms = turn.rooms();
+    let rooms = context.rooms();
     // A name can also be held by someone who has only reserved or registered it.
     let holder = |nick: &String| {
         rooms.account(nick).filter(|it| rooms.nick(*it).is_some_and(|own| fold(&own) == fold(nick)))
     };
     let accounts = Vec::from_iter(nicks.iter().filter_map(holder));
     let entries = accounts.iter().map(|account| rooms.memberships(*account).count()).sum();
-    Ok(turn.pay_list(entries).then(|| {
+    Ok(context.pay_list(entries).then(|| {
         let describe = |account| {
             let is_visible = |room: &RoomId| {
-                sees_member(turn, *room, account) && turn.authorize(*room, Permission::Read).is_ok()
+                sees_member(context, *room, account)
+                    && context.authorize(*room, Permission::Read).is_ok()
             };
-            with_rooms(turn, account, turn.rooms().memberships(account).filter(is_visible))
+            with_rooms(context, account, context.rooms().memberships(account).filter(is_visible))
         };
         accounts.into_iter().map(describe).collect()
     }))
 }
 
-fn matching(turn: &mut RequestContext<'_>, pattern: &str) -> Found {
-    let entries = turn.chat.gateways.users.online().len();
-    turn.pay_list(entries).then(|| {
-        let (rooms, users, me) = (turn.rooms(), &turn.chat.gateways.users, turn.account());
+fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
+    let entries = context.chat.gateways.users.online().len();
+    context.pay_list(entries).then(|| {
+        let (rooms, users, me) = (context.rooms(), &context.chat.gateways.users, context.account());
         let is_visible = |account: &AccountId| {
             !users.is_invisible(*account)
                 || *account == me
                 || rooms.memberships(*account).any(|room| rooms.is_member(room, me))
         };
-        let matches = |account: &AccountId| mask::matches(pattern, &turn.nick_of(*account));
+        let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
         let found = users.online().filter(matches).filter(is_visible);
-        found.map(|account| without_rooms(user(turn.chat, account))).collect()
+        found.map(|account| without_rooms(user(context.chat, account))).collect()
     })
 }
 
@@ -221,10 +223,10 @@ impl FeatureHandler for CountUsers {
         cost::READ
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let counts = turn.gateway().count_users();
-        turn.answer(Item::Fact(counts.to_fact()));
-        turn.done();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let counts = context.gateway().count_users();
+        context.answer(Item::Fact(counts.to_fact()));
+        context.done();
         Ok(())
     }
 }

@@ -84,8 +84,8 @@ impl FeatureHandler for WatchMembers {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.watch(self.room)
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.watch(self.room)
     }
 }
 
@@ -101,12 +101,12 @@ enum ListSection {
 type SortKey = (ListSection, Reverse<Rank>);
 
 impl State {
-    fn of(account: AccountId, presence: &Presence, aways: &AwayStatuses) -> Self {
+    fn of(account: AccountId, presence: &Presence, away_statuses: &AwayStatuses) -> Self {
         if !presence.is_attached(account) {
             return Self::Gone { since_ms: presence.gone_since(account).unwrap_or(0) };
         }
-        match aways.of(account) {
-            Some((since_ms, why)) => Self::Away { since_ms, why: why.to_string() },
+        match away_statuses.of(account) {
+            Some((since_ms, reason)) => Self::Away { since_ms, why: reason.to_string() },
             None => Self::Here,
         }
     }
@@ -126,34 +126,34 @@ impl MembersUpdate {
         room: RoomId,
         rooms: &Rooms,
         presence: &Presence,
-        aways: &AwayStatuses,
+        away_statuses: &AwayStatuses,
     ) -> Self {
         let accounts = participants(room, rooms, presence);
-        let state = |account| State::of(account, presence, aways);
-        let stands =
+        let state = |account| State::of(account, presence, away_statuses);
+        let sort_key =
             |account| -> SortKey { (state(account).section(), Reverse(rooms.rank(room, account))) };
         let mut all: Vec<(SortKey, AccountId)> =
-            accounts.into_iter().map(|account| (stands(account), account)).collect();
+            accounts.into_iter().map(|account| (sort_key(account), account)).collect();
         let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
         let (count, here) = (bounded(all.len()), bounded(here));
         if all.len() > MEMBERS_SENT_MAX {
             // Name lookups are the slowest step, so do them only for users who may make the cut.
             let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
             let last = *last;
-            all.retain(|(standing, _)| *standing <= last);
+            all.retain(|(key, _)| *key <= last);
         }
-        let named = all.into_iter().map(|(standing, account)| {
+        let named = all.into_iter().map(|(key, account)| {
             let nick = rooms.nick(account).unwrap_or_else(|| "guest".into());
-            (standing, nick.to_lowercase(), account, nick)
+            (key, nick.to_lowercase(), account, nick)
         });
-        let people = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
-        let people = people.map(|((_, Reverse(rank)), _, account, nick)| Person {
+        let users = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
+        let users = users.map(|((_, Reverse(rank)), _, account, nick)| Person {
             account,
             nick,
             rank,
             state: state(account),
         });
-        Self { room, count, here, people: people.collect() }
+        Self { room, count, here, people: users.collect() }
     }
 }
 
@@ -173,11 +173,11 @@ fn bounded(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-/// The smallest `most` items in order, without sorting the rest.
-fn smallest<T: Ord>(mut list: Vec<T>, most: usize) -> Vec<T> {
-    if list.len() > most {
-        list.select_nth_unstable(most);
-        list.truncate(most);
+/// The smallest `max` items in order, without sorting the rest.
+fn smallest<T: Ord>(mut list: Vec<T>, max: usize) -> Vec<T> {
+    if list.len() > max {
+        list.select_nth_unstable(max);
+        list.truncate(max);
     }
     list.sort_unstable();
     list
@@ -211,7 +211,7 @@ mod tests {
 
     #[test]
     fn list_is_sorted_by_presence_rank_and_name() {
-        let (mut rooms, mut presence, mut aways) =
+        let (mut rooms, mut presence, mut away_statuses) =
             (Rooms::default(), Presence::default(), AwayStatuses::default());
         let names = ["ann", "bob", "Cid", "dan", "eve", "abe"];
         for (nth, nick) in names.into_iter().enumerate() {
@@ -222,13 +222,13 @@ mod tests {
                 presence.enter(account, None);
             }
         }
-        aways.set_local(5, AccountId::new(6), Some("tea".into()));
-        let told = MembersUpdate::of(ROOM, &rooms, &presence, &aways);
-        let nicks: Vec<&str> = told.people.iter().map(|person| person.nick.as_str()).collect();
+        away_statuses.set_local(5, AccountId::new(6), Some("tea".into()));
+        let update = MembersUpdate::of(ROOM, &rooms, &presence, &away_statuses);
+        let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         assert_eq!(nicks, ["eve", "bob", "Cid", "dan", "abe", "ann"]);
-        assert_eq!((told.count, told.here), (6, 4));
-        assert_eq!(told.people[4].state, State::Away { since_ms: 5, why: "tea".into() });
-        assert_eq!(told.people[5].state, State::Gone { since_ms: 0 });
+        assert_eq!((update.count, update.here), (6, 4));
+        assert_eq!(update.people[4].state, State::Away { since_ms: 5, why: "tea".into() });
+        assert_eq!(update.people[5].state, State::Gone { since_ms: 0 });
     }
 
     #[test]
@@ -243,11 +243,11 @@ mod tests {
                 presence.enter(account, None);
             }
         }
-        let told = MembersUpdate::of(ROOM, &rooms, &presence, &AwayStatuses::default());
-        let nicks: Vec<&str> = told.people.iter().map(|person| person.nick.as_str()).collect();
+        let update = MembersUpdate::of(ROOM, &rooms, &presence, &AwayStatuses::default());
+        let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         let first: Vec<String> = (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
         assert_eq!(nicks, first);
-        assert_eq!((told.count, told.here), (300, 200));
+        assert_eq!((update.count, update.here), (300, 200));
     }
 
     #[test]
@@ -257,9 +257,9 @@ mod tests {
             for n in 1..=count {
                 join(&mut rooms, AccountId::new(n.into()), &format!("p{n}"), Rank::Member);
             }
-            let told =
+            let update =
                 MembersUpdate::of(ROOM, &rooms, &Presence::default(), &AwayStatuses::default());
-            assert_eq!((told.people.len(), told.count), (100, count));
+            assert_eq!((update.people.len(), update.count), (100, count));
         }
     }
 }

@@ -37,9 +37,9 @@ impl Profile {
         }
         let is_word = self.user_name.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if !is_word || self.user_name.len() > USER_NAME_BYTES_MAX {
-            let why =
+            let reason =
                 format!("a user name can have up to {USER_NAME_BYTES_MAX} letters and digits");
-            return Err((Why::Invalid, why));
+            return Err((Why::Invalid, reason));
         }
         Ok(())
     }
@@ -63,12 +63,12 @@ impl FeatureHandler for SetProfile {
         vec![self.0.text()]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.0.check()?;
-        turn.require_gateway()?;
-        let account = turn.account();
-        turn.gateway().set_profile(account, self.0.clone());
-        turn.done();
+        context.require_gateway()?;
+        let account = context.account();
+        context.gateway().set_profile(account, self.0.clone());
+        context.done();
         Ok(())
     }
 }

@@ -31,30 +31,30 @@ impl FeatureHandler for Who {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Some(nick) = self.room.strip_prefix('@') {
-            return self.who_is(turn, nick);
+            return self.who_is(context, nick);
         }
-        let room = turn.room_to_read(&self.room)?;
-        let entries = turn.presence().count_in(room) + turn.rooms().members(room).count();
-        if !turn.pay_list(entries) {
+        let room = context.room_to_read(&self.room)?;
+        let entries = context.presence().count_in(room) + context.rooms().members(room).count();
+        if !context.pay_list(entries) {
             return Ok(());
         }
-        let rooms = turn.rooms();
-        let people: Vec<Participant> = participants(room, rooms, turn.presence())
+        let rooms = context.rooms();
+        let users: Vec<Participant> = participants(room, rooms, context.presence())
             .into_iter()
             .map(|account| Participant {
                 account,
-                nick: turn.nick_of(account),
+                nick: context.nick_of(account),
                 rank: rooms.rank(room, account),
                 member: rooms.is_member(room, account),
-                servers: turn.servers_of(account, Some(room)),
+                servers: context.servers_of(account, Some(room)),
             })
             .collect();
         let name = rooms.name(room).unwrap_or(id_and_name(&self.room).1).to_string();
-        turn.answer_list(people, |people, more| {
+        context.answer_list(users, |users, more| {
             let (request, room) = (self.request, name.clone());
-            Item::Participants(Participants { request, room, people, more })
+            Item::Participants(Participants { request, room, people: users, more })
         });
         Ok(())
     }
@@ -62,26 +62,26 @@ impl FeatureHandler for Who {
 
 impl Who {
     /// Looks up a name's current holder or an account's current name, since names change hands.
-    fn who_is(&self, turn: &mut RequestContext<'_>, typed: &str) -> Result<(), Refusal> {
+    fn who_is(&self, context: &mut RequestContext<'_>, typed: &str) -> Result<(), Refusal> {
         let whom = match typed.parse() {
             // No nickname is as long as a hyphenated account ID.
             Ok(account) if typed.len() > NICK_CHARS_MAX => UserRef::Account(account),
             _ => UserRef::Nick(typed.to_owned()),
         };
-        let account = whom.resolve(turn)?;
-        if !turn.pay_list(1) {
+        let account = whom.resolve(context)?;
+        if !context.pay_list(1) {
             return Ok(());
         }
-        let person = Participant {
+        let user = Participant {
             account,
-            nick: turn.nick_of(account),
+            nick: context.nick_of(account),
             rank: Rank::Member,
             member: false,
-            servers: turn.servers_of(account, None),
+            servers: context.servers_of(account, None),
         };
         let (request, room) = (self.request, self.room.clone());
-        let answer = Participants { request, room, people: vec![person], more: false };
-        turn.answer(Item::Participants(answer));
+        let answer = Participants { request, room, people: vec![user], more: false };
+        context.answer(Item::Participants(answer));
         Ok(())
     }
 }

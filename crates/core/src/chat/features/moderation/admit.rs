@@ -41,59 +41,59 @@ impl FeatureHandler for AdmitUser {
         self.whom.text().into_iter().collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::LetIn)?;
-        let account = self.whom.resolve(turn)?;
-        check_admissible(turn, self.room, account)?;
-        admit_user(turn, self.room, account)?;
-        turn.done();
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::LetIn)?;
+        let account = self.whom.resolve(context)?;
+        check_admissible(context, self.room, account)?;
+        admit_user(context, self.room, account)?;
+        context.done();
         Ok(())
     }
 }
 
 /// Checks that a user is neither banned from a room nor in it.
 pub(crate) fn check_admissible(
-    turn: &RequestContext<'_>,
+    context: &RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let nick = turn.nick_of(account);
-    if turn.is_banned(room, account) {
+    let nick = context.nick_of(account);
+    if context.is_banned(room, account) {
         return Err((Why::Conflict, format!("{nick} is banned; lift the ban first")));
     }
-    if turn.rooms().is_member(room, account) && turn.is_caught_up() {
-        return Err((Why::PersonIn, format!("{nick} is already in {}", turn.name_of(room)?)));
+    if context.rooms().is_member(room, account) && context.is_caught_up() {
+        return Err((Why::PersonIn, format!("{nick} is already in {}", context.name_of(room)?)));
     }
     Ok(())
 }
 
 /// Admits a user on behalf of a moderator, directly or through a link. Idempotent.
 pub(crate) fn admit_user(
-    turn: &mut RequestContext<'_>,
+    context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if is_admitted(turn.rooms(), room, account) && turn.is_caught_up() {
+    if is_admitted(context.rooms(), room, account) && context.is_caught_up() {
         return Ok(());
     }
-    write_admission(turn, room, account)
+    write_admission(context, room, account)
 }
 
 /// Admits a user, even if they are admitted already.
 pub(crate) fn write_admission(
-    turn: &mut RequestContext<'_>,
+    context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
     let full = format!("this room has reached the limit of {ADMITTED_STORED_MAX} invited users");
-    turn.require_capacity(FEATURE_ID, room, account.bits(), ADMITTED_STORED_MAX, full)?;
-    turn.change(FEATURE_ID, room, account.bits(), Merge::Last, &())
+    context.require_capacity(FEATURE_ID, room, account.bits(), ADMITTED_STORED_MAX, full)?;
+    context.change(FEATURE_ID, room, account.bits(), Merge::Last, &())
 }
 
 /// Notifies the user that they can join, if someone else admitted them.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
     // A user who joins by a link admits themselves, and the link already opens the room.
-    if after.subject() != after.event.actor {
-        after.announce_invitation();
+    if context.subject() != context.event.actor {
+        context.announce_invitation();
     }
 }

@@ -70,108 +70,110 @@ impl FeatureHandler for Ban {
         self.whom.text().into_iter().chain(reason).collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Ban)?;
-        let account = self.whom.resolve(turn)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Ban)?;
+        let account = self.whom.resolve(context)?;
         match &self.sentence {
-            BanAction::Banned { for_ms, reason } => self.ban(turn, account, *for_ms, reason)?,
-            BanAction::Lifted => self.lift(turn, account)?,
+            BanAction::Banned { for_ms, reason } => self.ban(context, account, *for_ms, reason)?,
+            BanAction::Lifted => self.lift(context, account)?,
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 
     /// Kicks the user if the requester banned them and they are still a member: a server may have
     /// crashed between the two writes. This reads the stored ban, not the request, because a
     /// different request can be mistaken for a retry.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Ok(account) = self.whom.resolve(turn) {
-            let membership = turn.rooms().membership(self.room, account);
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if let Ok(account) = self.whom.resolve(context) {
+            let membership = context.rooms().membership(self.room, account);
             let is_joined = matches!(membership, Some((_, Membership::Joined)));
-            let own = self.active_ban(turn, account).filter(|ban| ban.by == turn.account());
+            let own = self.active_ban(context, account).filter(|ban| ban.by == context.account());
             if let Some(ban) = own.filter(|_| is_joined) {
-                let kick = kick_event(turn, account, &ban.reason).as_ban();
-                turn.write(RegisterKey::Member(self.room, account), self.room, kick)?;
+                let kick = kick_event(context, account, &ban.reason).as_ban();
+                context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
             }
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 impl Ban {
     /// The user's ban, if it is in force.
-    fn active_ban(&self, turn: &RequestContext<'_>, account: AccountId) -> Option<StoredBan> {
-        let ban = StoredBan::of(turn.rooms(), (self.room, account));
-        ban.filter(|ban| !ban.is_expired(turn.clock_ms()))
+    fn active_ban(&self, context: &RequestContext<'_>, account: AccountId) -> Option<StoredBan> {
+        let ban = StoredBan::of(context.rooms(), self.room, account);
+        ban.filter(|ban| !ban.is_expired(context.clock_ms()))
     }
 
     fn ban(
         &self,
-        turn: &mut RequestContext<'_>,
+        context: &mut RequestContext<'_>,
         account: AccountId,
         for_ms: u64,
         reason: &str,
     ) -> Result<(), Refusal> {
-        check_kickable(turn, self.room, account)?;
+        check_kickable(context, self.room, account)?;
         let until_ms = match for_ms {
             0 => 0,
-            for_ms => turn.clock_ms().saturating_add(for_ms),
+            for_ms => context.clock_ms().saturating_add(for_ms),
         };
-        let is_said = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
-        if self.active_ban(turn, account).as_ref().is_some_and(is_said) && turn.is_caught_up() {
+        let is_same = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
+        if self.active_ban(context, account).as_ref().is_some_and(is_same) && context.is_caught_up()
+        {
             return Ok(());
         }
-        let name = turn.name_of(self.room)?;
+        let name = context.name_of(self.room)?;
         let full = format!("{name} has reached the limit of {BANS_STORED_MAX} banned users");
-        turn.require_capacity(FEATURE_ID, self.room, account.bits(), BANS_STORED_MAX, full)?;
-        let kick = kick_event(turn, account, reason);
+        context.require_capacity(FEATURE_ID, self.room, account.bits(), BANS_STORED_MAX, full)?;
+        let kick = kick_event(context, account, reason);
         let member = RegisterKey::Member(self.room, account);
         // Both are written, or neither.
-        turn.require_writable(member)?;
+        context.require_writable(member)?;
         // New accounts from the same address are also excluded for a while: see
         // `chat/address_bans.rs`.
-        let ban = (Some((until_ms, reason)), turn.new_address_ban(self.room, account));
-        turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &ban)?;
+        let ban = (Some((until_ms, reason)), context.new_address_ban(self.room, account));
+        context.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &ban)?;
         // Also kick a user who was admitted but has not joined, or they could join once the ban
         // expires.
-        if turn.is_in(self.room, account) || is_admitted(turn.rooms(), self.room, account) {
-            turn.write(member, self.room, kick.as_ban())?;
+        if context.is_in(self.room, account) || is_admitted(context.rooms(), self.room, account) {
+            context.write(member, self.room, kick.as_ban())?;
         }
-        turn.record_pending_ban(self.room, kick, for_ms);
+        context.record_pending_ban(self.room, kick, for_ms);
         Ok(())
     }
 
-    fn lift(&self, turn: &mut RequestContext<'_>, account: AccountId) -> Result<(), Refusal> {
-        if self.active_ban(turn, account).is_some() {
-            return lift_ban(turn, self.room, account);
+    fn lift(&self, context: &mut RequestContext<'_>, account: AccountId) -> Result<(), Refusal> {
+        if self.active_ban(context, account).is_some() {
+            return lift_ban(context, self.room, account);
         }
-        if !turn.is_caught_up() {
+        if !context.is_caught_up() {
             // The requester may have seen the ban on another server.
-            let why = "this server is still syncing recent changes; try again";
-            return Err((Why::Busy, why.into()));
+            let reason = "this server is still syncing recent changes; try again";
+            return Err((Why::Busy, reason.into()));
         }
-        let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
+        let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
         Err((Why::Unknown, format!("{nick} is not banned from {name}")))
     }
 }
 
 /// Ends a user's ban.
 pub(crate) fn lift_ban(
-    turn: &mut RequestContext<'_>,
+    context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
     let lifted: Option<(u64, &str)> = None;
-    turn.change(FEATURE_ID, room, account.bits(), Merge::Last, &lifted)
+    context.change(FEATURE_ID, room, account.bits(), Merge::Last, &lifted)
 }
 
 /// Removes the user, unless the ban has been lifted or has expired.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let (room, account) = (after.event.room, after.subject());
-    let out = removal_of(after.rooms(), after.clock_ms(), (account, room));
-    let (by, reason) = (after.change.nick.clone(), out.map_or_else(String::new, |out| out.reason));
-    after.evict(account, &ClosedWhy::Kicked { by, reason });
-    after.changed_for(account);
-    after.changed_for_subscribers();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let (room, account) = (context.event.room, context.subject());
+    let removal = removal_of(context.rooms(), context.clock_ms(), account, room);
+    let (by, reason) =
+        (context.change.nick.clone(), removal.map_or_else(String::new, |removal| removal.reason));
+    context.evict(account, &ClosedWhy::Kicked { by, reason });
+    context.changed_for(account);
+    context.changed_for_subscribers();
 }

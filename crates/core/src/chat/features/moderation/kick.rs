@@ -36,71 +36,72 @@ impl FeatureHandler for Kick {
         vec![TextField::name(&self.room), TextField::name(&self.nick), reason]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.authorize_named(&self.room, Permission::Kick)?;
-        let account = turn.account_named(&self.nick)?;
-        check_kickable(turn, room, account)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.authorize_named(&self.room, Permission::Kick)?;
+        let account = context.account_named(&self.nick)?;
+        check_kickable(context, room, account)?;
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
-        let membership = turn.rooms().membership(room, account);
-        let is_out = matches!(membership, Some((_, Membership::Kicked { .. })))
-            && !is_admitted(turn.rooms(), room, account);
-        if is_out && turn.is_caught_up() {
-            turn.done();
+        let membership = context.rooms().membership(room, account);
+        let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
+            && !is_admitted(context.rooms(), room, account);
+        if is_kicked && context.is_caught_up() {
+            context.done();
             return Ok(());
         }
         // A kicked user is told by whom and why, but a user who was never in a private room must
         // not learn of it.
         let finds = check_permission(
-            turn.rooms(),
-            turn.clock_ms(),
-            (account, room),
+            context.rooms(),
+            context.clock_ms(),
+            account,
+            room,
             None,
             Permission::Find,
         );
-        if membership.is_none() && finds.is_err() && turn.is_caught_up() {
-            let (nick, name) = (turn.nick_of(account), turn.name_of(room)?);
+        if membership.is_none() && finds.is_err() && context.is_caught_up() {
+            let (nick, name) = (context.nick_of(account), context.name_of(room)?);
             return Err((Why::PersonNotIn, format!("{nick} is not in {name}")));
         }
-        let kick = kick_event(turn, account, &self.reason);
-        turn.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
-        turn.record_pending_kick(room, kick);
-        turn.done();
+        let kick = kick_event(context, account, &self.reason);
+        context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
+        context.record_pending_kick(room, kick);
+        context.done();
         Ok(())
     }
 }
 
 /// Builds the event that the room sees.
 pub(crate) fn kick_event(
-    turn: &RequestContext<'_>,
+    context: &RequestContext<'_>,
     account: AccountId,
     reason: &str,
 ) -> event::Kick {
-    let (nick, account_nick) = (turn.nick(), turn.nick_of(account));
+    let (nick, account_nick) = (context.nick(), context.nick_of(account));
     event::Kick { nick, account, account_nick, reason: reason.to_string() }
 }
 
 /// Removes the user, unless they have rejoined since.
-pub(crate) fn changed(after: &mut CommitContext<'_, event::Kick>) {
-    let event::Kick { nick, account, reason, .. } = after.change.clone();
-    after.evict(account, &ClosedWhy::Kicked { by: nick, reason });
-    after.announce_if_member(account);
-    after.changed_for(account);
-    after.changed_for_subscribers();
+pub(crate) fn changed(context: &mut CommitContext<'_, event::Kick>) {
+    let event::Kick { nick, account, reason, .. } = context.change.clone();
+    context.evict(account, &ClosedWhy::Kicked { by: nick, reason });
+    context.announce_if_member(account);
+    context.changed_for(account);
+    context.changed_for_subscribers();
 }
 
 /// Nobody can kick a room's founder, and users cannot kick themselves.
 pub(crate) fn check_kickable(
-    turn: &RequestContext<'_>,
+    context: &RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if account == turn.account() {
+    if account == context.account() {
         return Err((Why::Invalid, "you can't kick yourself; leave the room instead".into()));
     }
-    if is_founder(turn.rooms(), room, account) {
-        let why = "the founder of a room can't be removed from it";
-        return Err((Why::Forbidden, why.into()));
+    if is_founder(context.rooms(), room, account) {
+        let reason = "the founder of a room can't be removed from it";
+        return Err((Why::Forbidden, reason.into()));
     }
     Ok(())
 }

@@ -62,12 +62,12 @@ impl FeatureHandler for GetReadOnly {
         cost::LOOKUP
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, account } = *self;
-        turn.authorize(room, Permission::Quiet)?;
-        let is_read_only = is_quiet(turn.rooms(), room, account);
-        turn.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.to_fact()));
-        turn.done();
+        context.authorize(room, Permission::Quiet)?;
+        let is_read_only = is_quiet(context.rooms(), room, account);
+        context.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.to_fact()));
+        context.done();
         Ok(())
     }
 }
@@ -85,26 +85,32 @@ impl FeatureHandler for SetReadOnly {
         self.whom.text().into_iter().collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Quiet)?;
-        let account = self.whom.resolve(turn)?;
-        if is_founder(turn.rooms(), self.room, account) {
-            let why = "the founder of a room can't be made read-only";
-            return Err((Why::Forbidden, why.into()));
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Quiet)?;
+        let account = self.whom.resolve(context)?;
+        if is_founder(context.rooms(), self.room, account) {
+            let reason = "the founder of a room can't be made read-only";
+            return Err((Why::Forbidden, reason.into()));
         }
-        let is_so = is_quiet(turn.rooms(), self.room, account) == (self.to == Switch::On);
-        if !is_so || !turn.is_caught_up() {
+        let is_so = is_quiet(context.rooms(), self.room, account) == (self.to == Switch::On);
+        if !is_so || !context.is_caught_up() {
             let full =
                 format!("this room has reached the limit of {QUIET_STORED_MAX} read-only users");
-            turn.require_capacity(FEATURE_ID, self.room, account.bits(), QUIET_STORED_MAX, full)?;
-            turn.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &self.to)?;
+            context.require_capacity(
+                FEATURE_ID,
+                self.room,
+                account.bits(),
+                QUIET_STORED_MAX,
+                full,
+            )?;
+            context.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &self.to)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 /// Tells the user whether they can post.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.changed_for(after.subject());
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.changed_for(context.subject());
 }

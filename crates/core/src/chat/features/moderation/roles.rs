@@ -35,43 +35,43 @@ impl FeatureHandler for Role {
         vec![TextField::name(&self.room), TextField::name(&self.nick)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.authorize_named(&self.room, Permission::Appoint)?;
-        let account = turn.account_named(&self.nick)?;
-        let rank = turn.rooms().rank(room, account);
-        if self.rank == Rank::Op && has_stepped_down(turn.rooms(), room, account) {
-            resume_moderating(turn, room)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.authorize_named(&self.room, Permission::Appoint)?;
+        let account = context.account_named(&self.nick)?;
+        let rank = context.rooms().rank(room, account);
+        if self.rank == Rank::Op && has_stepped_down(context.rooms(), room, account) {
+            resume_moderating(context, room)?;
         } else if self.rank == Rank::Founder || rank == Rank::Founder {
             return Err((Why::Invalid, "the founder's role can't be changed".into()));
-        } else if rank != self.rank || !turn.is_caught_up() {
-            set_rank(turn, room, account, self.rank)?;
+        } else if rank != self.rank || !context.is_caught_up() {
+            set_rank(context, room, account, self.rank)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
 
 /// Sets a user's rank, with an event that the room sees.
 pub(crate) fn set_rank(
-    turn: &mut RequestContext<'_>,
+    context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
     role: Rank,
 ) -> Result<(), Refusal> {
-    let (nick, account_nick) = (turn.nick(), turn.nick_of(account));
+    let (nick, account_nick) = (context.nick(), context.nick_of(account));
     let body = Body::Role(event::Role { nick, account, account_nick, role });
-    turn.write(RegisterKey::Role(room, account), room, &body)
+    context.write(RegisterKey::Role(room, account), room, &body)
 }
 
 /// Updates the user's permissions and the member list. The cluster's owner can watch a private room
 /// that they left only while they are a moderator of it.
-pub(crate) fn changed(after: &mut CommitContext<'_, event::Role>) {
-    let (account, by) = (after.change.account, after.change.nick.clone());
+pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
+    let (account, by) = (context.change.account, context.change.nick.clone());
     let reason = "you left the room and are no longer its moderator".into();
-    after.evict(account, &ClosedWhy::Kicked { by, reason });
-    after.changed_for(account);
-    after.changed_for_subscribers();
-    if after.event.room == RoomId::cluster() {
-        after.changed_for_devices_of(account);
+    context.evict(account, &ClosedWhy::Kicked { by, reason });
+    context.changed_for(account);
+    context.changed_for_subscribers();
+    if context.event.room == RoomId::cluster() {
+        context.changed_for_devices_of(account);
     }
 }

@@ -43,35 +43,41 @@ impl FeatureHandler for TransferRoom {
         self.to.text().into_iter().collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::HandOver)?;
-        let account = self.to.resolve(turn)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::HandOver)?;
+        let account = self.to.resolve(context)?;
         // The cluster's owner can transfer a room to themselves.
-        if turn.rooms().founder(self.room) != Some(account) || !turn.is_caught_up() {
-            if !turn.rooms().is_member(self.room, account) {
-                let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
-                let why = format!("{nick} is not a member of {name}; they must join it first");
-                return Err((Why::PersonNotIn, why));
+        if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {
+            if !context.rooms().is_member(self.room, account) {
+                let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
+                let reason = format!("{nick} is not a member of {name}; they must join it first");
+                return Err((Why::PersonNotIn, reason));
             }
             // Both are written, or neither.
-            turn.require_changes_enabled()?;
-            turn.require_writable(RegisterKey::Role(self.room, account))?;
-            turn.require_writable(self.founder())?;
+            context.require_changes_enabled()?;
+            context.require_writable(RegisterKey::Role(self.room, account))?;
+            context.require_writable(self.founder())?;
             // The role makes the transfer visible, and keeps the user a moderator after a later
             // transfer. It is written first, because the server may crash in between.
-            set_rank(turn, self.room, account, Rank::Founder)?;
-            turn.change(policy::FEATURE_ID, self.room, policy::FOUNDER, Merge::Last, &account)?;
+            set_rank(context, self.room, account, Rank::Founder)?;
+            context.change(
+                policy::FEATURE_ID,
+                self.room,
+                policy::FOUNDER,
+                Merge::Last,
+                &account,
+            )?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 
     /// Completes the writes of a server that crashed half-way.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if turn.has_written(&self.founder()) {
-            turn.done();
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.has_written(&self.founder()) {
+            context.done();
             return Ok(());
         }
-        self.execute(turn)
+        self.execute(context)
     }
 }

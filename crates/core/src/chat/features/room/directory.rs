@@ -25,20 +25,21 @@ impl FeatureHandler for ListRooms {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let entries = turn.rooms().count() + turn.presence().entry_count();
-        if !turn.pay_list(entries) {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let entries = context.rooms().count() + context.presence().entry_count();
+        if !context.pay_list(entries) {
             return Ok(());
         }
-        let (rooms, by) = (turn.rooms(), turn.account());
-        let watching = turn.presence().room_counts(|room, account| rooms.is_member(room, account));
+        let (rooms, by) = (context.rooms(), context.account());
+        let watching =
+            context.presence().room_counts(|room, account| rooms.is_member(room, account));
         let seen = rooms.rooms().filter_map(|(room, _)| {
             let watching = watching.get(&room).map_or(0, BTreeSet::len);
-            turn.room_info(room, directory_visibility(rooms, by, room), watching)
+            context.room_info(room, directory_visibility(rooms, by, room), watching)
         });
         let mut list: Vec<RoomInfo> = seen.collect();
         list.sort_by(|a, b| a.name.cmp(&b.name));
-        turn.answer_list(list, |rooms, more| {
+        context.answer_list(list, |rooms, more| {
             Item::Rooms(RoomList { request: self.request, rooms, more })
         });
         Ok(())

@@ -112,7 +112,7 @@ pub(super) fn check_entry(
     key: &str,
 ) -> Result<(), Refusal> {
     let Ok(room) = context.authorize_named(room_ref, Permission::Join) else { return Ok(()) };
-    access::check_entry(context.rooms(), (context.account(), room), key)
+    access::check_entry(context.rooms(), context.account(), room, key)
         .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
 }
 
@@ -144,8 +144,13 @@ impl FeatureHandler for InviteUser {
             // Written even if they are already admitted, so that they are notified again.
             admit::write_admission(context, room, invited)?;
         } else {
-            let (number, what) = (INVITATION_EVENT, crate::types::to_bytes(&invited));
-            context.chat.ephemeral_outbox.push(RawEphemeral { account: by, room, number, what });
+            let (number, payload) = (INVITATION_EVENT, crate::types::to_bytes(&invited));
+            context.chat.ephemeral_outbox.push(RawEphemeral {
+                account: by,
+                room,
+                number,
+                what: payload,
+            });
             let (now_ms, by) = (context.clock_ms(), (by, context.nick()));
             announce(context.chat, context.node, now_ms, room, by, invited);
         }
@@ -191,12 +196,12 @@ pub(crate) fn announce(
 ) {
     // The invitation may be stale and the user banned by now, in which case they must not learn
     // the room's name.
-    let can_join = chat.check_access(now_ms, (invited, room), Permission::Join).is_ok();
+    let can_join = chat.check_access(now_ms, invited, room, Permission::Join).is_ok();
     let Some(name) = chat.rooms.name(room).filter(|_| can_join).map(str::to_owned) else { return };
-    let is_told = |account| {
+    let is_notified = |account| {
         account != by.0 && account != invited && privileges(&chat.rooms, room, account).moderator
     };
-    let mut gateways = chat.gateways_of_members(room, is_told);
+    let mut gateways = chat.gateways_of_members(room, is_notified);
     if !ignores(&chat.rooms, invited, by.0) {
         gateways.extend(own_sessions(chat, invited));
         let to_you = RoomRelation::Joinable { by: by.1.clone() };

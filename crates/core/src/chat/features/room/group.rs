@@ -54,73 +54,74 @@ impl Feature for CreateGroup {
 impl FeatureHandler for CreateGroup {
     fn cost(&self) -> u64 {
         // One write each for the room, its join policy, the requester and the other members.
-        let people = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
-        cost::WRITE.saturating_mul(people.saturating_add(3))
+        let users = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
+        cost::WRITE.saturating_mul(users.saturating_add(3))
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let people = self.people.iter().filter_map(UserRef::text);
-        self.name.as_deref().map(TextField::name).into_iter().chain(people).collect()
+        let users = self.people.iter().filter_map(UserRef::text);
+        self.name.as_deref().map(TextField::name).into_iter().chain(users).collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (own, me) = (turn.new_group_id(), turn.account());
-        let begun = turn.rooms().name(own).map(str::to_owned);
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (own, me) = (context.new_group_id(), context.account());
+        let begun = context.rooms().name(own).map(str::to_owned);
         if let Some(name) = &begun
-            && turn.rooms().membership(own, me).is_some()
+            && context.rooms().membership(own, me).is_some()
         {
             // Everything is persisted. Another room may have claimed the name first.
-            turn.open(name.clone());
+            context.open(name.clone());
             return Ok(());
         }
-        if turn.rooms().is_deleted(own) {
+        if context.rooms().is_deleted(own) {
             return Err(access::no_such_room_id());
         }
-        let mut people = Vec::new();
+        let mut users = Vec::new();
         for whom in &self.people {
-            let account = whom.resolve(turn)?;
-            if account != me && !people.contains(&account) {
-                people.push(account);
+            let account = whom.resolve(context)?;
+            if account != me && !users.contains(&account) {
+                users.push(account);
             }
         }
         let is_private_room = self.name.is_some() && self.people.is_empty();
-        if (people.is_empty() && !is_private_room) || people.len() > GROUP_MAX {
-            let why = format!("a group needs you and 1 to {GROUP_MAX} other users");
-            return Err((Why::Invalid, why));
+        if (users.is_empty() && !is_private_room) || users.len() > GROUP_MAX {
+            let reason = format!("a group needs you and 1 to {GROUP_MAX} other users");
+            return Err((Why::Invalid, reason));
         }
-        people.insert(0, me);
+        users.insert(0, me);
         if let Some(name) = begun {
             // The creating server crashed before all writes were replicated.
-            create(turn, (own, &name), &people)?;
-            turn.rerun_when_settled();
+            create(context, own, &name, &users)?;
+            context.rerun_when_settled();
             return Ok(());
         }
         let (room, name) = match &self.name {
-            Some(name) => (turn.room_of(name)?, name.clone()),
-            None => self.free_name(turn, &people)?,
+            Some(name) => (context.room_of(name)?, name.clone()),
+            None => self.free_name(context, &users)?,
         };
-        if group_exists(turn, room, &people) {
-            turn.open(name);
+        if group_exists(context, room, &users) {
+            context.open(name);
             return Ok(());
         }
-        if !turn.is_free(room) {
+        if !context.is_free(room) {
             // The requester may not be allowed to know of that room, so reveal nothing more.
             return Err((Why::NameTaken, format!("{name} can't be created; choose another name")));
         }
-        if let Some(account) = people.iter().find(|account| ignores(turn.rooms(), **account, me)) {
-            let nick = turn.nick_of(*account);
-            let why =
+        if let Some(account) = users.iter().find(|account| ignores(context.rooms(), **account, me))
+        {
+            let nick = context.nick_of(*account);
+            let reason =
                 format!("{nick} can't be added to a new group; ask them first, then invite them");
-            return Err((Why::Forbidden, why));
+            return Err((Why::Forbidden, reason));
         }
         let room = if bug!(GroupsMeet) { room } else { own };
-        create(turn, (room, &name), &people)?;
-        turn.rerun_when_settled();
+        create(context, room, &name, &users)?;
+        context.rerun_when_settled();
         Ok(())
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.execute(turn)
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(context)
     }
 }
 
@@ -128,15 +129,16 @@ impl CreateGroup {
     /// The first name derived from the members that is unused or already belongs to this group.
     fn free_name(
         &self,
-        turn: &mut RequestContext<'_>,
-        people: &[AccountId],
+        context: &mut RequestContext<'_>,
+        users: &[AccountId],
     ) -> Result<(RoomId, String), Refusal> {
-        let nicks: Vec<String> = people.iter().map(|account| turn.nick_of(*account)).collect();
+        let nicks: Vec<String> = users.iter().map(|account| context.nick_of(*account)).collect();
         for nth in 1..=NAMES_MAX {
             let name = name_of(&nicks, nth);
-            let room = turn.room_of(&name)?;
-            let unreserved = turn.rooms().check_unreserved(turn.account(), &name, Naming::Explicit);
-            if (turn.is_free(room) && unreserved.is_ok()) || group_exists(turn, room, people) {
+            let room = context.room_of(&name)?;
+            let unreserved =
+                context.rooms().check_unreserved(context.account(), &name, Naming::Explicit);
+            if (context.is_free(room) && unreserved.is_ok()) || group_exists(context, room, users) {
                 return Ok((room, name));
             }
         }
@@ -151,11 +153,11 @@ impl CreateGroup {
 /// the opposite direction to earlier ones are omitted.
 pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
     let end = if nth == 1 { String::new() } else { format!("-{nth}") };
-    let most = ROOM_CHARS_MAX - SUFFIX_CHARS - end.len();
+    let max = ROOM_CHARS_MAX - SUFFIX_CHARS - end.len();
     let mut name = String::new();
     for nick in nicks {
         let before = if name.is_empty() { String::new() } else { format!("{name}-") };
-        let longer: String = before.chars().chain(nick.chars()).take(most).collect();
+        let longer: String = before.chars().chain(nick.chars()).take(max).collect();
         if check_direction(&format!("{longer}{end}")).is_ok() {
             name = longer;
         }
@@ -165,28 +167,29 @@ pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
 }
 
 /// Whether the requester created a group of that name with exactly these members.
-fn group_exists(turn: &RequestContext<'_>, room: RoomId, people: &[AccountId]) -> bool {
-    let rooms = turn.rooms();
-    let wanted: BTreeSet<AccountId> = people.iter().copied().collect();
-    rooms.rank(room, turn.account()) == Rank::Founder
+fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId]) -> bool {
+    let rooms = context.rooms();
+    let wanted: BTreeSet<AccountId> = users.iter().copied().collect();
+    rooms.rank(room, context.account()) == Rank::Founder
         && RoomRules::of(rooms, room).door == Door::Invited
         && rooms.members(room).eq(wanted)
 }
 
 fn create(
-    turn: &mut RequestContext<'_>,
-    (room, name): (RoomId, &str),
-    people: &[AccountId],
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    name: &str,
+    users: &[AccountId],
 ) -> Result<(), Refusal> {
-    turn.require_changes_enabled()?;
-    turn.create_room(room, name)?;
+    context.require_changes_enabled()?;
+    context.create_room(room, name)?;
     // Its ID already makes it private, but older servers do not know that.
-    policy::make_private(turn, room)?;
+    policy::make_private(context, room)?;
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.
-    for account in people.iter().rev() {
-        if turn.rooms().membership(room, *account).is_none() {
-            turn.add_member(room, *account)?;
+    for account in users.iter().rev() {
+        if context.rooms().membership(room, *account).is_none() {
+            context.add_member(room, *account)?;
         }
     }
     Ok(())

@@ -30,12 +30,12 @@ impl FeatureHandler for LeaveRoom {
         vec![TextField::name(&self.room), reason]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.room(&self.room)?;
-        if !turn.leave(room, &self.reason)? {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.room(&self.room)?;
+        if !context.leave(room, &self.reason)? {
             return Err((Why::NotIn, format!("you are not in {}", id_and_name(&self.room).1)));
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }

@@ -240,7 +240,7 @@ fn account_mask(rooms: &Rooms, account: AccountId) -> Option<String> {
 }
 
 fn is_banned(rooms: &Rooms, now_ms: u64, room: RoomId, account: AccountId) -> bool {
-    StoredBan::of(rooms, (room, account)).is_some_and(|ban| !ban.is_expired(now_ms))
+    StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
 }
 
 /// The banned account that an entry stands for, if any.
@@ -248,7 +248,8 @@ fn banned_account(
     rooms: &Rooms,
     now_ms: u64,
     room: RoomId,
-    (list, mask): (MaskList, &str),
+    list: MaskList,
+    mask: &str,
 ) -> Option<AccountId> {
     let account = rooms.account(mask.strip_suffix(ANY_HOST)?)?;
     (list == MaskList::Bans && is_banned(rooms, now_ms, room, account)).then_some(account)

@@ -80,19 +80,19 @@ impl Feature for FindRoom {
 }
 
 /// The room that currently has this name.
-fn room_named(turn: &RequestContext<'_>, name: &str) -> Option<RoomId> {
-    let rooms = turn.rooms();
-    let is_called_so = |room: &RoomId| rooms.name(*room).is_some_and(|now| fold(now) == fold(name));
-    rooms.find(name).filter(is_called_so)
+fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
+    let rooms = context.rooms();
+    let has_name = |room: &RoomId| rooms.name(*room).is_some_and(|now| fold(now) == fold(name));
+    rooms.find(name).filter(has_name)
 }
 
 /// Checks that a room can take this name.
-fn check_new(turn: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
+fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
     // Someone else may be creating it right now.
-    if room_named(turn, name).is_some() || !turn.is_free(turn.rooms().next_id_for(name)) {
+    if room_named(context, name).is_some() || !context.is_free(context.rooms().next_id_for(name)) {
         return Err(name_taken(name));
     }
-    turn.check_name(name)
+    context.check_name(name)
 }
 
 fn name_taken(name: &str) -> Refusal {
@@ -108,28 +108,29 @@ impl FeatureHandler for RenameRoom {
         vec![TextField::name(&self.name)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Rename)?;
-        let before = turn.name_of(self.room)?;
-        check_room(&self.name).map_err(|why| (Why::Invalid, why))?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Rename)?;
+        let before = context.name_of(self.room)?;
+        check_room(&self.name).map_err(|error| (Why::Invalid, error))?;
         let name = composed(&self.name);
-        if room_named(turn, &name) != Some(self.room) {
-            check_new(turn, &name)?;
+        if room_named(context, &name) != Some(self.room) {
+            check_new(context, &name)?;
         }
-        if before != name || !turn.is_caught_up() {
+        if before != name || !context.is_caught_up() {
             let about = name_subkey(&name);
-            let names = turn.rooms().features(FEATURE_ID, self.room);
+            let names = context.rooms().features(FEATURE_ID, self.room);
             let count = names.filter(|(about, ..)| is_name(*about)).count();
-            if count >= NAMES_MAX && turn.rooms().feature(FEATURE_ID, self.room, about).is_none() {
-                let why = format!(
+            if count >= NAMES_MAX && context.rooms().feature(FEATURE_ID, self.room, about).is_none()
+            {
+                let reason = format!(
                     "{before} has reached the limit of {NAMES_MAX} names; reuse \
                                    one of its earlier names"
                 );
-                return Err((Why::Full, why));
+                return Err((Why::Full, reason));
             }
-            turn.change(FEATURE_ID, self.room, about, Merge::Last, &name)?;
+            context.change(FEATURE_ID, self.room, about, Merge::Last, &name)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -139,42 +140,43 @@ impl FeatureHandler for DeleteRoom {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Delete)
-            .map_err(|no| self.refusal_for_owner(turn).unwrap_or(no))?;
-        check_all_linked(turn)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context
+            .authorize(self.room, Permission::Delete)
+            .map_err(|rejection| self.refusal_for_owner(context).unwrap_or(rejection))?;
+        check_all_linked(context)?;
         // Message IDs use the clock of any server, which may be this far ahead of ours.
-        let ahead_ms = turn.max_skew_ms().saturating_mul(2);
-        let ms = turn.clock_ms().saturating_add(ahead_ms);
-        turn.change(FEATURE_ID, self.room, DELETED, Merge::First, &ms)?;
-        turn.set_cutoff(self.room, ms)?;
-        turn.done();
+        let ahead_ms = context.max_skew_ms().saturating_mul(2);
+        let ms = context.clock_ms().saturating_add(ahead_ms);
+        context.change(FEATURE_ID, self.room, DELETED, Merge::First, &ms)?;
+        context.set_cutoff(self.room, ms)?;
+        context.done();
         Ok(())
     }
 }
 
 /// Checks that all servers are linked, so that none keeps using the deleted room.
-fn check_all_linked(turn: &RequestContext<'_>) -> Result<(), Refusal> {
-    if turn.is_linked_to_all() || bug!(DeletedAlone) {
+fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    if context.is_linked_to_all() || bug!(DeletedAlone) {
         return Ok(());
     }
-    let away: Vec<String> = turn.unreachable().iter().map(ToString::to_string).collect();
+    let away: Vec<String> = context.unreachable().iter().map(ToString::to_string).collect();
     let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
-    let why = format!(
+    let reason = format!(
         "deleting a room needs all servers, and {away} cannot be reached; try again when it is back"
     );
-    Err((Why::Forbidden, why))
+    Err((Why::Forbidden, reason))
 }
 
 impl DeleteRoom {
     /// The refusal for the cluster's owner about a room that they see in their list but otherwise
     /// cannot access.
-    fn refusal_for_owner(&self, turn: &RequestContext<'_>) -> Option<Refusal> {
-        turn.require_owner().ok()?;
-        turn.authorize(self.room, Permission::Find).err()?;
-        let name = turn.name_of(self.room).ok()?;
-        let why = format!("{name} still has members; you can delete it once they have left");
-        Some((Why::Forbidden, why))
+    fn refusal_for_owner(&self, context: &RequestContext<'_>) -> Option<Refusal> {
+        context.require_owner().ok()?;
+        context.authorize(self.room, Permission::Find).err()?;
+        let name = context.name_of(self.room).ok()?;
+        let reason = format!("{name} still has members; you can delete it once they have left");
+        Some((Why::Forbidden, reason))
     }
 }
 
@@ -187,28 +189,28 @@ impl FeatureHandler for MakeRoom {
         vec![TextField::name(&self.name)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_room(&self.name).map_err(|why| (Why::Invalid, why))?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_room(&self.name).map_err(|error| (Why::Invalid, error))?;
         // This may be a retry after a failover.
-        let there = room_named(turn, &self.name);
-        let is_mine =
-            there.is_some_and(|room| turn.rooms().rank(room, turn.account()) == Rank::Founder);
+        let there = room_named(context, &self.name);
+        let is_mine = there
+            .is_some_and(|room| context.rooms().rank(room, context.account()) == Rank::Founder);
         if !is_mine {
-            check_new(turn, &self.name)?;
-            turn.require_changes_enabled()?;
-            let room = turn.rooms().next_id_for(&self.name);
-            turn.create_room(room, &self.name)?;
+            check_new(context, &self.name)?;
+            context.require_changes_enabled()?;
+            let room = context.rooms().next_id_for(&self.name);
+            context.create_room(room, &self.name)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 
     /// Someone else may have created it first, on a server that was unreachable at the time.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !turn.has_created(&self.name) {
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !context.has_created(&self.name) {
             return Err(name_taken(&self.name));
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -222,32 +224,32 @@ impl FeatureHandler for FindRoom {
         vec![TextField::name(&self.name)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.room(&self.name)?;
-        turn.answer_with_room(room);
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.room(&self.name)?;
+        context.answer_with_room(room);
         Ok(())
     }
 }
 
 /// Closes a deleted room for its subscribers.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let by = after.change.nick.clone();
-    close_if_deleted(after, by);
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let by = context.change.nick.clone();
+    close_if_deleted(context, by);
 }
 
 /// After a partition, a different user may turn out to be the founder. The previous one loses
 /// access to a private room that they had open without being a member.
-pub(crate) fn created(after: &mut CommitContext<'_, RoomCreate>) {
-    let why = "the room is private, and someone else created it first";
-    after.evict_unauthorized(after.event.room, String::new(), why);
-    close_if_deleted(after, String::new());
+pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
+    let reason = "the room is private, and someone else created it first";
+    context.evict_unauthorized(context.event.room, String::new(), reason);
+    close_if_deleted(context, String::new());
 }
 
 /// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
-fn close_if_deleted<What>(after: &mut CommitContext<'_, What>, by: String) {
-    let (rooms, room) = (after.rooms(), after.event.room);
+fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
+    let (rooms, room) = (context.rooms(), context.event.room);
     if rooms.written_by(&RegisterKey::Room(room)).is_some() && rooms.is_deleted(room) {
-        after.close(by, DELETED_REASON);
+        context.close(by, DELETED_REASON);
     }
 }
 

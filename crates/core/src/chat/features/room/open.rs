@@ -47,16 +47,16 @@ impl Open {
     /// Executes the request for a user who presents this key, which may be empty.
     pub(super) fn execute_with_key(
         &self,
-        turn: &mut RequestContext<'_>,
+        context: &mut RequestContext<'_>,
         key: &str,
     ) -> Result<(), Refusal> {
         if self.mode == Mode::Join {
-            if turn.was_kicked_since_request(&self.room) {
-                return self.execute_retry(turn);
+            if context.was_kicked_since_request(&self.room) {
+                return self.execute_retry(context);
             }
-            check_entry(turn, &self.room, key)?;
+            check_entry(context, &self.room, key)?;
         }
-        turn.open_room(self.clone())
+        context.open_room(self.clone())
     }
 }
 
@@ -76,13 +76,13 @@ impl FeatureHandler for Open {
         self.last > 0
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.execute_with_key(turn, "")
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute_with_key(context, "")
     }
 
     /// Opens the room in watch mode. A user who was removed in the meantime is told so.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.open_room(Self { mode: Mode::Watch, ..self.clone() })
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.open_room(Self { mode: Mode::Watch, ..self.clone() })
     }
 }
 
@@ -95,31 +95,31 @@ impl FeatureHandler for Close {
         vec![TextField::name(&self.room)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.close_room(self)
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.close_room(self)
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.close_in_session(&self.room)?;
-        turn.done();
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.close_in_session(&self.room)?;
+        context.done();
         Ok(())
     }
 }
 
 /// Updates the user's conversation list and the room's member list.
-pub(crate) fn joined(after: &mut CommitContext<'_, Join>) {
-    after.changed_for(after.event.actor);
-    after.changed_for_subscribers();
+pub(crate) fn joined(context: &mut CommitContext<'_, Join>) {
+    context.changed_for(context.event.actor);
+    context.changed_for_subscribers();
 }
 
 /// Closes the room on all of the user's devices.
-pub(crate) fn left(after: &mut CommitContext<'_, Leave>) {
-    let (room, account) = (after.event.room, after.event.actor);
-    after.close_older(&ClosedWhy::Left);
+pub(crate) fn left(context: &mut CommitContext<'_, Leave>) {
+    let (room, account) = (context.event.room, context.event.actor);
+    context.close_older(&ClosedWhy::Left);
     // In a public room, the user may have reopened it just to watch.
-    if is_restricted(after.rooms(), room) {
-        after.evict(account, &ClosedWhy::Left);
+    if is_restricted(context.rooms(), room) {
+        context.evict(account, &ClosedWhy::Left);
     }
-    after.changed_for(account);
-    after.changed_for_subscribers();
+    context.changed_for(account);
+    context.changed_for_subscribers();
 }

@@ -74,28 +74,28 @@ impl Feature for SetRoom {
 
 impl FeatureHandler for SetRoom {
     fn cost(&self) -> u64 {
-        let said = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
-        cost::WRITE * said.into_iter().map(u64::from).sum::<u64>().max(1)
+        let given = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
+        cost::WRITE * given.into_iter().map(u64::from).sum::<u64>().max(1)
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::SetRoom)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::SetRoom)?;
         // Write all settings or none.
         for about in [JOIN_POLICY, LISTING, WRITERS] {
-            turn.require_writable(RegisterKey::Feature(FEATURE_ID, self.room, about))?;
+            context.require_writable(RegisterKey::Feature(FEATURE_ID, self.room, about))?;
         }
-        set(turn, self.room, JOIN_POLICY, self.door)?;
-        set(turn, self.room, LISTING, self.listing)?;
-        set(turn, self.room, WRITERS, self.writers)?;
-        turn.done();
+        set(context, self.room, JOIN_POLICY, self.door)?;
+        set(context, self.room, LISTING, self.listing)?;
+        set(context, self.room, WRITERS, self.writers)?;
+        context.done();
         Ok(())
     }
 
     /// Completes the writes of a server that crashed half-way. Values set by others in the meantime
     /// are preserved.
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let is_missing =
-            |about| !turn.has_written(&RegisterKey::Feature(FEATURE_ID, self.room, about));
+            |about| !context.has_written(&RegisterKey::Feature(FEATURE_ID, self.room, about));
         let rest = Self {
             room: self.room,
             door: self.door.filter(|_| is_missing(JOIN_POLICY)),
@@ -103,43 +103,43 @@ impl FeatureHandler for SetRoom {
             writers: self.writers.filter(|_| is_missing(WRITERS)),
         };
         if (rest.door, rest.listing, rest.writers) == (None, None, None) {
-            turn.done();
+            context.done();
             return Ok(());
         }
-        rest.execute(turn)
+        rest.execute(context)
     }
 }
 
 /// Writes one setting, unless it already has that value.
 pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
-    turn: &mut RequestContext<'_>,
+    context: &mut RequestContext<'_>,
     room: RoomId,
     about: u128,
     to: Option<T>,
 ) -> Result<(), Refusal> {
     let Some(to) = to else { return Ok(()) };
-    let stands =
-        turn.rooms().feature(FEATURE_ID, room, about).and_then(|(value, _)| read::<T>(value));
-    if stands.as_ref() == Some(&to) && turn.is_caught_up() {
+    let current =
+        context.rooms().feature(FEATURE_ID, room, about).and_then(|(value, _)| read::<T>(value));
+    if current.as_ref() == Some(&to) && context.is_caught_up() {
         return Ok(());
     }
-    turn.change(FEATURE_ID, room, about, Merge::Last, &to)
+    context.change(FEATURE_ID, room, about, Merge::Last, &to)
 }
 
 /// Closes the room for subscribers who have lost access.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    naming::changed(after);
-    let room = after.event.room;
-    if !after.rooms().is_deleted(room) {
-        after.changed_for_all();
-        after.evict_unauthorized(room, after.change.nick.clone(), "the room is now private");
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    naming::changed(context);
+    let room = context.event.room;
+    if !context.rooms().is_deleted(room) {
+        context.changed_for_all();
+        context.evict_unauthorized(room, context.change.nick.clone(), "the room is now private");
     }
-    after.changed_for_subscribers();
+    context.changed_for_subscribers();
 }
 
 /// Makes a newly created room private.
-pub(crate) fn make_private(turn: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-    set(turn, room, JOIN_POLICY, Some(Door::Invited))
+pub(crate) fn make_private(context: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
+    set(context, room, JOIN_POLICY, Some(Door::Invited))
 }
 
 #[cfg(test)]
@@ -148,10 +148,14 @@ mod tests {
 
     #[test]
     fn each_changed_setting_is_charged() {
-        let (room, door) = (RoomId::new(1), Some(Door::Open));
+        let (room, join_policy) = (RoomId::new(1), Some(Door::Open));
         let nothing = SetRoom { room, door: None, listing: None, writers: None };
         let (listing, writers) = (Some(Listing::Listed), Some(Writers::All));
-        let sets = [nothing, SetRoom { door, ..nothing }, SetRoom { room, door, listing, writers }];
+        let sets = [
+            nothing,
+            SetRoom { door: join_policy, ..nothing },
+            SetRoom { room, door: join_policy, listing, writers },
+        ];
         assert_eq!(sets.map(|set| set.cost()), [20, 20, 60]);
     }
 }

@@ -29,17 +29,18 @@ impl FeatureHandler for Keep {
         vec![TextField::name(&self.room)]
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.authorize_named(&self.room, Permission::Keep)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.authorize_named(&self.room, Permission::Keep)?;
         if self.keep.messages > KEEP_MESSAGES_MAX {
-            let why = format!("a room keeps at most {KEEP_MESSAGES_MAX} messages, or all of them");
-            return Err((Why::Invalid, why));
+            let reason =
+                format!("a room keeps at most {KEEP_MESSAGES_MAX} messages, or all of them");
+            return Err((Why::Invalid, reason));
         }
-        if turn.rooms().retention(room) != Some(self.keep) || !turn.is_caught_up() {
-            let body = Body::Keep(event::Keep { nick: turn.nick(), keep: self.keep });
-            turn.write(RegisterKey::Keep(room), room, &body)?;
+        if context.rooms().retention(room) != Some(self.keep) || !context.is_caught_up() {
+            let body = Body::Keep(event::Keep { nick: context.nick(), keep: self.keep });
+            context.write(RegisterKey::Keep(room), room, &body)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }

@@ -55,12 +55,12 @@ impl FeatureHandler for TopicLine {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Read)?;
-        match turn.rooms().winner(&RegisterKey::Topic(self.room)) {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Read)?;
+        match context.rooms().winner(&RegisterKey::Topic(self.room)) {
             // It is not a message, so it is in no timeline.
-            Some(set) => turn.read_event(self.room, set),
-            None => turn.read_lines(self.room, Vec::new()),
+            Some(set) => context.read_event(self.room, set),
+            None => context.read_entries(self.room, Vec::new()),
         }
         Ok(())
     }
@@ -76,25 +76,25 @@ impl FeatureHandler for Topic {
         self.text.as_deref().map(topic).into_iter().chain([TextField::name(&self.room)]).collect()
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = turn.authorize_named(&self.room, Permission::Read)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.authorize_named(&self.room, Permission::Read)?;
         if let Some(text) = &self.text {
-            turn.authorize_named(&self.room, Permission::SetTopic)?;
-            if turn.rooms().topic(room) != text || !turn.is_caught_up() {
-                let body = Body::Topic(event::Topic { nick: turn.nick(), text: text.clone() });
-                turn.write(RegisterKey::Topic(room), room, &body)?;
+            context.authorize_named(&self.room, Permission::SetTopic)?;
+            if context.rooms().topic(room) != text || !context.is_caught_up() {
+                let body = Body::Topic(event::Topic { nick: context.nick(), text: text.clone() });
+                context.write(RegisterKey::Topic(room), room, &body)?;
             }
         }
-        let now = turn.rooms().topic(room);
+        let now = context.rooms().topic(room);
         let topic = self.text.as_deref().unwrap_or(now).to_string();
-        let name = turn.rooms().name(room).unwrap_or(&self.room).to_string();
-        turn.answer(Item::TopicIs(TopicIs { request: self.request, room: name, topic }));
+        let name = context.rooms().name(room).unwrap_or(&self.room).to_string();
+        context.answer(Item::TopicIs(TopicIs { request: self.request, room: name, topic }));
         Ok(())
     }
 
-    fn execute_retry(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         // Answer with the current topic, which someone may have changed since.
-        Self { text: None, ..self.clone() }.execute(turn)
+        Self { text: None, ..self.clone() }.execute(context)
     }
 }
 
@@ -121,7 +121,7 @@ mod tests {
             body: body.encode(),
         };
         let page = [Line { origin: Origin::new(1), event: Arc::new(set) }];
-        let told = ["milk", "tea"].map(|topic| TopicLine::read(&page, topic));
-        assert_eq!(told, [Some(("ann".to_string(), 77)), None]);
+        let found = ["milk", "tea"].map(|topic| TopicLine::read(&page, topic));
+        assert_eq!(found, [Some(("ann".to_string(), 77)), None]);
     }
 }

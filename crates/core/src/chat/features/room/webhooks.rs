@@ -172,13 +172,13 @@ impl FeatureHandler for CreateWebhook {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::ManageWebhooks)?;
         let name = self.name_or_default();
-        check_nick(name).map_err(|why| {
-            (Why::Invalid, format!("a webhook's name follows the rules for nicknames: {why}"))
+        check_nick(name).map_err(|error| {
+            (Why::Invalid, format!("a webhook's name follows the rules for nicknames: {error}"))
         })?;
         if context.chat.listeners.webhook_origins().0.is_empty() {
-            let why = "webhooks need a web address, and no server has one; the operator can set \
+            let reason = "webhooks need a web address, and no server has one; the operator can set \
                        listen and address in the [web] section of server.toml";
-            return Err((Why::Forbidden, why.into()));
+            return Err((Why::Forbidden, reason.into()));
         }
         if !pay_scan(context) {
             return Ok(());
@@ -261,13 +261,13 @@ impl FeatureHandler for RevokeWebhook {
                 context.rerun_when_settled();
             }
             None if context.is_caught_up() => {
-                let why = "this room has no webhook with that ID; check its list of webhooks";
-                return Err((Why::Unknown, why.into()));
+                let reason = "this room has no webhook with that ID; check its list of webhooks";
+                return Err((Why::Unknown, reason.into()));
             }
             // The requester may have seen it on another server.
             None => {
-                let why = "this server is still syncing recent changes; try again";
-                return Err((Why::Busy, why.into()));
+                let reason = "this server is still syncing recent changes; try again";
+                return Err((Why::Busy, reason.into()));
             }
         }
         Ok(())
@@ -309,7 +309,7 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
     let (rooms, user) = (context.rooms(), context.account());
     let creators = || rooms.features(WEBHOOK, RoomId::cluster()).map(|(.., creator)| creator);
-    let why = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {
+    let reason = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {
         format!("this room has reached the limit of {WEBHOOKS_PER_ROOM_MAX} webhooks; revoke one")
     } else if creators().filter(|creator| *creator == user).count() >= STORED_PER_ACCOUNT_MAX {
         format!(
@@ -324,5 +324,5 @@ fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refu
     } else {
         return Ok(());
     };
-    Err((Why::Full, why))
+    Err((Why::Full, reason))
 }

@@ -124,7 +124,7 @@ impl FeatureHandler for EditMessage {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize_conversation(self.message.room, Permission::Say).map_err(
             // `CannotWrite` tells a client to give up on a message, which this is not.
-            |(why, reason)| (if why == Why::CannotWrite { Why::Forbidden } else { why }, reason),
+            |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
         )?;
         if !context.rooms().is_author(context.account(), self.message.account) {
             return Err((Why::Forbidden, "you can only edit your own messages".into()));
@@ -132,7 +132,8 @@ impl FeatureHandler for EditMessage {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         // A file's caption may be empty.
         let labelled = details.file.map(|file| file.text_with(&self.text));
-        check_text(labelled.as_ref().unwrap_or(&self.text)).map_err(|why| (Why::Invalid, why))?;
+        check_text(labelled.as_ref().unwrap_or(&self.text))
+            .map_err(|reason| (Why::Invalid, reason))?;
         let salt = context.chat.salts.next();
         context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })
     }
@@ -149,8 +150,8 @@ impl FeatureHandler for DeleteMessage {
         let permission = if is_own { Permission::Read } else { Permission::DeleteMessages };
         context.authorize_conversation(room, permission)?;
         if !is_own && context.rooms().direct_with(room, account).is_some() {
-            let why = "in a direct conversation, you can only delete your own messages";
-            return Err((Why::Forbidden, why.into()));
+            let reason = "in a direct conversation, you can only delete your own messages";
+            return Err((Why::Forbidden, reason.into()));
         }
         if context.lookup == MessageLookup::Deleted {
             context.done();
@@ -174,21 +175,21 @@ impl FeatureHandler for React {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_emoji(&self.emoji).map_err(|why| (Why::Invalid, why))?;
+        check_emoji(&self.emoji).map_err(|error| (Why::Invalid, error))?;
         context.authorize_conversation(self.message.room, Permission::React)?;
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
-            let why = format!(
+            let reason = format!(
                 "this message has reached the limit of {EMOJI_PER_MESSAGE_MAX} different emoji; \
                  use one of those"
             );
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
         if self.add && reactions.iter().map(Reaction::count).sum::<usize>() >= REACTIONS_MAX {
-            let why = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
-            return Err((Why::Full, why));
+            let reason = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
+            return Err((Why::Full, reason));
         }
         // It is written even if it changes nothing, because an earlier request may still arrive.
         let (emoji, added) = (self.emoji.clone(), self.add);

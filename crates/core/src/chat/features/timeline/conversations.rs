@@ -34,11 +34,11 @@ impl FeatureHandler for FollowAccount {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, account) = (turn.rooms(), turn.account());
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (rooms, account) = (context.rooms(), context.account());
         let entries = rooms.memberships(account).count() + rooms.directs(account).count();
-        if turn.pay_list(entries) {
-            turn.follow();
+        if context.pay_list(entries) {
+            context.follow();
         }
         Ok(())
     }
@@ -58,11 +58,11 @@ pub struct ConversationsUpdate {
 }
 
 impl Tell for ConversationsUpdate {
-    fn read(fact: &Fact) -> Option<Self> {
-        if fact.number != Self::NUMBER {
+    fn read(update: &Fact) -> Option<Self> {
+        if update.number != Self::NUMBER {
             return None;
         }
-        let known = postcard::take_from_bytes::<(Vec<Conversation>, Vec<RoomId>)>(&fact.what);
+        let known = postcard::take_from_bytes::<(Vec<Conversation>, Vec<RoomId>)>(&update.what);
         let ((conversations, gone), more) = known.ok()?;
         // An older server ends here.
         let more = postcard::from_bytes::<(Vec<ReadUpto>, Vec<RoomId>)>(more);
@@ -86,8 +86,8 @@ pub struct ReadUpto {
 
 impl ReadUpto {
     /// Whether an entry has been read.
-    pub fn covers(&self, line: Key) -> bool {
-        line <= self.since || self.seen.covers(line.event())
+    pub fn covers(&self, key: Key) -> bool {
+        key <= self.since || self.seen.covers(key.event())
     }
 }
 
@@ -157,13 +157,13 @@ mod tests {
         let read_upto = vec![ReadUpto { room, since, seen: Vector::new() }];
         let (conversations, gone, later) = (vec![], vec![room], vec![room]);
         let mine = ConversationsUpdate { conversations, gone, read_upto, later };
-        let fact = mine.to_fact();
-        assert_eq!(ConversationsUpdate::read(&fact), Some(mine));
+        let update = mine.to_fact();
+        assert_eq!(ConversationsUpdate::read(&update), Some(mine));
         type Before = (Vec<Conversation>, Vec<RoomId>);
-        let (before, _) = postcard::take_from_bytes::<Before>(&fact.what).unwrap();
+        let (before, _) = postcard::take_from_bytes::<Before>(&update.what).unwrap();
         assert_eq!(before, (vec![], vec![room]));
-        let what = postcard::to_allocvec(&before).unwrap();
-        let told = ConversationsUpdate { gone: vec![room], ..ConversationsUpdate::default() };
-        assert_eq!(ConversationsUpdate::read(&Fact { what, ..fact }), Some(told));
+        let payload = postcard::to_allocvec(&before).unwrap();
+        let sent = ConversationsUpdate { gone: vec![room], ..ConversationsUpdate::default() };
+        assert_eq!(ConversationsUpdate::read(&Fact { what: payload, ..update }), Some(sent));
     }
 }

@@ -46,8 +46,8 @@ impl SendFile {
     /// The request that sends this message with a file.
     pub fn request(send: Send, reply: Option<Reply>, file: Attachment) -> Request {
         let Send { request, to, mid, text, level } = send;
-        let what = crate::types::to_bytes(&Self { to, text, level, reply, file });
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(&Self { to, text, level, reply, file });
+        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
     }
 }
 
@@ -69,11 +69,11 @@ impl FeatureHandler for SendFile {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, level, reply, file } = self.clone();
-        file.validate().map_err(|why| (Why::Invalid, why.to_owned()))?;
+        file.validate().map_err(|error| (Why::Invalid, error.to_owned()))?;
         if text != file.text_with(file.caption(&text)) {
             return Err((Why::Invalid, "the text must start with the file's label".into()));
         }
-        context.send_message((to, text, level), Extras::new(reply, Some(file)));
+        context.send_message(to, text, level, Extras::new(reply, Some(file)));
         Ok(())
     }
 }
@@ -231,17 +231,17 @@ impl FeatureHandler for GetFileTickets {
     }
 }
 
-/// Checks that a ticket's holder may transfer its file now. `line` is the file's message, if this
+/// Checks that a ticket's holder may transfer its file now. `entry` is the file's message, if this
 /// server has it.
 pub(crate) fn authorize_transfer(
     chat: &Chat,
     node: &Node,
     now_ms: u64,
     ticket: &FileTicket,
-    line: Option<&Line>,
+    entry: Option<&Line>,
 ) -> Result<(), TransferRefusal> {
     let Bearer::User(account, login) = ticket.bearer else { return Ok(()) };
-    let forbidden = |why: &str| TransferRefusal::new(RefusalCode::Forbidden, why);
+    let forbidden = |reason: &str| TransferRefusal::new(RefusalCode::Forbidden, reason);
     let behind = || TransferRefusal::new(RefusalCode::Unavailable, "this server is catching up");
     if ticket.expires_ms <= now_ms && !bug!(TicketNeverExpires) {
         return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
@@ -259,21 +259,21 @@ pub(crate) fn authorize_transfer(
     if !bug!(TicketKeepsLogin) {
         chat.rooms.accepts_token(account, login.as_ref()).map_err(forbidden)?;
     }
-    if let Some(why) = suspension(&chat.rooms, now_ms, account) {
-        return Err(forbidden(&why));
+    if let Some(reason) = suspension(&chat.rooms, now_ms, account) {
+        return Err(forbidden(&reason));
     }
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
     if chat.rooms.name(room).is_some()
-        && chat.check_access(now_ms, (account, room), Permission::Download).is_err()
+        && chat.check_access(now_ms, account, room, Permission::Download).is_err()
     {
         return Err(forbidden("you no longer have access to this room's files"));
     }
-    match line {
+    match entry {
         // The disk shows a message before this server has decided whether to withhold it.
-        Some(line) if !node.broadcast.durable().covers(line.key().event()) => Err(behind()),
-        Some(line) if chat.withheld.has(node, line) && !bug!(WithheldFileServed) => Err(behind()),
-        Some(line) if line.event.kind == Msg::KIND => {
+        Some(entry) if !node.broadcast.durable().covers(entry.key().event()) => Err(behind()),
+        Some(entry) if chat.withheld.has(node, entry) && !bug!(WithheldFileServed) => Err(behind()),
+        Some(entry) if entry.event.kind == Msg::KIND => {
             chat.rooms.name(room).map(drop).ok_or_else(behind)
         }
         _ => Ok(()),

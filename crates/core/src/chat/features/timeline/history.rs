@@ -36,14 +36,14 @@ impl FeatureHandler for History {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = match &self.of {
-            Target::Room(name) => turn.room_to_read(name)?,
-            Target::Nick(nick) => RoomId::direct(turn.account(), turn.account_named(nick)?),
-            Target::Account(other) => RoomId::direct(turn.account(), *other),
+            Target::Room(name) => context.room_to_read(name)?,
+            Target::Nick(nick) => RoomId::direct(context.account(), context.account_named(nick)?),
+            Target::Account(other) => RoomId::direct(context.account(), *other),
         };
         let limit = self.limit.clamp(1, PAGE_LINES_MAX) as usize;
-        turn.read_page(room, self.before.unwrap_or(Key::MAX), limit);
+        context.read_page(room, self.before.unwrap_or(Key::MAX), limit);
         Ok(())
     }
 }

@@ -23,15 +23,15 @@ impl FeatureHandler for Mark {
         cost::READ / 2
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.shown.len() > MARKS_MAX {
             return Err((
                 Why::Invalid,
                 format!("a request can contain at most {MARKS_MAX} read markers"),
             ));
         }
-        turn.mark(&self.shown)?;
-        turn.done();
+        context.mark(&self.shown)?;
+        context.done();
         Ok(())
     }
 }

@@ -10,10 +10,11 @@ use crate::chat::register_kinds::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::write::Author;
 use crate::store::is_before_cutoff;
+use crate::store::register::FeatureKey;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::time::Hlc;
 use crate::wire::session::Why;
 
 /// The maximum number of messages pinned in a room at once. All of them fit in the one page that
@@ -86,41 +87,41 @@ impl FeatureHandler for Pin {
         cost::WRITE
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Pin)?;
-        let name = turn.name_of(self.room)?;
-        let pinned: Vec<Identity> = pinned(turn.rooms(), self.room).collect();
-        let line = Identity { room: self.room, account: self.author, mid: self.line };
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Pin)?;
+        let name = context.name_of(self.room)?;
+        let pinned: Vec<Identity> = pinned(context.rooms(), self.room).collect();
+        let message = Identity { room: self.room, account: self.author, mid: self.line };
         let is_up = match self.place {
-            Place::Up => pinned.contains(&line),
+            Place::Up => pinned.contains(&message),
             // Ignore the author, so that a message that no longer exists can also be unpinned.
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
-            let why =
+            let reason =
                 format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
-        if is_up != (self.place == Place::Up) || !turn.is_caught_up() {
+        if is_up != (self.place == Place::Up) || !context.is_caught_up() {
             let about = self.line.bits();
             let full = format!(
                 "{name} has reached the limit of {PINS_STORED_MAX} messages ever pinned; you can \
                  still pin one of those again"
             );
-            turn.require_capacity(FEATURE_ID, self.room, about, PINS_STORED_MAX, full)?;
+            context.require_capacity(FEATURE_ID, self.room, about, PINS_STORED_MAX, full)?;
             if self.place == Place::Up {
-                match turn.find_message(line) {
+                match context.find_message(message) {
                     MessageLookup::Found(_) => {}
                     MessageLookup::Missing | MessageLookup::Deleted => {
-                        return Err(missing(&name, turn));
+                        return Err(missing(&name, context));
                     }
                     MessageLookup::Unknown => return Ok(()),
                 }
             }
             let value = (self.author, self.place);
-            turn.change(FEATURE_ID, self.room, about, Merge::Last, &value)?;
+            context.change(FEATURE_ID, self.room, about, Merge::Last, &value)?;
         }
-        turn.done();
+        context.done();
         Ok(())
     }
 }
@@ -133,14 +134,14 @@ pub(super) fn unpin_deleted(
     if !pinned(context.rooms(), message.room).any(|held| held == message) {
         return Ok(());
     }
-    let by = (context.account(), None, Hlc::default());
-    let register = (FEATURE_ID, message.room, message.mid.bits());
+    let by = Author::without_session(context.account());
+    let register = FeatureKey::new(FEATURE_ID, message.room, message.mid.bits());
     context.change_as(by, register, Merge::Last, &(message.account, Place::Down)).map(drop)
 }
 
 /// Sends the new pin count to the room's subscribers.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    after.changed_for_subscribers();
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.changed_for_subscribers();
 }
 
 impl FeatureHandler for ListPins {
@@ -152,25 +153,25 @@ impl FeatureHandler for ListPins {
         true
     }
 
-    fn execute(&self, turn: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        turn.authorize(self.room, Permission::Read)?;
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Read)?;
         // The scan includes unpinned entries.
-        let entries = turn.rooms().features(FEATURE_ID, self.room).count();
-        if !turn.pay_list(entries) {
+        let entries = context.rooms().features(FEATURE_ID, self.room).count();
+        if !context.pay_list(entries) {
             return Ok(());
         }
-        let lines = pinned(turn.rooms(), self.room).collect();
-        turn.read_lines(self.room, lines);
+        let messages = pinned(context.rooms(), self.room).collect();
+        context.read_entries(self.room, messages);
         Ok(())
     }
 }
 
 /// The refusal to pin a message that does not exist.
-fn missing(name: &str, turn: &RequestContext<'_>) -> Refusal {
-    if turn.is_caught_up() {
-        let why =
+fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
+    if context.is_caught_up() {
+        let reason =
             format!("that message is not in {name}, or has expired; pin one from its history");
-        return (Why::Unknown, why);
+        return (Why::Unknown, reason);
     }
     // The requester may have seen it on another server.
     (Why::Busy, "this server is still syncing recent changes; try again".into())
@@ -178,11 +179,12 @@ fn missing(name: &str, turn: &RequestContext<'_>) -> Refusal {
 
 /// The pinned messages that are still retained.
 fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
-    let floor_ms = rooms.cutoff_ms(room);
-    rooms.features(FEATURE_ID, room).filter_map(move |(line, value, _)| {
-        let (account, place): (AccountId, Place) = postcard::from_bytes(value).ok()?;
-        let line = Identity { room, account, mid: Mid::new(line) };
+    let cutoff_ms = rooms.cutoff_ms(room);
+    rooms.features(FEATURE_ID, room).filter_map(move |(message, value, _)| {
+        let (account, pin_state): (AccountId, Place) = postcard::from_bytes(value).ok()?;
+        let message = Identity { room, account, mid: Mid::new(message) };
         let is_erased = rooms.is_account_erased(account);
-        (place == Place::Up && !is_erased && !is_before_cutoff(line.mid, floor_ms)).then_some(line)
+        (pin_state == Place::Up && !is_erased && !is_before_cutoff(message.mid, cutoff_ms))
+            .then_some(message)
     })
 }

@@ -52,15 +52,15 @@ impl Default for ReadState {
 }
 
 /// The key of the last entry read in a log.
-const fn last_of(log: Log, (seq, hlc): (u64, Hlc)) -> Key {
+const fn last_of(log: Log, seq: u64, hlc: Hlc) -> Key {
     Key { hlc, origin: log.origin, seq }
 }
 
 impl ReadState {
     /// The stored state of an account in a room.
     pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Self {
-        let kept = rooms.feature(FEATURE_ID, room, account.bits());
-        kept.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
+        let stored = rooms.feature(FEATURE_ID, room, account.bits());
+        stored.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
     }
 
     /// The stored state, merged with marks from before changes existed. Those stay valid and are
@@ -85,13 +85,13 @@ impl ReadState {
     }
 
     /// Records an entry as read.
-    pub(crate) fn add(&mut self, line: Key) {
-        self.raise(line.event().log, (line.seq, line.hlc));
+    pub(crate) fn add(&mut self, key: Key) {
+        self.raise(key.event().log, (key.seq, key.hlc));
     }
 
     /// Marks everything up to this key as read.
-    pub(crate) fn mark_read_upto(&mut self, line: Key) {
-        self.since = line.max(self.since);
+    pub(crate) fn mark_read_upto(&mut self, key: Key) {
+        self.since = key.max(self.since);
     }
 
     /// Merges another state into this one.
@@ -105,7 +105,7 @@ impl ReadState {
         let mut news = Self { since: self.since, ..Self::default() };
         for (log, read) in &self.logs {
             let is_known = known.logs.get(log).is_some_and(|held| held.0 >= read.0);
-            if !is_known && last_of(*log, *read) > known.since {
+            if !is_known && last_of(*log, read.0, read.1) > known.since {
                 news.raise(*log, *read);
             }
         }
@@ -115,7 +115,7 @@ impl ReadState {
     /// Drops redundant logs, so that the state fits in an event.
     pub(crate) fn compact(&mut self) {
         let since = self.since;
-        self.logs.retain(|log, read| last_of(*log, *read) > since);
+        self.logs.retain(|log, read| last_of(*log, read.0, read.1) > since);
         while self.logs.len() > LOGS_MAX
             && let Some((_, oldest)) = self.logs.iter().map(|(log, (_, hlc))| (*hlc, *log)).min()
         {
@@ -158,37 +158,37 @@ mod tests {
     use crate::types::id::Origin;
 
     /// The key with this log, sequence number and millisecond.
-    fn line(log: u128, seq: u64, ms: u64) -> Key {
+    fn key_at(log: u128, seq: u64, ms: u64) -> Key {
         Key { hlc: Hlc::at_ms(ms), origin: Origin::new(log), seq }
     }
 
-    fn seen(lines: impl IntoIterator<Item = Key>) -> ReadState {
+    fn seen(keys: impl IntoIterator<Item = Key>) -> ReadState {
         let mut seen = ReadState::default();
-        lines.into_iter().for_each(|line| seen.add(line));
+        keys.into_iter().for_each(|key| seen.add(key));
         seen
     }
 
     #[test]
     fn log_is_dropped_once_covered_by_read_bound() {
-        let mut all = seen([line(1, 7, 50), line(2, 8, 60), line(1, 6, 40)]);
-        all.mark_read_upto(line(1, 7, 49));
+        let mut all = seen([key_at(1, 7, 50), key_at(2, 8, 60), key_at(1, 6, 40)]);
+        all.mark_read_upto(key_at(1, 7, 49));
         all.compact();
-        assert_eq!(all.to_vector(), seen([line(1, 7, 50), line(2, 8, 60)]).to_vector());
-        all.mark_read_upto(line(1, 7, 50));
-        all.mark_read_upto(line(1, 6, 40));
+        assert_eq!(all.to_vector(), seen([key_at(1, 7, 50), key_at(2, 8, 60)]).to_vector());
+        all.mark_read_upto(key_at(1, 7, 50));
+        all.mark_read_upto(key_at(1, 6, 40));
         all.compact();
         assert_eq!(
             (all.to_vector(), all.since()),
-            (seen([line(2, 8, 60)]).to_vector(), line(1, 7, 50))
+            (seen([key_at(2, 8, 60)]).to_vector(), key_at(1, 7, 50))
         );
     }
 
     #[test]
     fn difference_omits_tracked_and_covered_entries() {
-        let mut known = seen([line(1, 7, 70)]);
-        known.mark_read_upto(line(3, 3, 30));
-        let all = seen([line(1, 7, 70), line(2, 2, 20), line(3, 3, 30), line(4, 4, 40)]);
-        assert_eq!(all.difference(&known), seen([line(4, 4, 40)]));
+        let mut known = seen([key_at(1, 7, 70)]);
+        known.mark_read_upto(key_at(3, 3, 30));
+        let all = seen([key_at(1, 7, 70), key_at(2, 2, 20), key_at(3, 3, 30), key_at(4, 4, 40)]);
+        assert_eq!(all.difference(&known), seen([key_at(4, 4, 40)]));
         known.merge(&all);
         assert!(all.difference(&known).is_empty());
     }
@@ -196,8 +196,8 @@ mod tests {
     #[test]
     fn compaction_keeps_newest_logs_and_fits_an_event() {
         let many = LOGS_MAX as u128;
-        let newest: Vec<Key> = (0..many).map(|log| line(log, u64::MAX, 1 << 47)).collect();
-        let mut all = seen([line(u128::MAX, 7, 20)]);
+        let newest: Vec<Key> = (0..many).map(|log| key_at(log, u64::MAX, 1 << 47)).collect();
+        let mut all = seen([key_at(u128::MAX, 7, 20)]);
         all.merge(&seen(newest.clone()));
         all.compact();
         assert_eq!(all, seen(newest));

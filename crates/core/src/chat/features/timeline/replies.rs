@@ -28,8 +28,13 @@ impl SendReply {
     /// The request that sends this message as a reply.
     pub fn request(send: Send, reply: Reply) -> Request {
         let Send { request, to, mid, text, level } = send;
-        let what = crate::types::to_bytes(&Self { to, text, level, reply });
-        Request::Feature(crate::wire::session::Asked { request, mid, number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(&Self { to, text, level, reply });
+        Request::Feature(crate::wire::session::Asked {
+            request,
+            mid,
+            number: Self::NUMBER,
+            what: payload,
+        })
     }
 }
 
@@ -49,7 +54,7 @@ impl FeatureHandler for SendReply {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, level, reply } = self.clone();
-        context.send_message((to, text, level), Extras::new(Some(reply), None));
+        context.send_message(to, text, level, Extras::new(Some(reply), None));
         Ok(())
     }
 }
@@ -65,13 +70,15 @@ pub(crate) fn message_texts<'a>(to: &'a Target, text: &'a str) -> Vec<TextField<
 
 impl RequestContext<'_> {
     /// Handles the request as a message, whose ID is the request's ID for the change.
-    pub(crate) fn send_message(
-        &mut self,
-        (to, text, level): (Target, String, Level),
-        extras: Extras,
-    ) {
-        if let Request::Feature(asked) = self.raw_request {
-            let send = Send { request: asked.request, to, mid: asked.mid, text, level };
+    pub(crate) fn send_message(&mut self, to: Target, text: String, level: Level, extras: Extras) {
+        if let Request::Feature(feature_request) = self.raw_request {
+            let send = Send {
+                request: feature_request.request,
+                to,
+                mid: feature_request.mid,
+                text,
+                level,
+            };
             self.chat.send_request(self.node, self.now, self.id, send, extras);
         }
     }

@@ -59,8 +59,8 @@ pub struct SearchHit {
 
 impl SearchHit {
     /// Creates a hit.
-    pub const fn new(line: Line, room_name: Option<String>, matches: Vec<Range<usize>>) -> Self {
-        Self { line, room_name, matches }
+    pub const fn new(entry: Line, room_name: Option<String>, matches: Vec<Range<usize>>) -> Self {
+        Self { line: entry, room_name, matches }
     }
 }
 

@@ -90,19 +90,20 @@ impl FeatureHandler for SendSignal {
             Target::Nick(nick) => direct(context.account_named(nick)?),
             Target::Account(to) => direct(*to),
         };
-        let Request::Feature(asked) = context.raw_request else { return Ok(()) };
+        let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
         let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
-        let received = SignalReceived { room, from, nick, to, mid: asked.mid, time_ms, signal };
+        let received =
+            SignalReceived { room, from, nick, to, mid: feature_request.mid, time_ms, signal };
         let RequestContext { chat, node, .. } = context;
         // It does not travel in this server's log, so it must name that log's changes too.
         let in_room = to.is_none().then_some(room);
         let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
-        let what = crate::types::to_bytes(&(&received, access));
+        let payload = crate::types::to_bytes(&(&received, access));
         chat.ephemeral_outbox.push(RawEphemeral {
             account: from,
             room,
             number: SIGNAL_EVENT,
-            what,
+            what: payload,
         });
         deliver(chat, node, &received);
         context.done();

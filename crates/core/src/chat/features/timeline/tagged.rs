@@ -30,8 +30,8 @@ pub struct SendTagged {
 impl SendTagged {
     /// The request that sends it.
     pub fn request(&self, request: RequestId, mid: Mid) -> Request {
-        let what = crate::types::to_bytes(self);
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
+        let payload = crate::types::to_bytes(self);
+        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
     }
 }
 
@@ -54,7 +54,7 @@ impl FeatureHandler for SendTagged {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, is_literal, reply, tags } = self.clone();
         let extras = Extras { tags, is_literal, ..Extras::new(reply, None) };
-        context.send_message((to, text, Level::Stored), extras);
+        context.send_message(to, text, Level::Stored, extras);
         Ok(())
     }
 }

@@ -72,8 +72,13 @@ impl FeatureHandler for StartTyping {
         let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
         // It does not travel in this server's log, so it must name that log's changes too.
         let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
-        let what = crate::types::to_bytes(&access);
-        chat.ephemeral_outbox.push(RawEphemeral { account, room, number: TYPING_EVENT, what });
+        let payload = crate::types::to_bytes(&access);
+        chat.ephemeral_outbox.push(RawEphemeral {
+            account,
+            room,
+            number: TYPING_EVENT,
+            what: payload,
+        });
         show(chat, node, room, account);
         context.done();
         Ok(())

@@ -116,7 +116,7 @@ impl Rooms {
     /// Whether a user is the founder or a member of a room, or was when it was deleted.
     fn is_insider(&self, room: RoomId, account: AccountId) -> bool {
         let has_joined = |(key, state): (Key, &Membership)| {
-            *state == Membership::Joined && !bans::overrides_join(self, (room, account), key)
+            *state == Membership::Joined && !bans::overrides_join(self, room, account, key)
         };
         self.founder(room) == Some(account)
             || self.membership(room, account).is_some_and(has_joined)

@@ -208,6 +208,6 @@ fn rename_is_reported_only_when_name_changes() {
     let mut rooms = Rooms::default();
     let renamed = [renames(tea, 2, "soup"), renames(tea, 3, "soup")];
     let writes = [founds(tea, 1, "tea")].into_iter().chain(renamed).chain([deletes(tea, 4)]);
-    let told = writes.map(|(key, value)| rooms.write(key, value).renamed_rooms.contains(&tea));
-    assert_eq!(told.collect::<Vec<_>>(), [false, true, false, true]);
+    let reported = writes.map(|(key, value)| rooms.write(key, value).renamed_rooms.contains(&tea));
+    assert_eq!(reported.collect::<Vec<_>>(), [false, true, false, true]);
 }

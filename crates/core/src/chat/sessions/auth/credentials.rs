@@ -17,9 +17,10 @@ use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{SESSION, refusal};
+use crate::chat::sessions::request::write::Author;
 use crate::io::{PasswordDone, PasswordWork};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::types::event::{Event, Merge};
 use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, RoomId, SessionId};
 use crate::types::password::normalize;
@@ -78,12 +79,12 @@ impl RequestContext<'_> {
         let (from, proved) = (session.client.admission.from, session.credentials.proved.take());
         // If another session changed the password in the meantime, check again.
         if let Some((_, done)) = proved.filter(|(under, _)| *under == event) {
-            let brake = &mut self.chat.sessions.rates.login_throttle;
-            return brake.record_result(self.now.time, (account, from), done);
+            let throttle = &mut self.chat.sessions.rates.login_throttle;
+            return throttle.record_result(self.now.time, account, from, done);
         }
         self.require_changes_enabled()?;
         if !matches!(work, PasswordWork::Hash(_)) {
-            let tried = self.chat.try_password(self.now, (account, from), None);
+            let tried = self.chat.try_password(self.now, account, from, None);
             let wait =
                 |ms: u32| format!("too many wrong passwords; try again in {} s", ms / 1000 + 1);
             tried.map_err(|ms| (Why::Forbidden, wait(ms)))?;
@@ -94,8 +95,8 @@ impl RequestContext<'_> {
         {
             *new = normalize(new);
         }
-        let why = ReadPurpose::Password(Box::new(self.raw_request.clone()), event);
-        self.chat.sessions.start_password_work(self.node, self.id, why, work);
+        let purpose = ReadPurpose::Password(Box::new(self.raw_request.clone()), event);
+        self.chat.sessions.start_password_work(self.node, self.id, purpose, work);
         Ok(PasswordCheck::Pending)
     }
 
@@ -107,12 +108,12 @@ impl RequestContext<'_> {
         let id = self.rooms().device_named(account, device).ok_or_else(gone)?;
         let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let event = self.mid.unwrap_or_else(new);
-        let kept =
+        let stored =
             StoredDevice { name: device.to_string(), password: event, access: DeviceAccess::Open };
-        self.store_own((DEVICE, id.bits()), &kept)?;
-        let by = (account, Some(event), self.chat.sessions.seen(self.id));
-        let what = (ACCOUNT, RoomId::own(account), PASSWORD);
-        let key = self.change_as(by, what, Merge::Last, &(event, hash))?;
+        self.store_own(DEVICE, id.bits(), &stored)?;
+        let by = Author { account, mid: Some(event), seen: self.chat.sessions.seen(self.id) };
+        let register = FeatureKey::new(ACCOUNT, RoomId::own(account), PASSWORD);
+        let key = self.change_as(by, register, Merge::Last, &(event, hash))?;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.credentials.pending =
                 Some(LoginClaims { password: event, set_at: key.hlc, device: id });
@@ -133,19 +134,20 @@ impl RequestContext<'_> {
 
     /// The name of the requesting device.
     pub(crate) fn device_name(&self) -> String {
-        let kept = self.device().and_then(|id| self.rooms().device(self.account(), id));
-        kept.map_or_else(|| "a device".to_string(), |(_, device)| device.name)
+        let stored = self.device().and_then(|id| self.rooms().device(self.account(), id));
+        stored.map_or_else(|| "a device".to_string(), |(_, device)| device.name)
     }
 
     /// Writes a register in the requester's own room, without the client's change ID.
     pub(crate) fn store_own(
         &mut self,
-        (feature, about): (u16, u128),
+        feature: u16,
+        about: u128,
         value: &impl Serialize,
     ) -> Result<(), Refusal> {
         let (account, seen) = (self.account(), self.chat.sessions.seen(self.id));
-        let what = (feature, RoomId::own(account), about);
-        self.change_as((account, None, seen), what, Merge::Last, value).map(drop)
+        let register = FeatureKey::new(feature, RoomId::own(account), about);
+        self.change_as(Author { account, mid: None, seen }, register, Merge::Last, value).map(drop)
     }
 
     /// Writes a register on behalf of another account, with the requester's change ID. The write is
@@ -153,14 +155,16 @@ impl RequestContext<'_> {
     pub(crate) fn store_for(
         &mut self,
         account: AccountId,
-        (feature, about): (u16, u128),
+        feature: u16,
+        about: u128,
         value: &impl Serialize,
         against: RegisterKey,
     ) -> Result<(), Refusal> {
         let seen = self.chat.sessions.seen(self.id);
         let seen = self.chat.min_timestamp(self.node, self.now, seen, against)?;
-        let what = (feature, RoomId::own(account), about);
-        self.change_as((account, self.mid, seen), what, Merge::Last, value).map(drop)
+        let register = FeatureKey::new(feature, RoomId::own(account), about);
+        self.change_as(Author { account, mid: self.mid, seen }, register, Merge::Last, value)
+            .map(drop)
     }
 }
 
@@ -169,7 +173,8 @@ impl LoginThrottle {
     fn record_result(
         &mut self,
         now: Time,
-        (account, from): (AccountId, AddressHash),
+        account: AccountId,
+        from: AddressHash,
         done: PasswordDone,
     ) -> Result<PasswordCheck, Refusal> {
         match done {
@@ -189,7 +194,7 @@ impl LoginThrottle {
                 self.refund_attempt(account, from);
                 Err((Why::Busy, "the server is busy checking passwords".into()))
             }
-            PasswordDone::Failed(why) => Err((Why::NotReady, why)),
+            PasswordDone::Failed(error) => Err((Why::NotReady, error)),
         }
     }
 }
@@ -210,8 +215,8 @@ impl Chat {
                 if let Some(session) = self.sessions.all.get_mut(&id) {
                     session.credentials.proved = Some((event, done));
                 }
-                if let Some(ask) = feature(&request) {
-                    self.run_feature(node, now, id, (*request, &*ask), MessageLookup::Unknown);
+                if let Some(handler) = feature(&request) {
+                    self.run_feature(node, now, id, *request, &*handler, MessageLookup::Unknown);
                 }
                 // The result is unused if another session already did the same. A registration may
                 // still be waiting for its name claim, however.
@@ -236,12 +241,12 @@ impl Chat {
             session.credentials.written(event.mid);
             let given = session.credentials.given;
             if let Some(token) = session.credentials.api_token {
-                if let Err((why, reason)) = api_tokens::check(&self.rooms, account, token) {
-                    self.reject_session(node, id, refusal(SESSION, why, reason));
+                if let Err((code, reason)) = api_tokens::check(&self.rooms, account, token) {
+                    self.reject_session(node, id, refusal(SESSION, code, reason));
                 }
-            } else if let Err(why) = self.rooms.accepts_token(account, given.as_ref()) {
-                let why = logout_reason(&self.rooms, account, given.as_ref(), why);
-                self.reject_session(node, id, refusal(SESSION, Why::BadToken, why));
+            } else if let Err(reason) = self.rooms.accepts_token(account, given.as_ref()) {
+                let reason = logout_reason(&self.rooms, account, given.as_ref(), reason);
+                self.reject_session(node, id, refusal(SESSION, Why::BadToken, reason));
             }
         }
     }

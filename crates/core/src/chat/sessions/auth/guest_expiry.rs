@@ -14,7 +14,9 @@ use std::time::Duration;
 
 use crate::chat::Chat;
 use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
+use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Hlc, Now};
@@ -91,10 +93,10 @@ impl Chat {
         // This must not be the cluster's first use of a change, which would lock out first-release
         // servers.
         if node.uses_changes() {
-            let by = (account, None, Hlc::default());
-            let what = (ACCOUNT, RoomId::own(account), LAST_USED);
+            let by = Author::without_session(account);
+            let register = FeatureKey::new(ACCOUNT, RoomId::own(account), LAST_USED);
             // A failed write is retried another time.
-            let _ = self.write_change(node, now, by, what, Merge::Last, &used);
+            let _ = self.write_change(node, now, by, register, Merge::Last, &used);
         }
     }
 }

@@ -17,9 +17,11 @@ use crate::chat::features::{self, Refusal, Tell as _};
 use crate::chat::login_cache::PasswordProof;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{BUSY_MS, RequestRejection, busy, refusal};
+use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
 use crate::io::{PasswordDone, PasswordWork, Severity};
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::strings::name::fold;
@@ -57,14 +59,14 @@ impl Chat {
     pub(crate) fn log_in(&mut self, node: &mut Node, now: Now, id: SessionId, request: &Request) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         session.requests.last = now.time;
-        let asked = features::request_id(request).unwrap_or(RequestId(0));
+        let request_id = features::request_id(request).unwrap_or(RequestId(0));
         let result = if session.requests.reading.is_some() {
-            Err(busy(asked, "your last password is still being checked", BUSY_MS))
+            Err(busy(request_id, "your last password is still being checked", BUSY_MS))
         } else {
-            self.try_login(node, now, id, asked, request)
+            self.try_login(node, now, id, request_id, request)
         };
-        if let Err(no) = result {
-            self.refuse(node, id, no);
+        if let Err(rejection) = result {
+            self.refuse(node, id, rejection);
         }
     }
 
@@ -73,21 +75,21 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        asked: RequestId,
+        request_id: RequestId,
         request: &Request,
     ) -> Result<(), RequestRejection> {
-        Self::check_ready(node, asked)?;
-        self.sessions.pay(now, id, asked, rate_limit::cost(request))?;
-        let invalid = |why: String| refusal(asked, Why::Invalid, why);
-        if let Some(why) = size::too_long(request) {
-            return Err(invalid(why));
+        Self::check_ready(node, request_id)?;
+        self.sessions.pay(now, id, request_id, rate_limit::cost(request))?;
+        let invalid = |reason: String| refusal(request_id, Why::Invalid, reason);
+        if let Some(reason) = size::too_long(request) {
+            return Err(invalid(reason));
         }
         let login = match request {
-            Request::Feature(asked) => Login::read(asked),
+            Request::Feature(request_id) => Login::read(request_id),
             _ => None,
         };
         let login = login.ok_or_else(|| invalid("invalid login request".into()))?;
-        check_device(&login.device).map_err(|(_, why)| invalid(why))?;
+        check_device(&login.device).map_err(|(_, reason)| invalid(reason))?;
         let key = &node.config.token_key;
         let known_by = |account, event| LoginCandidate {
             account,
@@ -105,15 +107,15 @@ impl Chat {
             found.push(known_by(AccountId::new(nobody), Mid::default()));
         }
         let from = self.sessions.address_of(id);
-        let slow = |ms| busy(asked, "too many wrong passwords; wait a moment", ms);
+        let slow = |ms| busy(request_id, "too many wrong passwords; wait a moment", ms);
         for one in &found {
-            self.try_password(now, (one.account, from), Some(one.proof)).map_err(slow)?;
+            self.try_password(now, one.account, from, Some(one.proof)).map_err(slow)?;
         }
         let known = found.iter().position(|one| self.login_cache.has_proof(one.account, one.proof));
         let login_under_way =
-            PendingLogin { request: asked, device: login.device, candidates: found };
-        if let Some(place) = known {
-            return self.complete_login(node, now, id, &login_under_way, place);
+            PendingLogin { request: request_id, device: login.device, candidates: found };
+        if let Some(index) = known {
+            return self.complete_login(node, now, id, &login_under_way, index);
         }
         let work = PasswordWork::Check { given: login.password, hashes };
         self.sessions.start_password_work(
@@ -132,12 +134,13 @@ impl Chat {
     pub(crate) fn try_password(
         &mut self,
         now: Now,
-        (account, from): (AccountId, AddressHash),
+        account: AccountId,
+        from: AddressHash,
         password: Option<PasswordProof>,
     ) -> Result<(), u32> {
         let was_here = self.login_cache.has_address(account, from);
         let familiar = if was_here { Familiar::Yes } else { Familiar::No };
-        self.sessions.rates.login_throttle.attempt(now.time, (account, from), password, familiar)
+        self.sessions.rates.login_throttle.attempt(now.time, account, from, password, familiar)
     }
 
     /// Handles the result of the slow hash comparison.
@@ -154,7 +157,7 @@ impl Chat {
         }
         let request = login.request;
         let result = match done {
-            PasswordDone::Matched(place) => self.complete_login(node, now, id, login, place),
+            PasswordDone::Matched(index) => self.complete_login(node, now, id, login, index),
             PasswordDone::Wrong | PasswordDone::Hashed(_) => {
                 let from = self.sessions.address_of(id);
                 for one in &login.candidates {
@@ -169,13 +172,13 @@ impl Chat {
                 }
                 Err(busy(request, "too many users are logging in right now", QUEUE_MS))
             }
-            PasswordDone::Failed(why) => {
-                node.log(Severity::Error, format!("could not check a password: {why}"));
+            PasswordDone::Failed(error) => {
+                node.log(Severity::Error, format!("could not check a password: {error}"));
                 Err(refusal(request, Why::NotReady, "this server cannot check passwords now"))
             }
         };
-        if let Err(no) = result {
-            self.refuse(node, id, no);
+        if let Err(rejection) = result {
+            self.refuse(node, id, rejection);
         }
     }
 
@@ -186,11 +189,11 @@ impl Chat {
         now: Now,
         id: SessionId,
         login: &PendingLogin,
-        place: usize,
+        index: usize,
     ) -> Result<(), RequestRejection> {
         let PendingLogin { request, device: name, candidates: found } = login;
-        let refused = |(why, reason): Refusal| refusal(*request, why, reason);
-        let Some(LoginCandidate { account, event, proof }) = found.get(place).copied() else {
+        let refused = |(code, reason): Refusal| refusal(*request, code, reason);
+        let Some(LoginCandidate { account, event, proof }) = found.get(index).copied() else {
             return Err(wrong_credentials(*request));
         };
         // The password may have changed during the check.
@@ -202,20 +205,21 @@ impl Chat {
         let device = self.rooms.device_named(account, name);
         let device =
             device.ok_or_else(|| refusal(*request, Why::Forbidden, DEVICE_NAME_EXHAUSTED))?;
-        let kept = StoredDevice { name: name.clone(), password: event, access: DeviceAccess::Open };
+        let stored =
+            StoredDevice { name: name.clone(), password: event, access: DeviceAccess::Open };
         let before = self.rooms.device(account, device).map(|(_, device)| device);
-        if before.as_ref() != Some(&kept) {
+        if before.as_ref() != Some(&stored) {
             let devices = self.rooms.features(DEVICE, RoomId::own(account)).count();
             if before.is_none() && devices >= DEVICES_MAX {
-                let why = format!(
+                let reason = format!(
                     "your account has reached the limit of {devices} devices; log in with the \
                      name of an earlier device"
                 );
-                return Err(refusal(*request, Why::Full, why));
+                return Err(refusal(*request, Why::Full, reason));
             }
-            let by = (account, None, self.sessions.seen(id));
-            let what = (DEVICE, RoomId::own(account), device.bits());
-            let written = self.write_change(node, now, by, what, Merge::Last, &kept);
+            let by = Author { account, mid: None, seen: self.sessions.seen(id) };
+            let register = FeatureKey::new(DEVICE, RoomId::own(account), device.bits());
+            let written = self.write_change(node, now, by, register, Merge::Last, &stored);
             self.sessions.await_own(id, written.map_err(refused)?);
         }
         self.record_login(now, account, Some(proof), from);

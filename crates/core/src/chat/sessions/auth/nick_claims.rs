@@ -15,6 +15,7 @@ use crate::chat::accounts::{ACCOUNT, NAME};
 use crate::chat::features::Refusal;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::uncommitted::Uncommitted;
+use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::sessions::{Session, Sessions};
 use crate::io::PasswordDone;
 use crate::node::Node;
@@ -83,11 +84,11 @@ impl RequestContext<'_> {
         let account = self.account();
         let rooms = self.rooms();
         let before = rooms.wanted_nick(account).map(str::to_string);
-        let asked = rooms.nick_request(account).map(|(key, _)| key.event());
+        let requested_nick = rooms.nick_request(account).map(|(key, _)| key.event());
         let is_freed = rooms.is_freed(account);
         let is_news = before.as_deref() != Some(name) || is_freed;
-        let event = match asked {
-            Some(asked) if !is_news && self.is_caught_up() => asked,
+        let event = match requested_nick {
+            Some(requested_nick) if !is_news && self.is_caught_up() => requested_nick,
             _ => {
                 let body = Nick { nick: name.to_string(), before: self.nick() };
                 self.write(RegisterKey::Nick(account), RoomId::new(0), &Body::Nick(body))?;
@@ -108,9 +109,11 @@ impl RequestContext<'_> {
         if self.is_claiming(name) {
             return self.claim_nick(name);
         }
-        let asked = self.rooms().nick_request(self.account());
-        let asked = asked.filter(|(_, asked)| *asked == name).map(|(key, _)| key.event());
-        match asked {
+        let requested_nick = self.rooms().nick_request(self.account());
+        let requested_nick = requested_nick
+            .filter(|(_, requested_nick)| *requested_nick == name)
+            .map(|(key, _)| key.event());
+        match requested_nick {
             Some(event) => {
                 Ok(self.wait_for(NickClaim { name: name.to_string(), event, before: None }))
             }
@@ -156,7 +159,7 @@ impl RequestContext<'_> {
         // The user may hold it only with a suffix.
         self.require_free_nick(name)?;
         if self.rooms().registered_name(account) != Some(name) || !self.is_caught_up() {
-            self.store_own((ACCOUNT, NAME), &name)?;
+            self.store_own(ACCOUNT, NAME, &name)?;
         }
         Ok(ClaimStatus::Settled)
     }
@@ -173,8 +176,8 @@ impl Chat {
         name: &str,
     ) -> Result<(), Refusal> {
         let durable = node.broadcast.durable().upto(node.own_log());
-        let is_coming = self.sessions.uncommitted.is_claimed(durable, account, name);
-        if (is_coming || !self.rooms.is_free_for(account, name)) && !bug!(ClaimedTwice) {
+        let is_uncommitted = self.sessions.uncommitted.is_claimed(durable, account, name);
+        if (is_uncommitted || !self.rooms.is_free_for(account, name)) && !bug!(ClaimedTwice) {
             return Err(nick_taken(name));
         }
         // Respelling one's own name is a new claim, which sorts after those of users who have it
@@ -183,11 +186,11 @@ impl Chat {
         if let Some(own) = self.rooms.wanted_nick(account).filter(respells)
             && self.rooms.is_contested(account, name)
         {
-            let why = format!(
+            let reason = format!(
                 "someone else is waiting for your name {own:?} and would get it if you changed \
                  it to {name:?}; register {own:?} first"
             );
-            return Err((Why::NameTaken, why));
+            return Err((Why::NameTaken, reason));
         }
         Ok(())
     }
@@ -221,15 +224,16 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let (account, name) = (self.sessions.account(id), &claim.name);
         // The user may have changed their name on another device since.
-        let stands = self.rooms.wanted_nick(account) == Some(name.as_str());
-        if !stands || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {
+        let is_current = self.rooms.wanted_nick(account) == Some(name.as_str());
+        if !is_current || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {
             return Ok(());
         }
         // An account with no other name keeps this one, with a suffix.
         let Some(nick) = claim.before.filter(|before| before != name) else { return Ok(()) };
         let body = Body::Nick(Nick { nick, before: self.nick_of(account) });
-        let register = (RegisterKey::Nick(account), None);
-        self.write(node, now, id, register, RoomId::new(0), &body)?;
+        let write =
+            RegisterWrite { register: RegisterKey::Nick(account), room: RoomId::new(0), mid: None };
+        self.write(node, now, id, write, &body)?;
         Err(nick_taken(name))
     }
 }
@@ -273,10 +277,10 @@ mod tests {
 
     #[test]
     fn claim_is_pending_until_persisted() {
-        let mut coming = Uncommitted::default();
-        coming.claiming.insert("tea".into(), (5, ANN));
+        let mut uncommitted = Uncommitted::default();
+        uncommitted.claiming.insert("tea".into(), (5, ANN));
         let claimed = [(4, BOB), (5, BOB), (4, ANN)];
-        let claimed = claimed.map(|(durable, by)| coming.is_claimed(durable, by, "Tea"));
+        let claimed = claimed.map(|(durable, by)| uncommitted.is_claimed(durable, by, "Tea"));
         assert_eq!(claimed, [true, false, false]);
     }
 
@@ -284,11 +288,11 @@ mod tests {
     fn persisted_claims_are_dropped_at_the_limit() {
         let claim = |seq: u64| (format!("name-{seq}"), (seq, ANN));
         let claiming = (1..CLAIMING_MAX as u64).map(claim).collect();
-        let mut coming = Uncommitted { claiming, ..Uncommitted::default() };
-        coming.is_claimed(7, BOB, "tea");
-        assert_eq!(coming.claiming.len(), CLAIMING_MAX - 1);
-        coming.claiming.extend([claim(0)]);
-        coming.is_claimed(7, BOB, "tea");
-        assert_eq!(coming.claiming.len(), CLAIMING_MAX - 8);
+        let mut uncommitted = Uncommitted { claiming, ..Uncommitted::default() };
+        uncommitted.is_claimed(7, BOB, "tea");
+        assert_eq!(uncommitted.claiming.len(), CLAIMING_MAX - 1);
+        uncommitted.claiming.extend([claim(0)]);
+        uncommitted.is_claimed(7, BOB, "tea");
+        assert_eq!(uncommitted.claiming.len(), CLAIMING_MAX - 8);
     }
 }

@@ -9,10 +9,12 @@ use crate::chat::features::account::reset::{LINKS, ResetLink, StoredLink};
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
-use crate::types::time::{Hlc, Now};
+use crate::types::time::Now;
 use crate::types::token::LoginClaims;
 use crate::types::vector::Vector;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
@@ -56,8 +58,8 @@ impl RequestContext<'_> {
         merge: Merge,
         value: &impl Serialize,
     ) -> Result<(), Refusal> {
-        let register = (feature, RoomId::own(account), about);
-        self.change_as((account, None, Hlc::default()), register, merge, value).map(drop)
+        let register = FeatureKey::new(feature, RoomId::own(account), about);
+        self.change_as(Author::without_session(account), register, merge, value).map(drop)
     }
 
     /// Whether this server has everything that the linked servers wrote before they heard of an event. If not, it asks
@@ -113,7 +115,7 @@ pub(crate) fn operator_link(
     let (key, now_ms) = (&node.config.token_key, node.clock.client_time_ms(now));
     let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
     let stored = StoredLink::new(&chat.rooms, key, now_ms, account, None, &random)?;
-    let register = (LINKS, RoomId::cluster(), account.bits());
-    chat.write_change(node, now, (account, None, Hlc::default()), register, Merge::Last, &stored)?;
+    let register = FeatureKey::new(LINKS, RoomId::cluster(), account.bits());
+    chat.write_change(node, now, Author::without_session(account), register, Merge::Last, &stored)?;
     Ok(stored.reveal(account, &random, &link_bases(chat)))
 }

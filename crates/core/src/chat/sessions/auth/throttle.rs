@@ -63,7 +63,8 @@ impl LoginThrottle {
     pub(crate) fn attempt(
         &mut self,
         now: Time,
-        (account, from): (AccountId, AddressHash),
+        account: AccountId,
+        from: AddressHash,
         password: Option<PasswordProof>,
         familiar: Familiar,
     ) -> Result<(), u32> {
@@ -119,8 +120,8 @@ impl LoginThrottle {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        let most = self.pairs.len().max(self.accounts.len()).max(self.addresses.len());
-        assert!(most <= BUCKETS_MAX, "buckets of wrong passwords over their bound");
+        let largest = self.pairs.len().max(self.accounts.len()).max(self.addresses.len());
+        assert!(largest <= BUCKETS_MAX, "buckets of wrong passwords over their bound");
         let waiting = self.waiting.len().max(self.order.len());
         assert!(waiting <= WAITING_MAX, "passwords that wait over their bound");
     }
@@ -160,11 +161,11 @@ mod tests {
     }
 
     /// Guesses a hundred times a second for this long, and returns how many guesses were checked.
-    fn guess(brake: &mut LoginThrottle, from: AddressHash, seconds: u64) -> usize {
+    fn guess(throttle: &mut LoginThrottle, from: AddressHash, seconds: u64) -> usize {
         let mut looked_at = 0;
         for now in (0..seconds * 100).map(|nth| ms(nth * 10)) {
-            if brake.attempt(now, (ANN, from), None, Familiar::No).is_ok() {
-                brake.record_failure(now, ANN, from);
+            if throttle.attempt(now, ANN, from, None, Familiar::No).is_ok() {
+                throttle.record_failure(now, ANN, from);
                 looked_at += 1;
             }
         }
@@ -173,14 +174,14 @@ mod tests {
 
     #[test]
     fn guessing_is_throttled_only_at_its_address() {
-        let mut brake = LoginThrottle::default();
-        let looked_at = guess(&mut brake, at(1), 600);
+        let mut throttle = LoginThrottle::default();
+        let looked_at = guess(&mut throttle, at(1), 600);
         assert!((100..=120).contains(&looked_at), "{looked_at} in ten minutes");
         let now = ms(600_000);
-        assert_eq!(brake.attempt(now, (ANN, at(2)), None, Familiar::No), Ok(()));
-        let wait = brake.attempt(now, (ANN, at(1)), None, Familiar::Yes).unwrap_err();
+        assert_eq!(throttle.attempt(now, ANN, at(2), None, Familiar::No), Ok(()));
+        let wait = throttle.attempt(now, ANN, at(1), None, Familiar::Yes).unwrap_err();
         assert!(wait <= 60_000, "{wait} ms");
-        assert_eq!(brake.attempt(now, (AccountId::new(2), at(1)), None, Familiar::No), Ok(()));
+        assert_eq!(throttle.attempt(now, AccountId::new(2), at(1), None, Familiar::No), Ok(()));
     }
 
     fn proof(password: u64) -> PasswordProof {
@@ -190,16 +191,16 @@ mod tests {
 
     #[test]
     fn user_sharing_attackers_address_gets_in_within_a_minute() {
-        let mut brake = LoginThrottle::default();
-        let mut comes = 30_000;
+        let mut throttle = LoginThrottle::default();
+        let mut arrival_ms = 30_000;
         for now in (0..9_000).map(|nth| nth * 10) {
-            let _ = brake.attempt(ms(now), (ANN, at(1)), Some(proof(now)), Familiar::Yes);
-            if now < comes {
+            let _ = throttle.attempt(ms(now), ANN, at(1), Some(proof(now)), Familiar::Yes);
+            if now < arrival_ms {
                 continue;
             }
-            match brake.attempt(ms(now), (ANN, at(1)), Some(proof(1)), Familiar::Yes) {
+            match throttle.attempt(ms(now), ANN, at(1), Some(proof(1)), Familiar::Yes) {
                 Ok(()) => return,
-                Err(wait) => comes = now + u64::from(wait),
+                Err(wait) => arrival_ms = now + u64::from(wait),
             }
         }
         panic!("the user is throttled while another client guesses");
@@ -207,52 +208,52 @@ mod tests {
 
     #[test]
     fn distributed_guessing_spares_recent_logins() {
-        let mut brake = LoginThrottle::default();
+        let mut throttle = LoginThrottle::default();
         for address in 1..=100 {
-            guess(&mut brake, at(address), 1);
+            guess(&mut throttle, at(address), 1);
         }
-        assert!(brake.attempt(ms(500), (ANN, at(101)), None, Familiar::No).is_err());
-        assert_eq!(brake.attempt(ms(500), (ANN, at(101)), None, Familiar::Yes), Ok(()));
-        brake.assert_invariants();
+        assert!(throttle.attempt(ms(500), ANN, at(101), None, Familiar::No).is_err());
+        assert_eq!(throttle.attempt(ms(500), ANN, at(101), None, Familiar::Yes), Ok(()));
+        throttle.assert_invariants();
     }
 
     #[test]
     fn correct_password_resets_failures() {
-        let mut brake = LoginThrottle::default();
-        while brake.attempt(ms(0), (ANN, at(1)), None, Familiar::Yes).is_ok() {}
-        brake.record_success(ANN, at(1));
-        assert_eq!(brake.attempt(ms(0), (ANN, at(1)), None, Familiar::Yes), Ok(()));
+        let mut throttle = LoginThrottle::default();
+        while throttle.attempt(ms(0), ANN, at(1), None, Familiar::Yes).is_ok() {}
+        throttle.record_success(ANN, at(1));
+        assert_eq!(throttle.attempt(ms(0), ANN, at(1), None, Familiar::Yes), Ok(()));
     }
 
     #[test]
     fn client_that_waited_always_finds_an_attempt() {
-        let tries = |brake: &mut LoginThrottle, now: u64, password: Option<PasswordProof>| {
-            brake.attempt(ms(now), (ANN, at(1)), password, Familiar::Yes)
+        let tries = |throttle: &mut LoginThrottle, now: u64, password: Option<PasswordProof>| {
+            throttle.attempt(ms(now), ANN, at(1), password, Familiar::Yes)
         };
         let password = Some(proof(1));
-        for comes in (6_000..30_000).step_by(500) {
-            let mut brake = LoginThrottle::default();
-            while tries(&mut brake, 0, None).is_ok() {}
-            assert!(tries(&mut brake, 0, password).is_err());
+        for arrival_ms in (6_000..30_000).step_by(500) {
+            let mut throttle = LoginThrottle::default();
+            while tries(&mut throttle, 0, None).is_ok() {}
+            assert!(tries(&mut throttle, 0, password).is_err());
             // The attacker keeps guessing.
-            for now in (0..=comes).step_by(10) {
-                let _ = tries(&mut brake, now, None);
+            for now in (0..=arrival_ms).step_by(10) {
+                let _ = tries(&mut throttle, now, None);
             }
-            assert_eq!(tries(&mut brake, comes, password), Ok(()), "after {comes} ms");
+            assert_eq!(tries(&mut throttle, arrival_ms, password), Ok(()), "after {arrival_ms} ms");
         }
     }
 
     #[test]
     fn eviction_prefers_full_buckets() {
-        let most = u32::try_from(BUCKETS_MAX).unwrap();
-        let mut idle: Buckets<u32> = (0..most).map(|key| (key, PAIR_BUCKET)).collect();
+        let max = u32::try_from(BUCKETS_MAX).unwrap();
+        let mut idle: Buckets<u32> = (0..max).map(|key| (key, PAIR_BUCKET)).collect();
         bucket(&mut idle, ms(0), 7, PAIR_BUCKET).force_take(ms(0), ATTEMPT_COST);
-        bucket(&mut idle, ms(0), most, PAIR_BUCKET);
-        assert_eq!(idle.into_keys().collect::<Vec<_>>(), [7, most]);
+        bucket(&mut idle, ms(0), max, PAIR_BUCKET);
+        assert_eq!(idle.into_keys().collect::<Vec<_>>(), [7, max]);
         let mut tried = PAIR_BUCKET;
         tried.force_take(ms(0), ATTEMPT_COST);
-        let mut held: Buckets<u32> = (0..most).map(|key| (key, tried)).collect();
-        let firsts = [7, most].map(|key| {
+        let mut held: Buckets<u32> = (0..max).map(|key| (key, tried)).collect();
+        let firsts = [7, max].map(|key| {
             bucket(&mut held, ms(0), key, PAIR_BUCKET);
             (held.len(), held.keys().next().copied())
         });
@@ -261,11 +262,11 @@ mod tests {
 
     #[test]
     fn waiting_list_is_bounded() {
-        let (mut brake, from, password) = (LoginThrottle::default(), at(1), proof(1));
+        let (mut throttle, from, password) = (LoginThrottle::default(), at(1), proof(1));
         for account in 0..=WAITING_MAX as u128 {
-            brake.record_waiting(ms(0), (AccountId::new(account), from, password));
+            throttle.record_waiting(ms(0), (AccountId::new(account), from, password));
         }
-        assert_eq!((brake.waiting.len(), brake.order.len()), (WAITING_MAX, WAITING_MAX));
+        assert_eq!((throttle.waiting.len(), throttle.order.len()), (WAITING_MAX, WAITING_MAX));
     }
 
     #[test]

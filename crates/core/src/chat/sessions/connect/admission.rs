@@ -17,8 +17,10 @@ use crate::chat::features::invite::{
 };
 use crate::chat::features::{Feature as _, Refusal, admin::owner, admin::suspend};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
+use crate::chat::sessions::request::write::Author;
 use crate::io::{ClientSource, GuestPolicy};
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::secret::Secret;
@@ -55,24 +57,25 @@ impl PresentedLink {
 }
 
 /// Whether this request presents an invitation before the attach.
-pub(crate) fn is_invitation(asked: &Asked) -> bool {
-    asked.number == UseInvitation::NUMBER
+pub(crate) fn is_invitation(feature_request: &Asked) -> bool {
+    feature_request.number == UseInvitation::NUMBER
 }
 
-fn session_refusal((why, reason): Refusal) -> RequestRejection {
-    refusal(SESSION, why, reason)
+fn session_refusal(cause: Refusal) -> RequestRejection {
+    let (code, reason) = cause;
+    refusal(SESSION, code, reason)
 }
 
 impl Chat {
     /// Records a client's address and its listener's guest policy.
-    pub(crate) fn on_connected(&mut self, node: &Node, id: SessionId, came: ClientSource) {
+    pub(crate) fn on_connected(&mut self, node: &Node, id: SessionId, source: ClientSource) {
         let hash = |from| node.config.token_key.address(from);
         let (from, own) =
-            (came.from.map(hash), came.from.filter(|from| is_identifying(*from)).map(hash));
+            (source.from.map(hash), source.from.filter(|from| is_identifying(*from)).map(hash));
         if let Some(session) = self.sessions.all.get_mut(&id) {
             let from = from.unwrap_or_default();
             session.client.admission = ClientAdmission {
-                guests: came.guests,
+                guests: source.guests,
                 from,
                 identifying_address: own,
                 presented_link: None,
@@ -81,8 +84,13 @@ impl Chat {
     }
 
     /// Records an invitation presented before the attach. Any error is reported at the attach.
-    pub(crate) fn present_invitation(&mut self, node: &Node, id: SessionId, asked: &Asked) {
-        let shown = postcard::take_from_bytes::<UseInvitation>(&asked.what).ok();
+    pub(crate) fn present_invitation(
+        &mut self,
+        node: &Node,
+        id: SessionId,
+        feature_request: &Asked,
+    ) {
+        let shown = postcard::take_from_bytes::<UseInvitation>(&feature_request.what).ok();
         let shown = shown.and_then(|(shown, _)| PresentedLink::read(&shown.secret, node));
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.client.admission.presented_link = shown;
@@ -103,9 +111,9 @@ impl Chat {
             return Ok(());
         }
         let Some(shown) = session.client.admission.presented_link else {
-            let why =
+            let reason =
                 "guests are not allowed here: log in, or ask the cluster's owner for an invitation";
-            return Err(refusal(SESSION, Why::Forbidden, why));
+            return Err(refusal(SESSION, Why::Forbidden, reason));
         };
         self.check_newcomer(node, now, shown).map_err(session_refusal)
     }
@@ -135,9 +143,10 @@ impl Chat {
         let Some(shown) = shown else { return Ok(()) };
         self.check_newcomer(node, now, shown).map_err(session_refusal)?;
         let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
-        let by = (account, None, self.sessions.seen(id));
-        let what = (invite::USES, RoomId::cluster(), invite::use_key(shown, account));
-        let written = self.write_change(node, now, by, what, Merge::First, &());
+        let by = Author { account, mid: None, seen: self.sessions.seen(id) };
+        let register =
+            FeatureKey::new(invite::USES, RoomId::cluster(), invite::use_key(shown, account));
+        let written = self.write_change(node, now, by, register, Merge::First, &());
         self.sessions.await_own(id, written.map_err(session_refusal)?);
         self.invitations.record(shown, account);
         Ok(())
@@ -154,7 +163,7 @@ impl Chat {
 
     /// The refusal for a suspended account.
     pub(crate) fn suspended(&self, now_ms: u64, account: AccountId) -> Option<RequestRejection> {
-        let why = suspend::suspension(&self.rooms, now_ms, account)?;
-        Some(refusal(SESSION, Why::Forbidden, why))
+        let reason = suspend::suspension(&self.rooms, now_ms, account)?;
+        Some(refusal(SESSION, Why::Forbidden, reason))
     }
 }

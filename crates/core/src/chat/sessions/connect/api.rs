@@ -54,7 +54,7 @@ impl Session {
     /// Whether its credentials allow this kind of request.
     pub(crate) fn allows(&self, request: &Request) -> bool {
         let is_listed = match request {
-            Request::Feature(asked) => FEATURES.contains(&asked.number),
+            Request::Feature(feature_request) => FEATURES.contains(&feature_request.number),
             Request::Send(_)
             | Request::History(_)
             | Request::Rooms(_)
@@ -83,10 +83,10 @@ impl Chat {
         now: Now,
         attach: &mut Attach,
     ) -> Result<Admitted, RequestRejection> {
-        let refused = |(why, reason)| refusal(SESSION, why, reason);
+        let refused = |(code, reason)| refusal(SESSION, code, reason);
         let Some((account, id)) = api_tokens::open(&node.config.token_key, &attach.token) else {
-            let why = "that is not an API token of this cluster; check that it is complete";
-            return Err(refusal(SESSION, Why::BadToken, why));
+            let reason = "that is not an API token of this cluster; check that it is complete";
+            return Err(refusal(SESSION, Why::BadToken, reason));
         };
         deletion(&self.rooms, account).map_or(Ok(()), Err).map_err(refused)?;
         let given = api_tokens::check(&self.rooms, account, id).map_err(refused)?;
@@ -125,7 +125,7 @@ impl Chat {
     /// Opens one of its user's rooms in a session, and returns whether they can watch it.
     pub(crate) fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) -> bool {
         let account = self.sessions.account(id);
-        let can_watch = self.check_access(now_ms, (account, room), Permission::Watch).is_ok();
+        let can_watch = self.check_access(now_ms, account, room, Permission::Watch).is_ok();
         if can_watch {
             let name = self.rooms.name(room).unwrap_or_default().to_owned();
             // Leaving closes the room only in sessions that opened it earlier.

@@ -34,7 +34,7 @@ use crate::wire::session::{
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Attaching {
     pub(crate) attach: Attach,
-    whose: AccountOrigin,
+    account_origin: AccountOrigin,
     pub(crate) name: NickIntent,
     /// The events that the client saw elsewhere, which must arrive here first.
     pub(crate) need: Vector,
@@ -96,10 +96,10 @@ pub(super) struct Admitted {
 /// Whether a returning client asks for a name that its account no longer wants. It repeats the last name it knew. Its
 /// cursor tells whether it has seen the account's newest name, which another device may have taken.
 fn has_outdated_nick(rooms: &Rooms, account: AccountId, attach: &Attach) -> bool {
-    let (Some(said), Some((key, wanted))) = (&attach.nick, rooms.nick_request(account)) else {
+    let (Some(requested), Some((key, wanted))) = (&attach.nick, rooms.nick_request(account)) else {
         return false;
     };
-    said != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
+    requested != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
 }
 
 impl Chat {
@@ -111,15 +111,15 @@ impl Chat {
                 attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
             session.gateway.take_if(|_| has_api_token(&attach));
         }
-        if let Err(no) = self.check_admission(node, now, id, &attach) {
-            return self.reject_session(node, id, no);
+        if let Err(rejection) = self.check_admission(node, now, id, &attach) {
+            return self.reject_session(node, id, rejection);
         }
-        let whose =
+        let account_origin =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
         match self.admit(node, now, id, &mut attach) {
             Ok(Admitted { account, given, api_token, seen, need }) => {
-                if let Some(no) = self.suspended(node.clock.client_time_ms(now), account) {
-                    return self.reject_session(node, id, no);
+                if let Some(rejection) = self.suspended(node.clock.client_time_ms(now), account) {
+                    return self.reject_session(node, id, rejection);
                 }
                 attach.token = Vec::new();
                 let need = need.without_imports();
@@ -133,8 +133,13 @@ impl Chat {
                 session.causal.seen = seen;
                 session.client.direct = attach.direct == Direct::Take;
                 let (name, stage) = (NickIntent::Wanted, Stage::Fetching(until));
-                session.phase =
-                    Phase::Attaching(Box::new(Attaching { attach, whose, name, need, stage }));
+                session.phase = Phase::Attaching(Box::new(Attaching {
+                    attach,
+                    account_origin,
+                    name,
+                    need,
+                    stage,
+                }));
                 self.sessions.index.attach(account, id);
                 self.sessions.schedule.blocked.insert(id);
                 if api_token.is_none() {
@@ -146,7 +151,7 @@ impl Chat {
                 }
                 self.advance(node, now, id);
             }
-            Err(no) => self.reject_session(node, id, no),
+            Err(rejection) => self.reject_session(node, id, rejection),
         }
     }
 
@@ -162,14 +167,15 @@ impl Chat {
             return Err(busy(SESSION, "this server has too many clients", 1000));
         }
         if attach.rooms.len() > ROOMS_OPEN_MAX {
-            let why = format!("a session can have at most {ROOMS_OPEN_MAX} rooms open");
-            return Err(refusal(SESSION, Why::Invalid, why));
+            let reason = format!("a session can have at most {ROOMS_OPEN_MAX} rooms open");
+            return Err(refusal(SESSION, Why::Invalid, reason));
         }
-        let invalid = |why| refusal(SESSION, Why::Invalid, why);
+        let invalid = |reason| refusal(SESSION, Why::Invalid, reason);
         attach.nick.as_deref().map_or(Ok(()), check_nick).map_err(invalid)?;
         // A suffix can make a room's name longer than users are allowed to type.
-        let check =
-            |name: &str| check_room(name).or_else(|why| self.rooms.find(name).map(drop).ok_or(why));
+        let check = |name: &str| {
+            check_room(name).or_else(|cause| self.rooms.find(name).map(drop).ok_or(cause))
+        };
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
         let horizon = now.wall_ms.saturating_add(node.config.timing.max_skew_ms);
         for opened in &mut attach.rooms {
@@ -187,9 +193,9 @@ impl Chat {
                 return Ok(Admitted { account, given: None, api_token: None, seen, need });
             }
             if self.rooms.accounts() >= node.config.limits.accounts {
-                let why =
+                let reason =
                     "this cluster has reached its account limit; log in with an existing account";
-                return Err(refusal(SESSION, Why::Full, why));
+                return Err(refusal(SESSION, Why::Full, reason));
             }
             let guests = &mut self.sessions.rates.guests;
             let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
@@ -206,14 +212,14 @@ impl Chat {
             return Err(refusal(SESSION, Why::BadToken, FOREIGN_TOKEN));
         };
         let Token { account, given, hlc: seen, .. } = token;
-        if let Some((why, reason)) = deletion(&self.rooms, account)
+        if let Some((code, reason)) = deletion(&self.rooms, account)
             && !bug!(DeletedAccountAttaches)
         {
-            return Err(refusal(SESSION, why, reason));
+            return Err(refusal(SESSION, code, reason));
         }
         let taken = self.rooms.accepts_token(account, given.as_ref());
-        let reason = |why| logout_reason(&self.rooms, account, given.as_ref(), why);
-        taken.map_err(|why| refusal(SESSION, Why::BadToken, reason(why)))?;
+        let reason = |cause| logout_reason(&self.rooms, account, given.as_ref(), cause);
+        taken.map_err(|cause| refusal(SESSION, Why::BadToken, reason(cause)))?;
         let mut need = self.bounded(node, token.vector);
         need.join(&attach.cursor);
         Ok(Admitted { account, given, api_token: None, seen, need })
@@ -221,12 +227,12 @@ impl Chat {
 
     /// Checks that this server accepts clients.
     pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
-        let why = match node.state() {
+        let reason = match node.state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
             ServerState::CatchingUp => "this server is still catching up; connect to another one",
             ServerState::Stopping => "this server is shutting down; connect to another one",
         };
-        Err(refusal(request, Why::NotReady, why))
+        Err(refusal(request, Why::NotReady, reason))
     }
 
     /// Limits the number of unknown logs in a client's cursor.
@@ -260,8 +266,8 @@ impl Chat {
                     return match GatewayContext::new(self, node, now).introduce(id) {
                         Ok(Progress::Done) => self.welcome(node, now, id),
                         Ok(Progress::Waiting) => {}
-                        Err((why, reason)) => {
-                            self.reject_session(node, id, refusal(SESSION, why, reason))
+                        Err((code, reason)) => {
+                            self.reject_session(node, id, refusal(SESSION, code, reason))
                         }
                     };
                 };
@@ -276,14 +282,14 @@ impl Chat {
 
     /// Writes the requested nickname if it differs from the account's.
     fn name_session(&mut self, node: &mut Node, now: Now, id: SessionId) {
-        if let Err(no) = self.redeem_presented(node, now, id) {
-            return self.reject_session(node, id, no);
+        if let Err(rejection) = self.redeem_presented(node, now, id) {
+            return self.reject_session(node, id, rejection);
         }
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let Phase::Attaching(attaching) = &mut session.phase else { return };
-        let whose = attaching.whose;
+        let account_origin = attaching.account_origin;
         attaching.stage = Stage::Naming;
-        if whose == AccountOrigin::Created && session.gateway.is_some() {
+        if account_origin == AccountOrigin::Created && session.gateway.is_some() {
             // A visitor's name is not written.
             return self.advance(node, now, id);
         }
@@ -306,15 +312,15 @@ impl Chat {
         // one, even with a suffix.
         if let Some(nick) = wanted.filter(|_| is_free || held.is_none()) {
             // When writes are refused, an existing account attaches with its current name.
-            if let Err(no) = Self::check_writable(node, SESSION) {
-                match whose {
-                    AccountOrigin::Created => self.reject_session(node, id, no),
+            if let Err(rejection) = Self::check_writable(node, SESSION) {
+                match account_origin {
+                    AccountOrigin::Created => self.reject_session(node, id, rejection),
                     AccountOrigin::Existing => self.advance(node, now, id),
                 }
                 return;
             }
             // Charge as for a nickname change, or reattaching would allow free writes.
-            let paid = whose == AccountOrigin::Created
+            let paid = account_origin == AccountOrigin::Created
                 || self.sessions.pay(now, id, SESSION, cost::WRITE).is_ok();
             let seen = self.min_timestamp(node, now, seen, RegisterKey::Nick(account));
             let Some(seen) = seen.ok().filter(|_| paid) else {
@@ -331,7 +337,7 @@ impl Chat {
                     self.claim(node, now, id, claim);
                 }
             }
-            if whose == AccountOrigin::Created || is_freed {
+            if account_origin == AccountOrigin::Created || is_freed {
                 self.start_guest_expiry(node, now, account);
             }
         } else {

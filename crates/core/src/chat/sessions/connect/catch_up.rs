@@ -26,7 +26,7 @@ impl Chat {
         id: SessionId,
         account: AccountId,
         attach: &Attach,
-        place: u64,
+        position: u64,
     ) {
         // Withheld messages are read too. After a restart, this is how those behind a withheld one are found.
         let within = node.broadcast.durable().clone();
@@ -39,7 +39,7 @@ impl Chat {
             let rooms: Vec<_> =
                 self.rooms.directs(account).map(|room| (room, self.seen_by(id, room))).collect();
             if !takes_direct || rooms.is_empty() {
-                self.go_live(node, now, id, &attach.cursor, place);
+                self.go_live(node, now, id, &attach.cursor, position);
                 return;
             }
             let limits = &node.config.limits;
@@ -54,7 +54,7 @@ impl Chat {
             self.sessions.read(node, id, ReadPurpose::Missed, query);
             return;
         }
-        if let Some(from) = self.sessions.recent.lines.since(&attach.cursor) {
+        if let Some(from) = self.sessions.recent.entries.since(&attach.cursor) {
             self.go_live(node, now, id, &attach.cursor, from);
             return;
         }
@@ -83,27 +83,27 @@ impl Chat {
     pub(crate) fn on_missed_read(&mut self, node: &mut Node, now: Now, id: SessionId, rows: Rows) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let Phase::Attaching(attaching) = &session.phase else { return };
-        let Stage::Reading(place, _) = attaching.stage else { return };
+        let Stage::Reading(position, _) = attaching.stage else { return };
         let cursor = attaching.attach.cursor.clone();
         match rows {
-            Rows::Since(mut lines) => {
+            Rows::Since(mut entries) => {
                 // A gateway session was just sent each room's state, which old events would undo.
                 if session.is_gateway() {
-                    lines.retain(|line| line.event.subject().is_some());
+                    entries.retain(|entry| entry.event.subject().is_some());
                 }
-                self.show_all(node, now, id, lines);
+                self.show_all(node, now, id, entries);
             }
-            Rows::Waiting(lines, cut) => {
-                self.show_all(node, now, id, lines);
+            Rows::Waiting(entries, cut) => {
+                self.show_all(node, now, id, entries);
                 for (room, since) in cut {
                     self.send_gap(node, id, room, since);
                 }
             }
             Rows::TooFar(since) => self.send_gaps(node, id, since),
-            Rows::Failed(why) => {
+            Rows::Failed(error) => {
                 node.log(
                     Severity::Error,
-                    format!("could not read a client's missed messages: {why}"),
+                    format!("could not read a client's missed messages: {error}"),
                 );
                 self.send_gaps(node, id, Key::MIN);
             }
@@ -115,7 +115,7 @@ impl Chat {
             | Rows::Busy
             | Rows::Scrubbed(_) => {}
         }
-        self.go_live(node, now, id, &cursor, place);
+        self.go_live(node, now, id, &cursor, position);
     }
 
     fn show_all(
@@ -123,11 +123,11 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        lines: Vec<crate::wire::session::Line>,
+        entries: Vec<crate::wire::session::Line>,
     ) {
-        for line in lines {
-            if !self.withheld.withhold(node, &line, None) {
-                self.show_to(node, now, id, &AddressedEntry::of(line));
+        for entry in entries {
+            if !self.withheld.withhold(node, &entry, None) {
+                self.show_to(node, now, id, &AddressedEntry::of(entry));
             }
         }
     }
@@ -138,16 +138,23 @@ impl Chat {
         }
     }
 
-    /// Delivers the entries since `place` that the cursor does not cover, and makes the session
+    /// Delivers the entries since `position` that the cursor does not cover, and makes the session
     /// live. If some were already evicted from memory, the disk is queried again from where the
     /// last read ended.
-    fn go_live(&mut self, node: &mut Node, now: Now, id: SessionId, cursor: &Vector, place: u64) {
-        if !self.show_from(node, now, id, place, cursor) {
-            let place = self.sessions.recent.lines.end();
+    fn go_live(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        cursor: &Vector,
+        position: u64,
+    ) {
+        if !self.show_from(node, now, id, position, cursor) {
+            let position = self.sessions.recent.entries.end();
             let within = self.withheld.shown(node.broadcast.durable());
             let Some(session) = self.sessions.all.get_mut(&id) else { return };
             let Phase::Attaching(attaching) = &mut session.phase else { return };
-            let next = Stage::Reading(place, within.clone());
+            let next = Stage::Reading(position, within.clone());
             if let Stage::Reading(_, read) = std::mem::replace(&mut attaching.stage, next) {
                 let mut read = (*read).clone();
                 read.join(cursor);

@@ -36,15 +36,20 @@ impl Chat {
             } else if until > now.time {
                 self.sessions.schedule.schedule_idle_check(id, until);
             } else {
-                let why = "a client must attach or send a request within 10 seconds";
-                self.reject_session(node, id, refusal(SESSION, Why::Protocol, why));
+                let reason = "a client must attach or send a request within 10 seconds";
+                self.reject_session(node, id, refusal(SESSION, Why::Protocol, reason));
             }
         }
     }
 
     /// Sends a session the reason for its rejection, and ends it.
-    pub(crate) fn reject_session(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
-        self.refuse_at_once(node, id, no);
+    pub(crate) fn reject_session(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        rejection: RequestRejection,
+    ) {
+        self.refuse_at_once(node, id, rejection);
         self.end_session(id, None);
         node.emit(Output::CloseSession(id));
     }

@@ -19,9 +19,9 @@ impl Chat {
     }
 
     /// Sends a new token if the client reads entries that its tokens do not cover.
-    pub(crate) fn cover_with_token(&mut self, node: &mut Node, id: SessionId, lines: &[Line]) {
+    pub(crate) fn cover_with_token(&mut self, node: &mut Node, id: SessionId, entries: &[Line]) {
         let Some(session) = self.sessions.all.get(&id) else { return };
-        if lines.iter().any(|line| !session.causal.token_vector.covers(line.key().event())) {
+        if entries.iter().any(|entry| !session.causal.token_vector.covers(entry.key().event())) {
             self.send_current_token(node, id);
         }
     }
@@ -39,10 +39,10 @@ impl Chat {
             .iter()
             .filter(|(log, upto)| session.causal.token_vector.upto(*log) != *upto)
             .collect();
-        let told = durable;
+        let announced = durable;
         let token = session.token(node, not_everywhere.clone());
         if let Some(session) = self.sessions.all.get_mut(&id) {
-            session.causal.token_vector = told;
+            session.causal.token_vector = announced;
         }
         self.deliver_answer(node, vec![id], Item::Token(TokenBytes { token, vector }));
     }

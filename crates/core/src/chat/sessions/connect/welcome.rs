@@ -20,12 +20,12 @@ use crate::wire::session::{
 
 impl Chat {
     pub(crate) fn welcome(&mut self, node: &mut Node, now: Now, id: SessionId) {
-        let place = self.sessions.recent.lines.end();
+        let position = self.sessions.recent.entries.end();
         let durable = node.broadcast.durable().clone();
         let shown = self.withheld.shown(&durable);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let Phase::Attaching(attaching) = &mut session.phase else { return };
-        attaching.stage = Stage::Reading(place, shown);
+        attaching.stage = Stage::Reading(position, shown);
         let Attaching { attach, name, need, .. } = (**attaching).clone();
         let (account, token) =
             (session.account, session.token(node, node.broadcast.not_everywhere()));
@@ -48,7 +48,7 @@ impl Chat {
         self.start_stream(clock_ms, id);
         for RoomClosed { room, .. } in &closed {
             if attach.minor >= REMOVALS_SINCE
-                && let Err(denied) = self.check_access(clock_ms, (account, *room), Permission::Join)
+                && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Join)
             {
                 self.send_update(node, vec![id], &Removed::because(*room, &denied));
             }
@@ -86,7 +86,7 @@ impl Chat {
             self.send_update(node, vec![id], &listeners);
         }
         GatewayContext::new(self, node, now).welcomed(id);
-        self.read_missed(node, now, id, account, &attach, place);
+        self.read_missed(node, now, id, account, &attach, position);
     }
 
     /// Splits the rooms that a client claims to have open into those reopened here and those
@@ -104,26 +104,26 @@ impl Chat {
         for Opened { room: name, since } in opened {
             if let Some(room) = self.rooms.deleted_since(name, *since) {
                 self.record_alias(id, room, name);
-                let why = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
-                closed.push(RoomClosed { room, name: name.clone(), why });
+                let reason = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
+                closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }
-            let open = self.resolve_open_room(node, id, (name, *since), opened);
+            let open = self.resolve_open_room(node, id, name, *since, opened);
             let Ok(room) = open else { continue };
             if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
                 continue; // another spelling of a room already listed
             }
-            let why = match self.rooms.membership(room, account) {
+            let reason = match self.rooms.membership(room, account) {
                 // The user left, and their server died before telling them. A timestamp that the
                 // clock has not reached says nothing about when.
                 Some((key, Membership::Left)) if *since < key.hlc && key.hlc <= last => {
                     Some(ClosedWhy::Left)
                 }
                 // A removed user must rejoin first, whatever time the client claims.
-                _ => self.reopen_denial(now_ms, (account, room), name),
+                _ => self.reopen_denial(now_ms, account, room, name),
             };
-            if let Some(why) = why {
-                closed.push(RoomClosed { room, name: name.clone(), why });
+            if let Some(reason) = reason {
+                closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }
             rooms.push(self.opened_room(id, room, name, *since));
@@ -148,10 +148,10 @@ impl Chat {
         name: &str,
         since: Hlc,
     ) -> OpenedRoom {
-        let told = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
+        let reported = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
         OpenedRoom {
             id: room,
-            name: told.or_else(|| self.rooms.name(room)).unwrap_or(name).to_string(),
+            name: reported.or_else(|| self.rooms.name(room)).unwrap_or(name).to_string(),
             since,
             topic: self.rooms.topic(room).to_string(),
         }

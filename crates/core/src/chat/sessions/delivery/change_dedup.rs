@@ -51,35 +51,35 @@ impl RecentChanges {
     pub(crate) fn record(
         &mut self,
         register: RegisterKey,
-        line: &Line,
+        entry: &Line,
         winner: Option<Key>,
     ) -> DedupOutcome {
         let Some(CurrentChange { shown, duplicate: again }) = self.0.get_mut(&register) else {
-            if winner == Some(line.key()) {
+            if winner == Some(entry.key()) {
                 if self.0.len() >= CHANGES_MAX {
                     self.0.pop_first();
                 }
-                self.0.insert(register, CurrentChange { shown: line.clone(), duplicate: None });
+                self.0.insert(register, CurrentChange { shown: entry.clone(), duplicate: None });
             }
             return DedupOutcome::Change;
         };
         let of = shown.key();
-        if shown.event.actor == line.event.actor && shown.event.body == line.event.body {
-            if line.key() > again.as_ref().map_or(of, Line::key) {
-                *again = Some(line.clone());
+        if shown.event.actor == entry.event.actor && shown.event.body == entry.event.body {
+            if entry.key() > again.as_ref().map_or(of, Line::key) {
+                *again = Some(entry.clone());
             }
             return DedupOutcome::Repetition { of };
         }
-        if line.key() < of {
+        if entry.key() < of {
             return DedupOutcome::Change;
         }
-        match again.take().filter(|again| again.key() > line.key()) {
+        match again.take().filter(|again| again.key() > entry.key()) {
             Some(by) => {
                 *shown = by.clone();
                 DedupOutcome::Superseded { by }
             }
             None => {
-                *shown = line.clone();
+                *shown = entry.clone();
                 DedupOutcome::Change
             }
         }
@@ -87,7 +87,7 @@ impl RecentChanges {
 
     /// The author of the change in effect, if it is recent.
     pub(crate) fn by(&self, register: &RegisterKey) -> Option<AccountId> {
-        self.0.get(register).map(|standing| standing.shown.event.actor)
+        self.0.get(register).map(|current| current.shown.event.actor)
     }
 
     pub(crate) fn assert_invariants(&self) {
@@ -119,7 +119,7 @@ mod tests {
 
     const REGISTER: RegisterKey = RegisterKey::Topic(RoomId::new(1));
 
-    fn line(at: u64, text: &str, actor: u128) -> Line {
+    fn timeline_entry(at: u64, text: &str, actor: u128) -> Line {
         let event = Event {
             seq: at,
             hlc: Hlc::from_bits(at),
@@ -137,9 +137,9 @@ mod tests {
     fn shown(changes: &[(u64, &str)]) -> Vec<u64> {
         let (mut held, mut winner, mut shown) = (RecentChanges::default(), None, Vec::new());
         for (at, text) in changes {
-            let line = line(*at, text, 1);
-            winner = winner.max(Some(line.key()));
-            match held.record(REGISTER, &line, winner) {
+            let entry = timeline_entry(*at, text, 1);
+            winner = winner.max(Some(entry.key()));
+            match held.record(REGISTER, &entry, winner) {
                 DedupOutcome::Change => shown.push(*at),
                 DedupOutcome::Repetition { .. } => {}
                 DedupOutcome::Superseded { by } => shown.extend([*at, by.event.seq]),
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn identical_change_by_another_user_is_shown() {
         let mut held = RecentChanges::default();
-        let (ann, bob) = (line(1, "tea", 1), line(2, "tea", 2));
+        let (ann, bob) = (timeline_entry(1, "tea", 1), timeline_entry(2, "tea", 2));
         assert_eq!(held.record(REGISTER, &ann, Some(ann.key())), DedupOutcome::Change);
         assert_eq!(held.record(REGISTER, &bob, Some(bob.key())), DedupOutcome::Change);
     }
@@ -173,16 +173,20 @@ mod tests {
     #[test]
     fn already_superseded_change_is_not_remembered() {
         let mut held = RecentChanges::default();
-        let (old, beats, again) = (line(1, "tea", 1), line(2, "milk", 1), line(3, "tea", 1));
+        let (old, beats, again) = (
+            timeline_entry(1, "tea", 1),
+            timeline_entry(2, "milk", 1),
+            timeline_entry(3, "tea", 1),
+        );
         assert_eq!(held.record(REGISTER, &old, Some(beats.key())), DedupOutcome::Change);
         assert_eq!(held.record(REGISTER, &again, Some(again.key())), DedupOutcome::Change);
     }
 
     #[test]
     fn changes_remembered_are_bounded() {
-        let (mut held, line) = (RecentChanges::default(), line(1, "tea", 1));
+        let (mut held, entry) = (RecentChanges::default(), timeline_entry(1, "tea", 1));
         for room in 0..=CHANGES_MAX as u128 {
-            held.record(RegisterKey::Topic(RoomId::new(room)), &line, Some(line.key()));
+            held.record(RegisterKey::Topic(RoomId::new(room)), &entry, Some(entry.key()));
             held.assert_invariants();
         }
         assert_eq!(held.0.len(), CHANGES_MAX);
@@ -192,9 +196,9 @@ mod tests {
     #[should_panic(expected = "changes over their bound")]
     fn too_many_changes_violate_invariant() {
         let mut newest = RecentCaches::new(&Limits::default(), Vector::new(), 0);
-        let standing = CurrentChange { shown: line(1, "tea", 1), duplicate: None };
+        let current = CurrentChange { shown: timeline_entry(1, "tea", 1), duplicate: None };
         let rooms = (0..=CHANGES_MAX as u128).map(|room| RegisterKey::Topic(RoomId::new(room)));
-        newest.changes.0.extend(rooms.map(|register| (register, standing.clone())));
+        newest.changes.0.extend(rooms.map(|register| (register, current.clone())));
         newest.assert_invariants();
     }
 }

@@ -40,15 +40,15 @@ pub(crate) struct AddressedEntry {
 }
 
 impl AddressedEntry {
-    pub(crate) fn of(line: Line) -> Self {
-        let body = line.event.body();
-        Self::with(line, body.as_ref())
+    pub(crate) fn of(entry: Line) -> Self {
+        let body = entry.event.body();
+        Self::with(entry, body.as_ref())
     }
 
     /// Like `of`, with the body already decoded.
-    fn with(line: Line, body: Option<&Body>) -> Self {
+    fn with(entry: Line, body: Option<&Body>) -> Self {
         let audience = match body {
-            _ if line.event.is_update() => Some(Audience::Updates),
+            _ if entry.event.is_update() => Some(Audience::Updates),
             Some(
                 Body::Msg(_)
                 | Body::Join(_)
@@ -58,7 +58,7 @@ impl AddressedEntry {
                 | Body::Topic(_)
                 | Body::Keep(_),
             ) => Some(Audience::Room),
-            Some(Body::Direct(body)) => Some(Audience::Direct(line.event.actor, body.to)),
+            Some(Body::Direct(body)) => Some(Audience::Direct(entry.event.actor, body.to)),
             Some(
                 Body::Boot(_)
                 | Body::RoomCreate(_)
@@ -68,7 +68,7 @@ impl AddressedEntry {
             )
             | None => None,
         };
-        Self { line, audience, from: None }
+        Self { line: entry, audience, from: None }
     }
 }
 
@@ -87,25 +87,26 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        (entry, outcome): (&Entry, Outcome),
+        entry: &Entry,
+        outcome: Outcome,
         annotated: &Annotated,
     ) -> Option<Entry> {
         let event = &entry.event;
-        let mut line = Line { origin: entry.log.origin, event: event.clone() };
+        let mut timeline_entry = Line { origin: entry.log.origin, event: event.clone() };
         let body = event.body();
         if let Some(identity) = event.identity() {
             let content = || body.as_ref().map_or(0, content_hash);
-            self.sessions.recent.mids.record(identity, line.key(), content);
+            self.sessions.recent.mids.record(identity, timeline_entry.key(), content);
         }
         if let Some(change) = event.asked_as() {
-            self.sessions.recent.mids.record(change, line.key(), || 0);
+            self.sessions.recent.mids.record(change, timeline_entry.key(), || 0);
         }
-        let is_annotated = line.refresh(|message| annotated.get(message));
-        let current = is_annotated.then(|| Entry { event: line.event.clone(), ..*entry });
+        let is_annotated = timeline_entry.refresh(|message| annotated.get(message));
+        let current = is_annotated.then(|| Entry { event: timeline_entry.event.clone(), ..*entry });
         let from = match outcome {
             Outcome::Alias { of } => {
                 // The message is already in the timeline.
-                self.sessions.recent.lines.alias(of, line.key());
+                self.sessions.recent.entries.alias(of, timeline_entry.key());
                 return current;
             }
             Outcome::Expired => return None, // it is gone already
@@ -113,12 +114,12 @@ impl Chat {
             // Its sender may have resent it, and gets an update that it is deleted.
             Outcome::New | Outcome::Deleted | Outcome::NoMessage => None,
         };
-        let shown = AddressedEntry { from, ..AddressedEntry::with(line, body.as_ref()) };
+        let shown = AddressedEntry { from, ..AddressedEntry::with(timeline_entry, body.as_ref()) };
         let news = self.deduplicate(&shown.line, body.as_ref());
         if let DedupOutcome::Repetition { of } = news {
             // A client that got this duplicate from another server does not need the original from
             // this one.
-            self.sessions.recent.lines.alias(of, shown.line.key());
+            self.sessions.recent.entries.alias(of, shown.line.key());
             return None;
         }
         self.show_to_all(node, now, &shown);
@@ -129,11 +130,11 @@ impl Chat {
     }
 
     /// Decides what to show for an event, given those already shown.
-    fn deduplicate(&mut self, line: &Line, body: Option<&Body>) -> DedupOutcome {
-        let register = body.and_then(|body| register_of(line.event.room, body));
+    fn deduplicate(&mut self, entry: &Line, body: Option<&Body>) -> DedupOutcome {
+        let register = body.and_then(|body| register_of(entry.event.room, body));
         let Some(register) = register else { return DedupOutcome::Change };
         let winner = self.rooms.winner(&register);
-        self.sessions.recent.changes.record(register, line, winner)
+        self.sessions.recent.changes.record(register, entry, winner)
     }
 
     /// Delivers an entry to its audience and caches it for clients that attach later, unless it
@@ -149,10 +150,11 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        (line, from): (Line, Option<Key>),
+        entry: Line,
+        from: Option<Key>,
     ) {
-        if !line.origin.is_import() || line.event.is_update() || bug!(ImportReleasedLive) {
-            self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(line) });
+        if !entry.origin.is_import() || entry.event.is_update() || bug!(ImportReleasedLive) {
+            self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(entry) });
         }
     }
 
@@ -170,16 +172,16 @@ impl Chat {
             Audience::Updates => self.sessions_in(shown.line.event.room).into_iter().collect(),
         };
         self.show(node, now, ids, shown);
-        self.sessions.recent.lines.push(shown.line.clone(), audience, shown.from);
+        self.sessions.recent.entries.push(shown.line.clone(), audience, shown.from);
     }
 
     /// Delivers an entry to everyone who shares a room with its author.
-    pub(crate) fn show_to_neighbours(&mut self, node: &mut Node, now: Now, line: Line) {
-        let actor = line.event.actor;
+    pub(crate) fn show_to_neighbours(&mut self, node: &mut Node, now: Now, entry: Line) {
+        let actor = entry.event.actor;
         let open = self.sessions.index.rooms.iter();
         let shared = open.filter(|(room, _)| self.is_participant(**room, actor));
         let ids: BTreeSet<SessionId> = shared.flat_map(|(_, ids)| ids.iter().copied()).collect();
-        let shown = AddressedEntry { line, audience: Some(Audience::Room), from: None };
+        let shown = AddressedEntry { line: entry, audience: Some(Audience::Room), from: None };
         self.show(node, now, ids.into_iter().collect(), &shown);
     }
 
@@ -190,7 +192,7 @@ impl Chat {
         room: RoomId,
         account: AccountId,
         before: Option<Hlc>,
-        why: &ClosedWhy,
+        reason: &ClosedWhy,
     ) {
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
         for id in ids {
@@ -200,7 +202,7 @@ impl Chat {
                 continue;
             }
             let Some(OpenRoom { name, .. }) = self.leave_room(id, room, None) else { continue };
-            let closed = RoomClosed { room, name, why: why.clone() };
+            let closed = RoomClosed { room, name, why: reason.clone() };
             self.deliver_answer(node, vec![id], Item::RoomClosed(closed));
         }
     }
@@ -211,10 +213,10 @@ impl Chat {
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
         for id in ids {
             let Some(session) = self.sessions.all.get_mut(&id) else { continue };
-            let asked =
+            let is_requested =
                 session.pending.answers.iter().any(|(_, a)| matches!(a, PendingResponse::Named(_)))
                     || session.claim.is_some();
-            if session.nick == nick || asked || !session.is_live() || bug!(LoserUntold) {
+            if session.nick == nick || is_requested || !session.is_live() || bug!(LoserUntold) {
                 continue;
             }
             session.nick.clone_from(&nick);
@@ -247,7 +249,7 @@ impl Chat {
         }
         let limit = node.config.limits.session_queue_bytes;
         let cost = shown.line.event.cost();
-        let (to, told) = (Recipients::of(&ids), self.sessions.traffic);
+        let (to, traffic) = (Recipients::of(&ids), self.sessions.traffic);
         let horizon = now.wall_ms.saturating_add(node.config.timing.max_skew_ms);
         let mut late = Vec::new();
         let mut fell_behind = false;
@@ -264,7 +266,7 @@ impl Chat {
                 *least = key.min(*least);
                 return false;
             }
-            session.pending.queue.add(told, cost, to);
+            session.pending.queue.add(traffic, cost, to);
             let is_late = !is_update
                 && session
                     .rooms
@@ -276,8 +278,8 @@ impl Chat {
             !is_late
         });
         if fell_behind {
-            let what = "slow client: send queue full, it will refetch the missed messages";
-            node.log(Severity::Info, what.into());
+            let message = "slow client: send queue full, it will refetch the missed messages";
+            node.log(Severity::Info, message.into());
         }
         if !(ids.is_empty() && late.is_empty()) {
             self.sessions.traffic.add(cost, to);
@@ -291,10 +293,10 @@ impl Chat {
         }
         for (sessions, late) in [(ids, false), (late, true)] {
             if !sessions.is_empty() {
-                let told = Shown { line: shown.line.clone(), late };
+                let copy = Shown { line: shown.line.clone(), late };
                 let item = match shown.from.filter(|_| !is_update) {
-                    Some(from) => Item::Moved(Moved { shown: told, from }),
-                    None => Item::Event(told),
+                    Some(from) => Item::Moved(Moved { shown: copy, from }),
+                    None => Item::Event(copy),
                 };
                 self.output_translated(node, sessions, item, cost);
             }
@@ -339,20 +341,20 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        place: u64,
+        position: u64,
         cursor: &Vector,
     ) -> bool {
-        let Some(lines) = self.sessions.recent.lines.from(place) else { return false };
-        let lines: Vec<AddressedEntry> = lines
-            .filter(|kept| !kept.is_covered(cursor))
-            .map(|kept| AddressedEntry {
-                line: kept.line.clone(),
-                audience: Some(kept.audience),
-                from: kept.from,
+        let Some(entries) = self.sessions.recent.entries.from(position) else { return false };
+        let entries: Vec<AddressedEntry> = entries
+            .filter(|cached| !cached.is_covered(cursor))
+            .map(|cached| AddressedEntry {
+                line: cached.entry.clone(),
+                audience: Some(cached.audience),
+                from: cached.from,
             })
             .collect();
-        for line in lines {
-            self.show_to(node, now, id, &line);
+        for entry in entries {
+            self.show_to(node, now, id, &entry);
         }
         true
     }
@@ -360,9 +362,9 @@ impl Chat {
     /// Accounts for bytes sent to a client, and reports any gaps once its queue has space.
     pub(crate) fn on_drained(&mut self, node: &mut Node, id: SessionId, bytes: usize) {
         let limit = node.config.limits.session_queue_bytes;
-        let told = self.sessions.traffic;
+        let traffic = self.sessions.traffic;
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
-        session.pending.queue.take(told, bytes);
+        session.pending.queue.take(traffic, bytes);
         if session.pending.gapped.is_empty() || session.pending.queue.bytes() > limit / 2 {
             return;
         }

@@ -223,8 +223,8 @@ impl Followers {
 
     pub(crate) fn assert_invariants(&self) {
         let known: usize = self.all.values().map(|follower| follower.rooms.len()).sum();
-        let told: usize = self.in_room.values().map(BTreeSet::len).sum();
-        assert_eq!(known, told, "a room knows whom it concerns");
+        let indexed: usize = self.in_room.values().map(BTreeSet::len).sum();
+        assert_eq!(known, indexed, "a room knows whom it concerns");
         for (id, follower) in &self.all {
             assert!(!follower.is_due || self.due.contains(id), "who is due has a turn");
         }
@@ -265,24 +265,24 @@ impl Chat {
         &mut self,
         node: &mut Node,
         sessions: Vec<SessionId>,
-        fact: &T,
+        update: &T,
     ) {
-        self.deliver_answer(node, sessions, Item::Fact(fact.to_fact()));
+        self.deliver_answer(node, sessions, Item::Fact(update.to_fact()));
     }
 
     fn follow(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         let before = self.sessions.followers.remove(id);
-        if let Some((asked, _)) = before.and_then(|follower| follower.request) {
+        if let Some((requested, _)) = before.and_then(|follower| follower.request) {
             // Complete the earlier request, since everything is sent again.
-            self.answer(node, id, Item::Done(Plain { request: asked }));
+            self.answer(node, id, Item::Done(Plain { request: requested }));
         }
         let Some(session) = self.sessions.all.get_mut(&id).filter(|s| s.is_live()) else { return };
         session.follows = true;
         let account = session.account;
         let reader = self.reader(account);
-        let asked = Some((request, now.time + FIRST_WAIT));
+        let requested = Some((request, now.time + FIRST_WAIT));
         let mut follower =
-            Follower { reader: reader.clone(), request: asked, ..Follower::default() };
+            Follower { reader: reader.clone(), request: requested, ..Follower::default() };
         let rooms = self.rooms.memberships(account).chain(self.rooms.directs(account));
         let rooms: Vec<RoomId> =
             rooms.filter(|room| self.has_conversation(account, *room)).collect();
@@ -352,8 +352,8 @@ impl Chat {
 
     /// Counts a message as unread from now on, unless it is withheld.
     fn count_message(&mut self, node: &Node, entry: &Entry, outcome: Outcome) {
-        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
-        if !self.withheld.has(node, &line) {
+        let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
+        if !self.withheld.has(node, &timeline_entry) {
             self.tails.apply(entry, outcome);
         }
     }

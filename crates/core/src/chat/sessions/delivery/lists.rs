@@ -132,11 +132,11 @@ impl Chat {
         rooms
     }
 
-    fn link_status(&self, node: &Node, slot: &Slot) -> LinkStatus {
-        let link = node.links.iter().find(|(_, peer)| peer.slot == *slot).map(|(id, _)| *id);
+    fn link_status(&self, node: &Node, server_name: &Slot) -> LinkStatus {
+        let link = node.links.iter().find(|(_, peer)| peer.slot == *server_name).map(|(id, _)| *id);
         let (state, rtt_micros) = link.map_or((LinkState::Down, 0), |id| node.health.link(id));
         let behind = link.map_or(0, |id| node.broadcast.behind(id));
-        LinkStatus { server: slot.clone(), state, rtt_micros, behind }
+        LinkStatus { server: server_name.clone(), state, rtt_micros, behind }
     }
 }
 

@@ -46,19 +46,21 @@ impl Sessions {
     }
 
     /// Applies the updates that were delivered during a disk read, from the cache's position
-    /// `place` on. The client ignored those for messages that it did not have yet. Returns `false`
+    /// `position` on. The client ignored those for messages that it did not have yet. Returns `false`
     /// if they are no longer cached.
-    pub(crate) fn refresh_rows(&self, place: u64, rows: &mut Rows) -> bool {
-        let (Rows::Page(lines, _)
-        | Rows::Since(lines)
-        | Rows::Waiting(lines, _)
-        | Rows::Searched(Found { lines, .. })) = rows
+    pub(crate) fn refresh_rows(&self, position: u64, rows: &mut Rows) -> bool {
+        let (Rows::Page(entries, _)
+        | Rows::Since(entries)
+        | Rows::Waiting(entries, _)
+        | Rows::Searched(Found { lines: entries, .. })) = rows
         else {
             return true;
         };
-        let Some(updated) = self.recent.lines.updated_since(place) else { return lines.is_empty() };
+        let Some(updated) = self.recent.entries.updated_since(position) else {
+            return entries.is_empty();
+        };
         if !bug!(ReadRacesUpdate) {
-            lines.iter_mut().for_each(|line| _ = line.refresh(|message| updated.get(message)));
+            entries.iter_mut().for_each(|entry| _ = entry.refresh(|message| updated.get(message)));
         }
         true
     }
@@ -73,7 +75,7 @@ impl Chat {
         self.withheld.refresh(|message| annotated.get(message));
         if !bug!(CacheKeepsDeleted) {
             let is_shown = |state: &&Annotations| self.withheld.allows(node, state);
-            self.sessions.recent.lines.refresh(|message| annotated.get(message).filter(is_shown));
+            self.sessions.recent.entries.refresh(|message| annotated.get(message).filter(is_shown));
         }
     }
 
@@ -82,7 +84,8 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        (entry, outcome): (&Entry, Outcome),
+        entry: &Entry,
+        outcome: Outcome,
         annotated: &Annotated,
     ) {
         let (event, origin) = (&entry.event, entry.log.origin);
@@ -107,17 +110,17 @@ impl Chat {
             return;
         }
         for event in event.updates(event.key(origin)) {
-            let mut line = Line { origin, event };
-            if line.refresh(|message| annotated.get(message)) {
-                self.show_to_all(node, now, &AddressedEntry::of(line));
+            let mut timeline_entry = Line { origin, event };
+            if timeline_entry.refresh(|message| annotated.get(message)) {
+                self.show_to_all(node, now, &AddressedEntry::of(timeline_entry));
             }
         }
     }
 
     /// Refreshes the cache with an update that is no longer withheld.
-    pub(crate) fn on_update_released(&mut self, line: &Line) {
-        if let Some(MessageUpdate { message, annotations, .. }) = line.event.update() {
-            self.sessions.recent.lines.refresh(|of| (*of == message).then_some(&annotations));
+    pub(crate) fn on_update_released(&mut self, entry: &Line) {
+        if let Some(MessageUpdate { message, annotations, .. }) = entry.event.update() {
+            self.sessions.recent.entries.refresh(|of| (*of == message).then_some(&annotations));
         }
     }
 
@@ -125,7 +128,7 @@ impl Chat {
     pub(crate) fn on_account_erased(&mut self, node: &mut Node, now: Now, account: AccountId) {
         let deleted = Annotations::deleted();
         self.withheld.refresh(|message| (message.account == account).then_some(&deleted));
-        self.sessions.recent.lines.clear();
+        self.sessions.recent.entries.clear();
         for room in Vec::from_iter(self.rooms.sums().map(|(room, _)| room)) {
             self.tails.invalidate(room);
             self.changed(now, room);

@@ -43,42 +43,43 @@ impl Chat {
         &mut self,
         node: &mut Node,
         id: SessionId,
-        (request, complete): (RequestId, bool),
-        lines: Vec<Line>,
+        request: RequestId,
+        complete: bool,
+        entries: Vec<Line>,
         more: bool,
     ) {
-        let mut lines = self.withheld.filter_visible(node, lines);
-        let deleted: Vec<Line> = lines.extract_if(.., |line| line.event.is_update()).collect();
+        let mut entries = self.withheld.filter_visible(node, entries);
+        let deleted: Vec<Line> = entries.extract_if(.., |entry| entry.event.is_update()).collect();
         if self.sessions.takes_message_updates(id) {
             deleted.iter().for_each(|update| self.answer(node, id, update_item(update)));
         }
-        let (lines, cut) = newest_lines(lines);
-        self.cover_with_token(node, id, &lines);
+        let (entries, cut) = newest_entries(entries);
+        self.cover_with_token(node, id, &entries);
         let unreachable = node.unreachable();
-        let page = Page { request, lines, more: more || cut, complete, unreachable };
+        let page = Page { request, lines: entries, more: more || cut, complete, unreachable };
         self.answer(node, id, Item::Page(page));
     }
 }
 
 /// The events that belong to this room. If a log is forked, the event at a position may be a
 /// different one.
-pub(crate) fn lines_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
+pub(crate) fn entries_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
     let in_room = entries.into_iter().filter(|entry| entry.event.room == room);
     in_room.map(|entry| Line { origin: entry.log.origin, event: entry.event }).collect()
 }
 
 /// The newest entries that fit a page, and whether older ones were cut off.
-pub(crate) fn newest_lines(mut lines: Vec<Line>) -> (Vec<Line>, bool) {
+pub(crate) fn newest_entries(mut entries: Vec<Line>) -> (Vec<Line>, bool) {
     let mut bytes = 0;
-    let fits = lines
+    let fits = entries
         .iter()
         .rev()
-        .take_while(|line| {
-            bytes += line.event.cost();
+        .take_while(|entry| {
+            bytes += entry.event.cost();
             bytes <= PAGE_BYTES_MAX
         })
         .count();
-    let cut = lines.len() - fits;
-    lines.drain(..cut);
-    (lines, cut > 0)
+    let cut = entries.len() - fits;
+    entries.drain(..cut);
+    (entries, cut > 0)
 }

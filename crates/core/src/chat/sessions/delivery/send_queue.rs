@@ -23,7 +23,7 @@ use crate::types::id::SessionId;
 pub(crate) struct TrafficCounters {
     all: u64,
     /// The part of it that was entries for more than one client.
-    lines: u64,
+    entry_bytes: u64,
     /// The value of `all` at the last scan of all queues.
     last_scan: u64,
     /// An upper bound on the entry bytes queued at that time.
@@ -48,7 +48,7 @@ impl TrafficCounters {
     pub(crate) const fn add(&mut self, cost: usize, to: Recipients) {
         self.all += cost as u64;
         if matches!(to, Recipients::Several) {
-            self.lines += cost as u64;
+            self.entry_bytes += cost as u64;
         }
     }
 }
@@ -73,9 +73,9 @@ impl SessionQueue {
         self.bytes
     }
 
-    pub(crate) fn add(&mut self, told: TrafficCounters, cost: usize, to: Recipients) {
+    pub(crate) fn add(&mut self, traffic: TrafficCounters, cost: usize, to: Recipients) {
         if self.bytes == 0 {
-            let (taken_at, now) = (told.all, told.lines);
+            let (taken_at, now) = (traffic.all, traffic.entry_bytes);
             *self = Self { drained_at: taken_at, oldest: now, mark: now, ..Self::default() };
         }
         self.bytes += cost;
@@ -85,19 +85,20 @@ impl SessionQueue {
     }
 
     /// Accounts for this many bytes sent, oldest first.
-    pub(crate) fn take(&mut self, told: TrafficCounters, bytes: usize) {
+    pub(crate) fn take(&mut self, traffic: TrafficCounters, bytes: usize) {
         self.bytes = self.bytes.saturating_sub(bytes);
         self.alone = self.alone.min(self.bytes);
-        self.drained_at = told.all;
+        self.drained_at = traffic.all;
         self.before_mark = self.before_mark.saturating_sub(bytes);
         if self.before_mark == 0 {
-            (self.oldest, self.mark, self.before_mark) = (self.mark, told.lines, self.bytes);
+            (self.oldest, self.mark, self.before_mark) =
+                (self.mark, traffic.entry_bytes, self.bytes);
         }
     }
 
     /// The bytes of entries delivered since the oldest item in the queue.
-    const fn lag(&self, told: TrafficCounters) -> u64 {
-        if self.bytes == 0 { 0 } else { told.lines - self.oldest }
+    const fn lag(&self, traffic: TrafficCounters) -> u64 {
+        if self.bytes == 0 { 0 } else { traffic.entry_bytes - self.oldest }
     }
 }
 
@@ -117,21 +118,21 @@ impl Sessions {
     /// The sessions to disconnect so that the server-wide limits hold. It scans only after each
     /// eighth of the smaller limit in traffic, which keeps the cost per item low.
     fn overdue(&mut self, limits: &Limits) -> Vec<SessionId> {
-        let told = self.traffic;
+        let traffic = self.traffic;
         let step = limits.answers_bytes.min(limits.lines_bytes) as u64 / 8;
-        if told.all - told.last_scan < step {
+        if traffic.all - traffic.last_scan < step {
             return Vec::new();
         }
         let lag_max = limits.lines_bytes as u64 / 4 * 3;
         // Short queues pin little memory, however old their contents are.
         let waits =
             self.all.values().map(|session| session.pending.queue.bytes as u64).sum::<u64>();
-        (self.traffic.last_scan, self.traffic.waited) = (told.all, waits.min(lag_max));
+        (self.traffic.last_scan, self.traffic.waited) = (traffic.all, waits.min(lag_max));
         let mut overdue = Vec::new();
         let mut others = Vec::new();
         let mut bytes = 0;
         for (id, session) in &self.all {
-            if waits > lag_max && session.pending.queue.lag(told) > lag_max {
+            if waits > lag_max && session.pending.queue.lag(traffic) > lag_max {
                 overdue.push(*id);
                 continue;
             }
@@ -173,11 +174,11 @@ impl Chat {
         if overdue.is_empty() {
             return;
         }
-        let what = format!(
+        let message = format!(
             "disconnected {} clients that are not reading: send queues are full",
             overdue.len()
         );
-        node.log(Severity::Warn, what);
+        node.log(Severity::Warn, message);
         for id in overdue {
             self.drop_session(node, id);
         }
@@ -190,39 +191,39 @@ mod tests {
 
     #[test]
     fn queue_tracks_lag_while_never_empty() {
-        let (mut told, mut queue) = (TrafficCounters::default(), SessionQueue::default());
-        told.add(1000, Recipients::Several); // before the session attached
+        let (mut traffic, mut queue) = (TrafficCounters::default(), SessionQueue::default());
+        traffic.add(1000, Recipients::Several); // before the session attached
         let mut show = |queue: &mut SessionQueue, cost: usize| {
-            queue.add(told, cost, Recipients::Several);
-            told.add(cost, Recipients::Several);
-            told
+            queue.add(traffic, cost, Recipients::Several);
+            traffic.add(cost, Recipients::Several);
+            traffic
         };
         for _ in 0..100 {
-            let told = show(&mut queue, 10);
+            let traffic = show(&mut queue, 10);
             // The client reads everything before this item.
-            queue.take(told, queue.bytes() - 10);
-            assert!(queue.lag(told) <= 30, "{queue:?}");
+            queue.take(traffic, queue.bytes() - 10);
+            assert!(queue.lag(traffic) <= 30, "{queue:?}");
         }
         for n in 1..=5 {
-            let told = show(&mut queue, 10);
-            assert!((10 * n..=10 * n + 30).contains(&queue.lag(told)), "{queue:?}");
+            let traffic = show(&mut queue, 10);
+            assert!((10 * n..=10 * n + 30).contains(&queue.lag(traffic)), "{queue:?}");
         }
-        let told = show(&mut queue, 10);
-        queue.take(told, usize::MAX);
-        assert_eq!((queue.bytes(), queue.lag(told)), (0, 0));
+        let traffic = show(&mut queue, 10);
+        queue.take(traffic, usize::MAX);
+        assert_eq!((queue.bytes(), queue.lag(traffic)), (0, 0));
     }
 
     #[test]
     fn exclusive_bytes_are_never_undercounted() {
-        let (told, mut queue) = (TrafficCounters::default(), SessionQueue::default());
-        queue.add(told, 10, Recipients::Several);
-        queue.add(told, 5, Recipients::One);
-        queue.take(told, 10);
+        let (traffic, mut queue) = (TrafficCounters::default(), SessionQueue::default());
+        queue.add(traffic, 10, Recipients::Several);
+        queue.add(traffic, 5, Recipients::One);
+        queue.take(traffic, 10);
         assert_eq!((queue.bytes(), queue.alone), (5, 5));
-        queue.add(told, 10, Recipients::Several);
-        queue.take(told, 5);
+        queue.add(traffic, 10, Recipients::Several);
+        queue.take(traffic, 5);
         assert_eq!((queue.bytes(), queue.alone), (10, 5), "it may be among what is left");
-        queue.take(told, 6);
+        queue.take(traffic, 6);
         assert_eq!((queue.bytes(), queue.alone), (4, 4));
     }
 }

@@ -59,14 +59,14 @@ struct RoomSubscription {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomSnapshot {
     /// The number of participants.
-    people: usize,
+    participants: usize,
     /// The updates that features provide for it.
-    facts: Vec<Fact>,
+    updates: Vec<Fact>,
 }
 
 impl RoomSnapshot {
     const fn is_large(&self) -> bool {
-        self.people > LARGE_ROOM
+        self.participants > LARGE_ROOM
     }
 }
 
@@ -95,12 +95,9 @@ impl Subscriptions {
         self.own.insert(account);
     }
 
-    fn watch(&mut self, id: SessionId, room: RoomId, sight: RoomSnapshot) {
-        let new = || RoomSubscription {
-            sessions: BTreeSet::new(),
-            snapshot: sight,
-            next_at: Time::default(),
-        };
+    fn watch(&mut self, id: SessionId, room: RoomId, snapshot: RoomSnapshot) {
+        let new =
+            || RoomSubscription { sessions: BTreeSet::new(), snapshot, next_at: Time::default() };
         self.watched.entry(room).or_insert_with(new).sessions.insert(id);
     }
 
@@ -196,15 +193,16 @@ impl Chat {
         let accounts = std::mem::take(&mut self.sessions.subscriptions.accounts);
         let mut rooms = std::mem::take(&mut self.sessions.subscriptions.rooms);
         let watched = self.sessions.subscriptions.watched.iter();
-        let has_any = |room: RoomId, people: usize| {
+        let has_any = |room: RoomId, users: usize| {
             // Iterate over the smaller set, since either may have thousands of entries.
-            if people < accounts.len() {
-                let mut people = self.rooms.members(room).chain(self.presence.in_room(room));
-                return people.any(|account| accounts.contains(&account));
+            if users < accounts.len() {
+                let mut users = self.rooms.members(room).chain(self.presence.in_room(room));
+                return users.any(|account| accounts.contains(&account));
             }
             accounts.iter().any(|account| self.is_participant(room, *account))
         };
-        let theirs = watched.filter(|(room, watched)| has_any(**room, watched.snapshot.people));
+        let theirs =
+            watched.filter(|(room, watched)| has_any(**room, watched.snapshot.participants));
         rooms.extend(theirs.map(|(room, _)| *room));
         rooms
     }
@@ -215,14 +213,14 @@ impl Chat {
             self.sessions.subscriptions.rooms.insert(room);
             return;
         }
-        let sight = self.room_snapshot(room);
+        let snapshot = self.room_snapshot(room);
         let Some(watched) = self.sessions.subscriptions.watched.get_mut(&room) else { return };
-        if sight.is_large() || watched.sessions.len() > LARGE_ROOM {
+        if snapshot.is_large() || watched.sessions.len() > LARGE_ROOM {
             watched.next_at = now.time + LARGE_ROOM_INTERVAL;
         }
-        let before = std::mem::replace(&mut watched.snapshot, sight);
-        let is_news = |fact: &&Fact| !before.facts.contains(fact);
-        let news: Vec<Fact> = watched.snapshot.facts.iter().filter(is_news).cloned().collect();
+        let before = std::mem::replace(&mut watched.snapshot, snapshot);
+        let is_news = |update: &&Fact| !before.updates.contains(update);
+        let news: Vec<Fact> = watched.snapshot.updates.iter().filter(is_news).cloned().collect();
         if news.is_empty() {
             return;
         }
@@ -230,8 +228,8 @@ impl Chat {
         let (behind, ready): (Vec<SessionId>, Vec<SessionId>) =
             sessions.into_iter().partition(|id| self.is_backlogged(node, *id));
         self.sessions.subscriptions.behind.extend(behind.into_iter().map(|id| (id, room)));
-        for fact in news {
-            self.deliver_answer(node, ready.clone(), Item::Fact(fact));
+        for update in news {
+            self.deliver_answer(node, ready.clone(), Item::Fact(update));
         }
     }
 
@@ -246,8 +244,8 @@ impl Chat {
             let Some(watched) = watched.filter(|watched| watched.sessions.contains(&id)) else {
                 continue;
             };
-            for fact in watched.snapshot.facts.clone() {
-                self.deliver_answer(node, vec![id], Item::Fact(fact));
+            for update in watched.snapshot.updates.clone() {
+                self.deliver_answer(node, vec![id], Item::Fact(update));
             }
         }
     }
@@ -255,8 +253,8 @@ impl Chat {
     fn room_snapshot(&self, room: RoomId) -> RoomSnapshot {
         let is_absent = |member: &AccountId| !self.presence.is_in(room, *member);
         let absent = self.rooms.members(room).filter(is_absent).count();
-        let people = self.presence.count_in(room) + absent;
-        RoomSnapshot { people, facts: features::room_updates(self, room) }
+        let users = self.presence.count_in(room) + absent;
+        RoomSnapshot { participants: users, updates: features::room_updates(self, room) }
     }
 
     /// Sends an account's account-wide state to these sessions.
@@ -266,8 +264,8 @@ impl Chat {
         account: AccountId,
         sessions: &[SessionId],
     ) {
-        for fact in features::account_updates(self, account) {
-            self.deliver_answer(node, sessions.to_vec(), Item::Fact(fact));
+        for update in features::account_updates(self, account) {
+            self.deliver_answer(node, sessions.to_vec(), Item::Fact(update));
         }
     }
 
@@ -282,15 +280,15 @@ impl RequestContext<'_> {
     pub(crate) fn watch(&mut self, room: RoomId) -> Result<(), Refusal> {
         let session = self.chat.sessions.all.get(&self.id);
         if !session.is_some_and(|session| session.rooms.contains_key(&room)) {
-            let why = "open the room before watching its member list";
-            return Err((Why::Forbidden, why.into()));
+            let reason = "open the room before watching its member list";
+            return Err((Why::Forbidden, reason.into()));
         }
         self.chat.collect_presence_changes(self.now);
         // After a server failure thousands subscribe at once. The first pays for the snapshot. The
         // others get the same one, and later changes with the regular update.
         let watched = self.chat.sessions.subscriptions.watched.get(&room);
-        let sight = match watched.map(|watched| watched.snapshot.clone()) {
-            Some(sight) => sight,
+        let snapshot = match watched.map(|watched| watched.snapshot.clone()) {
+            Some(snapshot) => snapshot,
             None => {
                 let entries = self.presence().count_in(room) + self.rooms().members(room).count();
                 if !self.pay_list(entries) {
@@ -299,17 +297,17 @@ impl RequestContext<'_> {
                 self.chat.room_snapshot(room)
             }
         };
-        let told = sight.facts.clone();
-        self.chat.sessions.subscriptions.watch(self.id, room, sight);
-        told.into_iter().for_each(|fact| self.answer(Item::Fact(fact)));
+        let updates = snapshot.updates.clone();
+        self.chat.sessions.subscriptions.watch(self.id, room, snapshot);
+        updates.into_iter().for_each(|update| self.answer(Item::Fact(update)));
         self.done();
         Ok(())
     }
 
     /// Sets the requester's away status.
-    pub(crate) fn set_away(&mut self, why: Option<String>) {
+    pub(crate) fn set_away(&mut self, reason: Option<String>) {
         let account = self.account();
-        self.chat.set_away(self.node, self.now, account, why);
+        self.chat.set_away(self.node, self.now, account, reason);
     }
 }
 

@@ -42,8 +42,8 @@ pub(super) enum Notice {
 
 impl Notice {
     pub(super) fn encode(&self, account: AccountId, after: &[EventId]) -> RawEphemeral {
-        let what = to_bytes(&(after, self));
-        RawEphemeral { account, room: RoomId::new(0), number: NOTICE_EVENT, what }
+        let payload = to_bytes(&(after, self));
+        RawEphemeral { account, room: RoomId::new(0), number: NOTICE_EVENT, what: payload }
     }
 }
 
@@ -76,8 +76,9 @@ impl GatewayContext<'_> {
     }
 
     /// Handles another server's notice.
-    pub(crate) fn on_notice(&mut self, slot: &Slot, event: &RawEphemeral) {
-        let sender = self.node.links.values().find(|peer| peer.slot == *slot).map(|it| it.origin);
+    pub(crate) fn on_notice(&mut self, server_name: &Slot, event: &RawEphemeral) {
+        let sender =
+            self.node.links.values().find(|peer| peer.slot == *server_name).map(|it| it.origin);
         if let (Some(sender), Ok((after, notice))) = (sender, postcard::from_bytes(&event.what)) {
             self.enqueue(sender, event.account, after, notice);
         }

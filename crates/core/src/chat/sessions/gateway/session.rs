@@ -123,7 +123,7 @@ impl Gateways {
 impl RequestContext<'_> {
     pub(crate) fn start_gateway(&mut self, start: &StartGateway) -> Result<(), Refusal> {
         self.require_before_attach()?;
-        self.node.require_version(GATEWAYS_FROM).map_err(|why| (Why::Forbidden, why))?;
+        self.node.require_version(GATEWAYS_FROM).map_err(|error| (Why::Forbidden, error))?;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.gateway = Some(Box::new(GatewaySession {
                 device: start.device.clone(),

@@ -6,9 +6,10 @@
 use super::GatewayContext;
 use crate::chat::register_kinds::ROOM;
 use crate::chat::rooms::rules::FOUNDER;
+use crate::chat::sessions::request::write::Author;
+use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
-use crate::types::time::Hlc;
 
 impl GatewayContext<'_> {
     /// Transfers a room if its founder was a visitor and is gone. A server in a minority doesn't,
@@ -18,9 +19,14 @@ impl GatewayContext<'_> {
             return;
         }
         let Some(successor) = self.chat.rooms.successor(room) else { return };
-        let (by, what) = ((successor, None, Hlc::default()), (ROOM, room, FOUNDER));
+        let (by, register) =
+            (Author::without_session(successor), FeatureKey::new(ROOM, room, FOUNDER));
         // After a failure, the next join tries again.
-        if self.chat.write_change(self.node, self.now, by, what, Merge::Last, &successor).is_ok() {
+        if self
+            .chat
+            .write_change(self.node, self.now, by, register, Merge::Last, &successor)
+            .is_ok()
+        {
             self.chat.gateways.transferring.insert(room);
         }
     }

@@ -38,8 +38,8 @@ pub(crate) struct Users {
 }
 
 fn profile_event(account: AccountId, since_ms: u64, profile: &Profile) -> RawEphemeral {
-    let what = crate::types::to_bytes(&(since_ms, profile));
-    RawEphemeral { account, room: RoomId::new(0), number: PROFILE_EVENT, what }
+    let payload = crate::types::to_bytes(&(since_ms, profile));
+    RawEphemeral { account, room: RoomId::new(0), number: PROFILE_EVENT, what: payload }
 }
 
 impl Users {

@@ -51,7 +51,7 @@ pub(crate) fn needs_account(request: &Request) -> bool {
         SetNotifyAll::NUMBER,
         SubscribePush::NUMBER,
     ];
-    matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
+    matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
 }
 
 /// Where a visitor is connected.
@@ -133,7 +133,7 @@ impl GatewayContext<'_> {
         let lost = self.lost_holder(nick).filter(|lost| self.chat.addresses.of(*lost) == address);
         if lost.is_none() {
             let is_free = self.chat.require_free_nick(self.node, AccountId::new(0), nick);
-            is_free.map_err(|(why, reason)| refusal(SESSION, why, reason))?;
+            is_free.map_err(|(code, reason)| refusal(SESSION, code, reason))?;
         }
         let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
         self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
@@ -297,8 +297,8 @@ impl GatewayContext<'_> {
         }
         let before = self.chat.gateways.homes.of.insert(account, Home::Remote(sender));
         if let Some(Home::Local(id)) = before {
-            let why = "you have connected to another server under this name";
-            self.chat.reject_session(self.node, id, refusal(SESSION, Why::NameTaken, why));
+            let cause = "you have connected to another server under this name";
+            self.chat.reject_session(self.node, id, refusal(SESSION, Why::NameTaken, cause));
         }
         // The sender has given up this visitor, or has restarted and never knew them.
         if let Some(lost) = visitor.reserved.as_ref().and_then(|it| self.lost_holder(&it.nick)) {
@@ -389,8 +389,9 @@ impl RequestContext<'_> {
         }
         Chat::check_writable(self.node, self.request)?;
         if self.rooms().accounts() >= self.node.config.limits.accounts {
-            let why = "this cluster has reached its account limit; log in with an existing account";
-            return Err((Why::Full, why.into()));
+            let reason =
+                "this cluster has reached its account limit; log in with an existing account";
+            return Err((Why::Full, reason.into()));
         }
         for room in Vec::from_iter(self.rooms().memberships(account)) {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {

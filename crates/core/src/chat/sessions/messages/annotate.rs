@@ -6,11 +6,13 @@ use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
 use crate::chat::register_kinds::{ANNOTATION, ANNOTATIONS_USED};
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
+use crate::store::register::FeatureKey;
 use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::event::{Identity, Merge};
 use crate::types::id::{AccountId, RoomId};
-use crate::types::time::{Hlc, Now};
+use crate::types::time::Now;
 use crate::wire::session::Why;
 
 impl Chat {
@@ -30,8 +32,8 @@ impl Chat {
         if self.uses_annotations() {
             return Ok(());
         }
-        let marker = (ANNOTATIONS_USED, RoomId::cluster(), 0);
-        let by = (account, None, Hlc::default());
+        let marker = FeatureKey::new(ANNOTATIONS_USED, RoomId::cluster(), 0);
+        let by = Author::without_session(account);
         self.write_change(node, now, by, marker, Merge::First, &()).map(drop)
     }
 }
@@ -52,11 +54,11 @@ impl RequestContext<'_> {
     /// Checks that [`Self::annotate`] would succeed, before other writes that belong to it.
     pub(crate) fn check_annotation(&mut self, room: RoomId) -> Result<(), Refusal> {
         Chat::check_writable(self.node, self.request)?;
-        self.node.check_feature(ANNOTATION).map_err(|why| (Why::Forbidden, why))?;
+        self.node.check_feature(ANNOTATION).map_err(|error| (Why::Forbidden, error))?;
         // The greatest ID wins, so one in the future would block later changes.
         if self.mid.is_none_or(|mid| mid.unix_ms() > self.node.latest_id_ms(self.now)) {
-            let why = "the request's time is in the future: use the server's clock";
-            return Err((Why::BadMid, why.into()));
+            let reason = "the request's time is in the future: use the server's clock";
+            return Err((Why::BadMid, reason.into()));
         }
         let (now, rate) = (self.now.time, self.node.config.limits.room_rate);
         let busy = |_| (Why::Busy, "this room is receiving too many messages".into());
@@ -88,7 +90,7 @@ impl RequestContext<'_> {
         let change = annotation.to_change(chat.nick_of(account), message.mid);
         let key = node
             .append_change(*now, chat.sessions.seen(*id), (room, account, *mid), &change)
-            .map_err(|why| (Why::Invalid, why))?;
+            .map_err(|error| (Why::Invalid, error))?;
         chat.sessions.recent.mids.record(Identity::of_change(account, *mid), key, || 0);
         chat.sessions.await_own(*id, key);
         self.rerun_when_settled();

@@ -111,9 +111,9 @@ fn explicit_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec
     let mut before = None;
     for (at, c) in text.char_indices() {
         // `me@bob.org` is not a mention.
-        let is_call = c == '@' && !before.is_some_and(char::is_alphanumeric);
+        let is_mention = c == '@' && !before.is_some_and(char::is_alphanumeric);
         before = Some(c);
-        if is_call && !look_up(names_after_at(&text[at + 1..])) {
+        if is_mention && !look_up(names_after_at(&text[at + 1..])) {
             break;
         }
     }
@@ -158,10 +158,10 @@ mod tests {
 
     /// The indexes of the users that a text mentions, from a fixed list.
     fn of(text: &str) -> Vec<u128> {
-        let people = ["ann", "bob", "ann_b", "Zoë", "bob~k3v9xq", "a.b", ":o"];
+        let users = ["ann", "bob", "ann_b", "Zoë", "bob~k3v9xq", "a.b", ":o"];
         let who = |name: &str| {
-            let place = people.iter().position(|known| *known == name)?;
-            Some(AccountId::new(place as u128))
+            let index = users.iter().position(|known| *known == name)?;
+            Some(AccountId::new(index as u128))
         };
         explicit_mentions(text, who).into_iter().map(AccountId::bits).collect()
     }

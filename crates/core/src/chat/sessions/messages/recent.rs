@@ -18,7 +18,7 @@ use crate::wire::session::Line;
 /// The caches of what was delivered and written most recently.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RecentCaches {
-    pub(crate) lines: RecentEntries,
+    pub(crate) entries: RecentEntries,
     pub(crate) mids: RecentMids,
     pub(crate) changes: RecentChanges,
 }
@@ -28,14 +28,14 @@ impl RecentCaches {
     /// `mids_floor_ms`.
     pub(crate) fn new(limits: &Limits, durable: Vector, mids_floor_ms: u64) -> Self {
         Self {
-            lines: RecentEntries::new(limits.recent_lines, durable),
+            entries: RecentEntries::new(limits.recent_lines, durable),
             mids: RecentMids::new(limits.recent_mids, mids_floor_ms),
             changes: RecentChanges::default(),
         }
     }
 
     pub(crate) fn assert_invariants(&self) {
-        self.lines.assert_invariants();
+        self.entries.assert_invariants();
         self.mids.assert_invariants();
         self.changes.assert_invariants();
     }
@@ -55,7 +55,7 @@ pub(crate) enum Audience {
 /// An entry that was delivered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct CachedEntry {
-    pub(crate) line: Line,
+    pub(crate) entry: Line,
     pub(crate) audience: Audience,
     /// Its previous position, if it moved.
     pub(crate) from: Option<Key>,
@@ -66,7 +66,7 @@ pub(crate) struct CachedEntry {
 impl CachedEntry {
     /// Whether a client with this cursor has received the message.
     pub(crate) fn is_covered(&self, cursor: &Vector) -> bool {
-        let own = [self.line.key()];
+        let own = [self.entry.key()];
         let keys = own.iter().chain(&self.from).chain(&self.aliases);
         keys.into_iter().any(|key| cursor.covers(key.event()))
     }
@@ -75,7 +75,7 @@ impl CachedEntry {
 /// The newest entries, in the order in which this server delivered them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RecentEntries {
-    lines: VecDeque<CachedEntry>,
+    entries: VecDeque<CachedEntry>,
     /// The number of entries evicted so far.
     base: u64,
     max: usize,
@@ -87,31 +87,31 @@ pub(crate) struct RecentEntries {
 
 impl RecentEntries {
     pub(crate) const fn new(max: usize, durable: Vector) -> Self {
-        Self { lines: VecDeque::new(), base: 0, max, min_cursor: durable, updates_end: 0 }
+        Self { entries: VecDeque::new(), base: 0, max, min_cursor: durable, updates_end: 0 }
     }
 
-    pub(crate) fn push(&mut self, line: Line, audience: Audience, from: Option<Key>) {
+    pub(crate) fn push(&mut self, timeline_entry: Line, audience: Audience, from: Option<Key>) {
         let mut aliases = Vec::new();
         // A message that moves has an entry for each position, and each needs all of its keys.
         if let Some(from) = from
-            && let Some(previous) = self.lines.iter().rfind(|entry| entry.line.key() == from)
+            && let Some(previous) = self.entries.iter().rfind(|cached| cached.entry.key() == from)
         {
             aliases.extend(previous.from.iter().chain(&previous.aliases));
-            self.alias(from, line.key());
+            self.alias(from, timeline_entry.key());
         }
-        self.lines.push_back(CachedEntry { line, audience, from, aliases });
+        self.entries.push_back(CachedEntry { entry: timeline_entry, audience, from, aliases });
         if audience == Audience::Updates {
             self.updates_end = self.end();
         }
         self.evict_beyond(self.max);
     }
 
-    fn evict_beyond(&mut self, most: usize) {
-        while self.lines.len() > most
-            && let Some(dropped) = self.lines.pop_front()
+    fn evict_beyond(&mut self, max: usize) {
+        while self.entries.len() > max
+            && let Some(dropped) = self.entries.pop_front()
         {
             self.base += 1;
-            let event = dropped.line.key().event();
+            let event = dropped.entry.key().event();
             self.min_cursor.raise(event.log, event.seq);
         }
     }
@@ -125,8 +125,8 @@ impl RecentEntries {
 
     /// Applies the annotations that `current` has for the cached entries.
     pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
-        for entry in &mut self.lines {
-            if entry.line.refresh(&current) && entry.line.event.is_update() {
+        for entry in &mut self.entries {
+            if entry.entry.refresh(&current) && entry.entry.event.is_update() {
                 entry.audience = Audience::Updates;
             }
         }
@@ -134,19 +134,19 @@ impl RecentEntries {
 
     /// The state of the messages that were updated from a position on, or `None` if some of those
     /// updates were evicted.
-    pub(crate) fn updated_since(&self, place: u64) -> Option<BTreeMap<Identity, Annotations>> {
-        if self.updates_end <= place {
+    pub(crate) fn updated_since(&self, position: u64) -> Option<BTreeMap<Identity, Annotations>> {
+        if self.updates_end <= position {
             return Some(BTreeMap::new());
         }
-        let updates = self.from(place)?.filter_map(|entry| entry.line.event.update());
+        let updates = self.from(position)?.filter_map(|cached| cached.entry.event.update());
         Some(updates.map(|update| (update.message, update.annotations)).collect())
     }
 
     /// Records another key of a message, also at the positions that it moved from. The search starts
     /// at the newest entry, because senders retry recent messages.
     pub(crate) fn alias(&mut self, mut of: Key, alias: Key) {
-        for entry in self.lines.iter_mut().rev() {
-            if entry.line.key() == of {
+        for entry in self.entries.iter_mut().rev() {
+            if entry.entry.key() == of {
                 entry.aliases.push(alias);
                 let Some(from) = entry.from else { return };
                 of = from;
@@ -156,13 +156,13 @@ impl RecentEntries {
 
     /// The position after the newest entry.
     pub(crate) fn end(&self) -> u64 {
-        self.base + self.lines.len() as u64
+        self.base + self.entries.len() as u64
     }
 
     /// The entries from a position on, or `None` if some were evicted.
-    pub(crate) fn from(&self, place: u64) -> Option<impl Iterator<Item = &CachedEntry>> {
-        let skip = usize::try_from(place.checked_sub(self.base)?).ok()?;
-        Some(self.lines.iter().skip(skip))
+    pub(crate) fn from(&self, position: u64) -> Option<impl Iterator<Item = &CachedEntry>> {
+        let skip = usize::try_from(position.checked_sub(self.base)?).ok()?;
+        Some(self.entries.iter().skip(skip))
     }
 
     /// The position from which the cache holds everything that a cursor misses, if it does.
@@ -171,7 +171,7 @@ impl RecentEntries {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        assert!(self.lines.len() <= self.max, "recent lines over their bound");
+        assert!(self.entries.len() <= self.max, "recent lines over their bound");
     }
 }
 
@@ -182,17 +182,17 @@ const fn by_mid(identity: &Identity) -> ByMid {
     (identity.mid, identity.account, identity.room)
 }
 
-/// The newest identities of messages and changes. It is exact for every message ID from `floor_ms`
+/// The newest identities of messages and changes. It is exact for every message ID from `cutoff_ms`
 /// on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RecentMids {
     known: BTreeMap<ByMid, KnownMessage>,
     order: VecDeque<Identity>,
     max: usize,
-    floor_ms: u64,
+    cutoff_ms: u64,
     /// The same bound for change IDs. It is separate because they can hold any time, which must not
     /// send messages to the disk.
-    changes_floor_ms: u64,
+    changes_cutoff_ms: u64,
 }
 
 /// What is cached about a message.
@@ -218,13 +218,13 @@ pub(crate) enum MidLookup {
 }
 
 impl RecentMids {
-    pub(crate) const fn new(max: usize, floor_ms: u64) -> Self {
+    pub(crate) const fn new(max: usize, cutoff_ms: u64) -> Self {
         Self {
             known: BTreeMap::new(),
             order: VecDeque::new(),
             max,
-            floor_ms,
-            changes_floor_ms: floor_ms,
+            cutoff_ms,
+            changes_cutoff_ms: cutoff_ms,
         }
     }
 
@@ -232,9 +232,9 @@ impl RecentMids {
         let ms = identity.mid.unix_ms();
         let may_be_on_disk = if identity.is_of_change() {
             // An ID without a time is never stored on disk: see `indexes_change_id`.
-            (1..self.changes_floor_ms).contains(&ms)
+            (1..self.changes_cutoff_ms).contains(&ms)
         } else {
-            ms < self.floor_ms
+            ms < self.cutoff_ms
         };
         match self.known.get(&by_mid(identity)) {
             Some(known) if known.content == KnownMessage::DELETED => MidLookup::TooOld,
@@ -275,9 +275,9 @@ impl RecentMids {
             if is_of_change && !indexes_change_id(oldest.mid, known.key.hlc) {
                 return; // the store does not index it either
             }
-            let floor_ms =
-                if is_of_change { &mut self.changes_floor_ms } else { &mut self.floor_ms };
-            *floor_ms = (*floor_ms).max(oldest.mid.unix_ms().saturating_add(1));
+            let cutoff_ms =
+                if is_of_change { &mut self.changes_cutoff_ms } else { &mut self.cutoff_ms };
+            *cutoff_ms = (*cutoff_ms).max(oldest.mid.unix_ms().saturating_add(1));
         }
     }
 
@@ -298,7 +298,7 @@ mod tests {
 
     const LOG: Log = Log::of(Origin::new(1));
 
-    fn line(seq: u64) -> Line {
+    fn timeline_entry(seq: u64) -> Line {
         let event = Event {
             seq,
             hlc: Hlc::from_bits(seq),
@@ -316,8 +316,8 @@ mod tests {
         [(LOG, upto)].into_iter().collect()
     }
 
-    fn seqs(recent: &RecentEntries, place: u64) -> Option<Vec<u64>> {
-        recent.from(place).map(|lines| lines.map(|kept| kept.line.event.seq).collect())
+    fn seqs(recent: &RecentEntries, position: u64) -> Option<Vec<u64>> {
+        recent.from(position).map(|entries| entries.map(|cached| cached.entry.event.seq).collect())
     }
 
     #[test]
@@ -325,14 +325,14 @@ mod tests {
         let mut recent = RecentEntries::new(3, vector(10));
         assert_eq!((recent.end(), seqs(&recent, 0)), (0, Some(vec![])));
         for seq in 11..=13 {
-            recent.push(line(seq), Audience::Room, None);
+            recent.push(timeline_entry(seq), Audience::Room, None);
         }
         recent.assert_invariants();
         assert_eq!((seqs(&recent, 0), seqs(&recent, 2)), (Some(vec![11, 12, 13]), Some(vec![13])));
         // A cursor that covers everything earlier misses at most these.
         assert_eq!((recent.since(&vector(10)), recent.since(&vector(9))), (Some(0), None));
-        recent.push(line(14), Audience::Room, None);
-        recent.push(line(15), Audience::Room, None);
+        recent.push(timeline_entry(14), Audience::Room, None);
+        recent.push(timeline_entry(15), Audience::Room, None);
         assert_eq!((recent.end(), seqs(&recent, 1)), (5, None), "some after it are gone");
         assert_eq!(seqs(&recent, 2), Some(vec![13, 14, 15]));
         assert_eq!((recent.since(&vector(12)), recent.since(&vector(11))), (Some(2), None));
@@ -341,13 +341,14 @@ mod tests {
     #[test]
     fn entry_is_covered_under_any_of_its_keys() {
         let mut recent = RecentEntries::new(3, Vector::new());
-        let key = |origin: u128, seq| Key { origin: Origin::new(origin), ..line(seq).key() };
-        recent.push(line(5), Audience::Room, Some(key(2, 9)));
-        recent.push(line(6), Audience::Room, None);
-        recent.alias(line(5).key(), key(3, 7));
+        let key =
+            |origin: u128, seq| Key { origin: Origin::new(origin), ..timeline_entry(seq).key() };
+        recent.push(timeline_entry(5), Audience::Room, Some(key(2, 9)));
+        recent.push(timeline_entry(6), Audience::Room, None);
+        recent.alias(timeline_entry(5).key(), key(3, 7));
         let of = |origin, upto| [(Log::of(Origin::new(origin)), upto)].into_iter().collect();
         let covered = |cursor: &Vector| -> Vec<bool> {
-            recent.from(0).into_iter().flatten().map(|kept| kept.is_covered(cursor)).collect()
+            recent.from(0).into_iter().flatten().map(|cached| cached.is_covered(cursor)).collect()
         };
         assert_eq!(covered(&of(1, 4)), [false, false]);
         assert_eq!(covered(&of(1, 5)), [true, false]);
@@ -358,7 +359,7 @@ mod tests {
 
     #[test]
     fn any_copy_covers_every_position_of_a_moved_message() {
-        let copy = |origin| Line { origin: Origin::new(origin), ..line(1) };
+        let copy = |origin| Line { origin: Origin::new(origin), ..timeline_entry(1) };
         let mut recent = RecentEntries::new(3, Vector::new());
         recent.push(copy(3), Audience::Room, None);
         recent.alias(copy(3).key(), copy(4).key());
@@ -367,7 +368,7 @@ mod tests {
         recent.alias(copy(1).key(), copy(5).key());
         let replayed = [1, 2, 3, 4, 5, 6].map(|origin| {
             let cursor = Vector::from_iter([(Log::of(Origin::new(origin)), 1)]);
-            recent.lines.iter().filter(|entry| !entry.is_covered(&cursor)).count()
+            recent.entries.iter().filter(|entry| !entry.is_covered(&cursor)).count()
         });
         assert_eq!(replayed, [0, 0, 0, 0, 0, 3]);
     }
@@ -376,8 +377,8 @@ mod tests {
     #[should_panic(expected = "recent lines over their bound")]
     fn too_many_entries_violate_invariant() {
         let mut newest = RecentCaches::new(&Limits::default(), Vector::new(), 0);
-        newest.lines.push(line(1), Audience::Room, None);
-        newest.lines.max = 0;
+        newest.entries.push(timeline_entry(1), Audience::Room, None);
+        newest.entries.max = 0;
         newest.assert_invariants();
     }
 
@@ -389,23 +390,23 @@ mod tests {
             account: AccountId::new(1),
             mid: Mid::at(ms, 1),
         };
-        let known = |seq| KnownMessage { key: line(seq).key(), content: seq };
+        let known = |seq| KnownMessage { key: timeline_entry(seq).key(), content: seq };
         assert_eq!(
             (mids.lookup(&of(99)), mids.lookup(&of(100))),
             (MidLookup::TooOld, MidLookup::New)
         );
-        mids.record(of(200), line(5).key(), || 5);
-        mids.record(of(200), line(9).key(), || 9);
+        mids.record(of(200), timeline_entry(5).key(), || 5);
+        mids.record(of(200), timeline_entry(9).key(), || 9);
         assert_eq!(
             mids.lookup(&of(200)),
             MidLookup::KnownMessage(known(5)),
             "the smallest key counts"
         );
-        mids.record(of(200), line(3).key(), || 3);
+        mids.record(of(200), timeline_entry(3).key(), || 3);
         assert_eq!(mids.lookup(&of(200)), MidLookup::KnownMessage(known(3)));
-        mids.record(of(300), line(6).key(), || 6);
+        mids.record(of(300), timeline_entry(6).key(), || 6);
         assert_eq!(mids.lookup(&of(150)), MidLookup::New);
-        mids.record(of(250), line(7).key(), || 7);
+        mids.record(of(250), timeline_entry(7).key(), || 7);
         assert_eq!(
             (mids.lookup(&of(200)), mids.lookup(&of(201))),
             (MidLookup::TooOld, MidLookup::New)
@@ -421,7 +422,7 @@ mod tests {
     /// A cache with space for one ID, after these two changes.
     fn after(names: [u64; 2]) -> RecentMids {
         let mut mids = RecentMids::new(1, 100);
-        let key = Key { hlc: Hlc::at_ms(6000), ..line(1).key() };
+        let key = Key { hlc: Hlc::at_ms(6000), ..timeline_entry(1).key() };
         names.into_iter().for_each(|ms| mids.record(change(ms), key, || 0));
         mids
     }
@@ -430,14 +431,14 @@ mod tests {
     fn evicted_changes_send_only_older_changes_to_the_disk() {
         let mids = after([5000, 6000]);
         let message = Identity { room: RoomId::new(1), ..change(200) };
-        let recalled = [message, change(5000), change(5001)].map(|asked| mids.lookup(&asked));
+        let recalled = [message, change(5000), change(5001)].map(|identity| mids.lookup(&identity));
         assert_eq!(recalled, [MidLookup::New, MidLookup::TooOld, MidLookup::New]);
     }
 
     #[test]
     fn timeless_or_far_future_change_ids_cause_no_disk_lookup() {
         let mids = after([9_000_000, 6000]);
-        let recalled = [change(0), change(99), change(7000)].map(|asked| mids.lookup(&asked));
+        let recalled = [change(0), change(99), change(7000)].map(|identity| mids.lookup(&identity));
         assert_eq!(recalled, [MidLookup::New, MidLookup::TooOld, MidLookup::New]);
     }
 
@@ -447,7 +448,7 @@ mod tests {
         let mut mids = RecentMids::new(2, 0);
         let identity =
             Identity { room: RoomId::new(1), account: AccountId::new(1), mid: Mid::new(1) };
-        mids.record(identity, line(1).key(), || 0);
+        mids.record(identity, timeline_entry(1).key(), || 0);
         mids.order.push_back(identity);
         mids.assert_invariants();
     }

@@ -45,11 +45,11 @@ const NOTICES_MAX: usize = 4096;
 
 impl RequestState {
     /// Reserves a busy-refused message's place in the order. Of several, the earliest goes first.
-    pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, no: &RequestRejection) {
-        if no.why == Why::Busy
+    pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, rejection: &RequestRejection) {
+        if rejection.code == Why::Busy
             && self.awaited.is_none_or(|(first, until)| mid <= first || until <= now)
         {
-            let wait = Duration::from_millis(no.retry_ms.into());
+            let wait = Duration::from_millis(rejection.retry_ms.into());
             self.awaited = Some((mid, now + wait + RETRY_GRACE));
         }
     }
@@ -62,6 +62,14 @@ impl RequestState {
     }
 }
 
+/// A request to send a message, with the room and the event body that it resolves to.
+#[derive(Clone, Copy)]
+struct ResolvedMessage<'a> {
+    send: &'a Send,
+    room: RoomId,
+    body: &'a Body,
+}
+
 impl Chat {
     /// Handles a message. All checks come first, so a refused one changes nothing.
     pub(crate) fn send_request(
@@ -72,8 +80,8 @@ impl Chat {
         send: Send,
         extras: Extras,
     ) {
-        if let Err(no) = self.accept(node, now, id, (&send, &extras)) {
-            self.refuse_message(node, now, id, send.mid, no);
+        if let Err(rejection) = self.accept(node, now, id, &send, &extras) {
+            self.refuse_message(node, now, id, send.mid, rejection);
         }
     }
 
@@ -85,12 +93,12 @@ impl Chat {
         now: Now,
         id: SessionId,
         mid: Mid,
-        no: RequestRejection,
+        rejection: RequestRejection,
     ) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
-            session.requests.await_retry(now.time, mid, &no);
+            session.requests.await_retry(now.time, mid, &rejection);
         }
-        self.refuse(node, id, no);
+        self.refuse(node, id, rejection);
     }
 
     fn accept(
@@ -98,10 +106,11 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, extras): (&Send, &Extras),
+        send: &Send,
+        extras: &Extras,
     ) -> Result<(), RequestRejection> {
         let request = send.request;
-        let invalid = |why: String| refusal(request, Why::Invalid, why);
+        let invalid = |reason: String| refusal(request, Why::Invalid, reason);
         check_text(&send.text).map_err(invalid)?;
         Self::check_writable(node, request)?;
         if self.sessions.acks.is_full() {
@@ -110,27 +119,26 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
         let (room, body) = self.address(node, now, id, send)?;
-        if let Err(no) = self.check_retained(request, room, send.mid) {
+        if let Err(rejection) = self.check_retained(request, room, send.mid) {
             // A user who must not know of the room does not learn its retention cutoff.
             if let Some(name) = send.to.room_name()
                 && RoomRules::of(&self.rooms, room).door == Door::Invited
             {
-                self.authorize_send(node, now, (id, request), (room, name))?;
+                self.authorize_send(node, now, id, request, room, name)?;
             }
-            return Err(no);
+            return Err(rejection);
         }
         let identity = Identity { room, account, mid: send.mid };
+        let message = ResolvedMessage { send, room, body: &body };
         match self.sessions.recent.mids.lookup(&identity) {
-            MidLookup::KnownMessage(known) => {
-                self.answer_known(node, now, id, send, (room, &body), known)
-            }
-            MidLookup::New => self.append_message(node, now, id, (send, extras), (room, &body)),
+            MidLookup::KnownMessage(known) => self.answer_known(node, now, id, message, known),
+            MidLookup::New => self.append_message(node, now, id, message, extras),
             MidLookup::TooOld => {
-                let (why, query) = (
+                let (reason, query) = (
                     ReadPurpose::Message(send.clone(), extras.clone()),
                     self.message_query(identity, &send.to),
                 );
-                self.sessions.read(node, id, why, query);
+                self.sessions.read(node, id, reason, query);
                 Ok(())
             }
         }
@@ -142,20 +150,21 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, extras): (&Send, &Extras),
+        send: &Send,
+        extras: &Extras,
         found: Option<Line>,
     ) {
         let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
         let result = self.address(node, now, id, send).and_then(|(room, body)| {
-            let found = found.map(|line| {
-                if line.event.is_update() && self.sessions.takes_message_updates(id) {
-                    self.deliver_answer(node, vec![id], update_item(&line));
+            let found = found.map(|entry| {
+                if entry.event.is_update() && self.sessions.takes_message_updates(id) {
+                    self.deliver_answer(node, vec![id], update_item(&entry));
                 }
                 // The original text of an edited or deleted message cannot be compared.
-                let is_edited = line.event.details().annotations.is_some_and(|a| a.edit.is_some());
-                let original = line.event.body().filter(|_| !is_edited);
+                let is_edited = entry.event.details().annotations.is_some_and(|a| a.edit.is_some());
+                let original = entry.event.body().filter(|_| !is_edited);
                 let content = content_hash(original.as_ref().unwrap_or(&body));
-                (line.event.room, KnownMessage { key: line.key(), content })
+                (entry.event.room, KnownMessage { key: entry.key(), content })
             });
             // Another session of the account may have sent it during the read.
             let identity = Identity { room, account, mid: send.mid };
@@ -163,17 +172,20 @@ impl Chat {
                 MidLookup::KnownMessage(known) => Some((room, known)),
                 MidLookup::New | MidLookup::TooOld => None,
             });
+            let message = ResolvedMessage { send, room, body: &body };
             match known {
-                Some((room, known)) => self.answer_known(node, now, id, send, (room, &body), known),
+                Some((room, known)) => {
+                    self.answer_known(node, now, id, ResolvedMessage { room, ..message }, known)
+                }
                 None => {
                     // The state of the disk and the clock may also have changed.
                     Self::check_writable(node, send.request)?;
-                    self.append_message(node, now, id, (send, extras), (room, &body))
+                    self.append_message(node, now, id, message, extras)
                 }
             }
         });
-        if let Err(no) = result {
-            self.refuse_message(node, now, id, send.mid, no);
+        if let Err(rejection) = result {
+            self.refuse_message(node, now, id, send.mid, rejection);
         }
     }
 
@@ -188,8 +200,8 @@ impl Chat {
         if !is_before_cutoff(mid, self.rooms.cutoff_ms(room)) || bug!(FloorOnStamp) {
             return Ok(()); // a current timestamp is after every retention cutoff
         }
-        let why = "the message is older than this room's retention limit";
-        Err(refusal(request, Why::Expired, why))
+        let reason = "the message is older than this room's retention limit";
+        Err(refusal(request, Why::Expired, reason))
     }
 
     /// A message's room and body.
@@ -204,9 +216,9 @@ impl Chat {
         let nick = self.nick_of(account);
         let text = send.text.clone();
         let to = match &send.to {
-            Target::Room(said) => {
-                let room = self.resolve_message_room(node, now, id, (send.mid, said));
-                let room = room.map_err(|(why, reason)| refusal(request, why, reason))?;
+            Target::Room(room_ref) => {
+                let room = self.resolve_message_room(node, now, id, send.mid, room_ref);
+                let room = room.map_err(|(code, reason)| refusal(request, code, reason))?;
                 return Ok((room, Body::Msg(Msg { nick, text })));
             }
             Target::Account(to) => *to,
@@ -227,14 +239,15 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (send, extras): (&Send, &Extras),
-        (room, body): (RoomId, &Body),
+        message: ResolvedMessage<'_>,
+        extras: &Extras,
     ) -> Result<(), RequestRejection> {
+        let ResolvedMessage { send, room, body } = message;
         let request = send.request;
-        let refused = |(why, reason): Refusal| refusal(request, why, reason);
+        let refused = |(code, reason): Refusal| refusal(request, code, reason);
         if send.mid.unix_ms() > node.latest_id_ms(now) {
-            let why = "the message id's time is in the future: use the server's clock";
-            return Err(refusal(request, Why::BadMid, why));
+            let reason = "the message id's time is in the future: use the server's clock";
+            return Err(refusal(request, Why::BadMid, reason));
         }
         if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
             return Err(refusal(
@@ -243,17 +256,16 @@ impl Chat {
                 "the replied-to message's id is in the future",
             ));
         }
-        if let Target::Room(said) = &send.to {
-            let (by_id, name) = id_and_name(said);
+        if let Target::Room(room_ref) = &send.to {
+            let (by_id, name) = id_and_name(room_ref);
             if by_id.is_none() {
                 let account = self.sessions.account(id);
                 access::check_unambiguous(&self.rooms, account, name, room).map_err(refused)?;
             }
             // A removed user cannot post anything new. A retry of an earlier message still
             // succeeds.
-            self.authorize_send(node, now, (id, request), (room, name))?;
-            self.check_can_create(node, now, id, (room, name), Naming::Implicit)
-                .map_err(refused)?;
+            self.authorize_send(node, now, id, request, room, name)?;
+            self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
         }
         if matches!(body, Body::Direct(direct) if self.rooms.is_account_deleted(direct.to)) {
             return Err(refusal(request, Why::NoSuchPerson, "that account was deleted"));
@@ -280,7 +292,7 @@ impl Chat {
             self.begin_using_annotations(node, now, account).map_err(refused)?;
         }
         if let Some(name) = send.to.room_name() {
-            self.create_room(node, now, id, (room, name), None).map_err(refused)?;
+            self.create_room(node, now, id, room, name, None).map_err(refused)?;
         }
         let details = MessageDetails::with_extras(self.salts.next(), extras.clone());
         let mentions = self.mentioned(room, account, body, &details);
@@ -291,7 +303,7 @@ impl Chat {
         let bytes = details.encode_after(body, &besides);
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
-            .map_err(|why| refusal(request, Why::Invalid, why))?;
+            .map_err(|reason| refusal(request, Why::Invalid, reason))?;
         self.withheld.record_own(node, key.seq, besides.access);
         if let Some(file) = &extras.file {
             node.broadcast.files.reserve(key.seq, account, file.stored_bytes());
@@ -319,8 +331,8 @@ impl Chat {
         details: &MessageDetails,
     ) -> Vec<AccountId> {
         let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
-        let is_called = |who: &AccountId| *who != writer && self.is_participant(room, *who);
-        mentions(details.caption(text), &self.rooms, is_called)
+        let is_mentionable = |who: &AccountId| *who != writer && self.is_participant(room, *who);
+        mentions(details.caption(text), &self.rooms, is_mentionable)
     }
 
     /// Checks that this session can start a direct conversation. The total counts only persisted
@@ -334,22 +346,22 @@ impl Chat {
         room: RoomId,
     ) -> Result<(), RequestRejection> {
         let limits = &node.config.limits;
-        let full = |why: String| Err(refusal(request, Why::Full, why));
-        let most = limits.conversations;
-        if self.rooms.conversations() >= most {
+        let full = |reason: String| Err(refusal(request, Why::Full, reason));
+        let max = limits.conversations;
+        if self.rooms.conversations() >= max {
             return full(format!(
-                "the cluster has reached the limit of {most} conversations; {RAISE_LIMIT_HINT}"
+                "the cluster has reached the limit of {max} conversations; {RAISE_LIMIT_HINT}"
             ));
         }
-        let most = limits.conversations_each;
+        let max = limits.conversations_each;
         let account = self.sessions.all.get(&id).map(|session| session.account);
         let begun =
             account.and_then(|account| self.sessions.rates.conversations_started.get(&account));
-        if begun.is_some_and(|begun| begun.len() >= most && !begun.contains(&room)) {
-            let why = format!(
-                "you have reached the limit of {most} conversations started on this server; {RAISE_LIMIT_HINT}"
+        if begun.is_some_and(|begun| begun.len() >= max && !begun.contains(&room)) {
+            let reason = format!(
+                "you have reached the limit of {max} conversations started on this server; {RAISE_LIMIT_HINT}"
             );
-            return full(why);
+            return full(reason);
         }
         Ok(())
     }
@@ -359,13 +371,13 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        send: &Send,
-        (room, body): (RoomId, &Body),
+        message: ResolvedMessage<'_>,
         known: KnownMessage,
     ) -> Result<(), RequestRejection> {
+        let ResolvedMessage { send, room, body } = message;
         if known.content != content_hash(body) {
-            let why = "another message was already sent with this id";
-            return Err(refusal(send.request, Why::Conflict, why));
+            let reason = "another message was already sent with this id";
+            return Err(refusal(send.request, Why::Conflict, reason));
         }
         self.wait_for(node, now, id, send, room, known.key);
         let event = known.key.event();

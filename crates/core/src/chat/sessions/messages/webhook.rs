@@ -80,7 +80,7 @@ impl RequestContext<'_> {
         // Senders give up on a 429 response, so `Busy` is only for rate limits.
         let overloaded = || refusal(request, Why::NotReady, "this server is overloaded; try again");
         match Chat::check_writable(node, request) {
-            Err(rejection) if rejection.why == Why::Busy => return Err(overloaded()),
+            Err(rejection) if rejection.code == Why::Busy => return Err(overloaded()),
             Ok(()) if chat.sessions.acks.is_full() => return Err(overloaded()),
             writable => writable?,
         }
@@ -114,7 +114,7 @@ impl RequestContext<'_> {
         let encoded = (body.kind(), details.encode_after(&body, &besides));
         let key = node
             .append_kind(now, Hlc::default(), (room, account, mid), encoded)
-            .map_err(|why| refusal(request, Why::Invalid, why))?;
+            .map_err(|error| refusal(request, Why::Invalid, error))?;
         chat.withheld.record_own(node, key.seq, besides.access);
         let message = Identity { room, account, mid };
         chat.sessions.recent.mids.record(message, key, || content_hash(&body));

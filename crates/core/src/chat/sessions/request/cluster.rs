@@ -29,15 +29,15 @@ impl RequestContext<'_> {
 
     /// A secret that only the requester learns. A retry yields the same one on any server.
     pub(crate) fn new_secret(&self) -> Secret {
-        let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
-        Secret::of(&self.token_key().sign(SECRET_CONTEXT, &asked).to_be_bytes())
+        let seed = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
+        Secret::of(&self.token_key().sign(SECRET_CONTEXT, &seed).to_be_bytes())
     }
 
     /// The links with a secret, one for each way to reach the cluster.
     pub(crate) fn links(&self, purpose: LinkPurpose, secret: &Secret) -> Vec<Secret> {
-        let places = self.chat.public_urls.iter().map(String::as_str);
-        let places = places.chain(self.chat.listeners.main_web_address());
-        places.map(|place| link(place, purpose, secret)).collect()
+        let base_urls = self.chat.public_urls.iter().map(String::as_str);
+        let base_urls = base_urls.chain(self.chat.listeners.main_web_address());
+        base_urls.map(|base_url| link(base_url, purpose, secret)).collect()
     }
 
     /// The link to this server's own web app, if it has one.

@@ -114,21 +114,21 @@ impl<What> CommitContext<'_, What> {
 
     /// Shows the event to everyone who shares a room with its author.
     pub(crate) fn show_to_neighbours(&mut self) {
-        let line = Line { origin: self.log.origin, event: self.event.clone() };
-        self.chat.show_to_neighbours(self.node, self.now, line);
+        let entry = Line { origin: self.log.origin, event: self.event.clone() };
+        self.chat.show_to_neighbours(self.node, self.now, entry);
     }
 
     /// Closes the room for a user unless they are currently allowed to watch it. A late event
     /// therefore does not close a room that they have rejoined, and the opening time that their
     /// client claims is irrelevant.
-    pub(crate) fn evict(&mut self, account: AccountId, why: &ClosedWhy) {
+    pub(crate) fn evict(&mut self, account: AccountId, reason: &ClosedWhy) {
         let room = self.event.room;
         if self.log == self.node.own_log() {
             // The removal was already in force while it was being written.
             self.chat.sessions.uncommitted.on_kick_persisted((room, account), self.event.seq);
         }
         if !bug!(KickedHears) {
-            self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), why);
+            self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), reason);
         }
     }
 
@@ -142,23 +142,23 @@ impl<What> CommitContext<'_, What> {
 
     /// Closes the room for everybody.
     pub(crate) fn close(&mut self, by: String, reason: &str) {
-        let (room, why) = (self.event.room, ClosedWhy::Kicked { by, reason: reason.into() });
+        let (room, cause) = (self.event.room, ClosedWhy::Kicked { by, reason: reason.into() });
         for account in self.chat.accounts_in(room) {
-            self.chat.close_rooms(self.node, room, account, None, &why);
+            self.chat.close_rooms(self.node, room, account, None, &cause);
         }
     }
 
     /// Closes a room for everyone who is not allowed to watch it.
     pub(crate) fn evict_unauthorized(&mut self, room: RoomId, by: String, reason: &str) {
         let accounts = self.chat.accounts_in(room);
-        let why = ClosedWhy::Kicked { by, reason: reason.into() };
-        self.chat.evict_unauthorized(self.node, self.now, room, accounts, &why);
+        let cause = ClosedWhy::Kicked { by, reason: reason.into() };
+        self.chat.evict_unauthorized(self.node, self.now, room, accounts, &cause);
     }
 
     /// Closes the room in the author's sessions that opened it before this event.
-    pub(crate) fn close_older(&mut self, why: &ClosedWhy) {
+    pub(crate) fn close_older(&mut self, reason: &ClosedWhy) {
         let (room, account) = (self.event.room, self.event.actor);
-        self.chat.close_rooms(self.node, room, account, Some(self.event.hlc), why);
+        self.chat.close_rooms(self.node, room, account, Some(self.event.hlc), reason);
     }
 
     /// The rooms that are open on this server.
@@ -167,11 +167,12 @@ impl<What> CommitContext<'_, What> {
     }
 
     /// Ends the sessions of an account.
-    pub(crate) fn end_sessions(&mut self, account: AccountId, (why, reason): Refusal) {
-        let no = refusal(SESSION, why, reason);
+    pub(crate) fn end_sessions(&mut self, account: AccountId, cause: Refusal) {
+        let (code, reason) = cause;
+        let rejection = refusal(SESSION, code, reason);
         let sessions = Vec::from_iter(self.chat.sessions.index.of(account));
         for id in sessions {
-            self.chat.reject_session(self.node, id, no.clone());
+            self.chat.reject_session(self.node, id, rejection.clone());
         }
     }
 

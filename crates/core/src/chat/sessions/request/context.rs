@@ -19,8 +19,9 @@ use crate::chat::rooms::bans::AddressBan;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
+use crate::chat::sessions::request::write::{Author, RegisterWrite};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::store::{Query, Selection};
 use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick, Merge};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
@@ -99,14 +100,14 @@ impl RequestContext<'_> {
     }
 
     /// Resolves a request's room reference to an ID and the name given.
-    fn resolve_room<'a>(&mut self, said: &'a str) -> Result<(RoomId, &'a str), Refusal> {
-        self.chat.resolve_room(self.node, self.id, said)
+    fn resolve_room<'a>(&mut self, room_ref: &'a str) -> Result<(RoomId, &'a str), Refusal> {
+        self.chat.resolve_room(self.node, self.id, room_ref)
     }
 
     /// Resolves a room reference, if the requester is allowed to know of the room.
-    pub(crate) fn room(&mut self, said: &str) -> Result<RoomId, Refusal> {
-        let (room, name) = self.resolve_room(said)?;
-        let is_by_name = name == said;
+    pub(crate) fn room(&mut self, room_ref: &str) -> Result<RoomId, Refusal> {
+        let (room, name) = self.resolve_room(room_ref)?;
+        let is_by_name = name == room_ref;
         let unknown =
             || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
         self.rooms().name(room).ok_or_else(unknown)?;
@@ -119,8 +120,8 @@ impl RequestContext<'_> {
 
     /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
     /// the requester resolves to an empty one, like a nonexistent room.
-    pub(crate) fn room_to_read(&mut self, said: &str) -> Result<RoomId, Refusal> {
-        let (room, name) = self.resolve_room(said)?;
+    pub(crate) fn room_to_read(&mut self, room_ref: &str) -> Result<RoomId, Refusal> {
+        let (room, name) = self.resolve_room(room_ref)?;
         match self.check_access(room, Permission::Read) {
             Ok(()) => Ok(room),
             Err(Denied::Unknown) => Ok(RoomId::new(0)),
@@ -154,38 +155,38 @@ impl RequestContext<'_> {
     }
 
     /// Checks the requester's permission in a room given by ID.
-    pub(crate) fn authorize(&self, room: RoomId, deed: Permission) -> Result<(), Refusal> {
+    pub(crate) fn authorize(&self, room: RoomId, permission: Permission) -> Result<(), Refusal> {
         self.rooms().name(room).ok_or_else(access::no_such_room_id)?;
-        self.check_access(room, deed)
-            .map_err(|denied| denied.to_refusal_by_id(self.rooms(), room, deed))
+        self.check_access(room, permission)
+            .map_err(|denied| denied.to_refusal_by_id(self.rooms(), room, permission))
     }
 
     /// Resolves a room reference and checks the requester's permission in it.
     pub(crate) fn authorize_named(
         &mut self,
-        said: &str,
-        deed: Permission,
+        room_ref: &str,
+        permission: Permission,
     ) -> Result<RoomId, Refusal> {
-        let room = self.room(said)?;
-        self.check_access(room, deed)
-            .map_err(|denied| denied.to_refusal(id_and_name(said).1, deed))?;
+        let room = self.room(room_ref)?;
+        self.check_access(room, permission)
+            .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, permission))?;
         Ok(room)
     }
 
-    fn check_access(&self, room: RoomId, deed: Permission) -> Result<(), Denied> {
-        self.chat.check_access(self.clock_ms(), (self.account(), room), deed)
+    fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
+        self.chat.check_access(self.clock_ms(), self.account(), room, permission)
     }
 
     /// Whether a user is currently banned from a room, by account or by a mask.
     pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
-        let out = access::removal_of(self.rooms(), self.clock_ms(), (account, room));
-        out.is_some_and(|out| out.ban.is_some())
-            || access::is_kept_out_by_mask(self.rooms(), room, account)
+        let removal = access::removal_of(self.rooms(), self.clock_ms(), account, room);
+        removal.is_some_and(|removal| removal.ban.is_some())
+            || access::is_banned_by_mask(self.rooms(), room, account)
     }
 
     /// The address part of a new ban: see [`crate::chat::addresses`].
     pub(crate) fn new_address_ban(&self, room: RoomId, account: AccountId) -> Option<AddressBan> {
-        self.chat.new_address_ban(self.clock_ms(), (room, account))
+        self.chat.new_address_ban(self.clock_ms(), room, account)
     }
 
     /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
@@ -216,12 +217,13 @@ impl RequestContext<'_> {
         body: impl Into<EncodedBody>,
     ) -> Result<(), Refusal> {
         self.check_not_superseded(&register)?;
-        self.chat.write(self.node, self.now, self.id, (register, self.mid), room, body)
+        let write = RegisterWrite { register, room, mid: self.mid };
+        self.chat.write(self.node, self.now, self.id, write, body)
     }
 
     /// Checks that features can write changes: see [`Self::change`].
     pub(crate) fn require_changes_enabled(&self) -> Result<(), Refusal> {
-        self.node.check_changes_supported().map_err(|why| (Why::Forbidden, why))
+        self.node.check_changes_supported().map_err(|error| (Why::Forbidden, error))
     }
 
     /// Checks that a write to this register would take effect, which it does not if a clock far
@@ -241,28 +243,32 @@ impl RequestContext<'_> {
         value: &impl Serialize,
     ) -> Result<(), Refusal> {
         self.check_not_superseded(&RegisterKey::Feature(feature, room, about))?;
-        let by = (self.account(), self.mid, self.chat.sessions.seen(self.id));
-        self.change_as(by, (feature, room, about), merge, value).map(drop)
+        let by = Author {
+            account: self.account(),
+            mid: self.mid,
+            seen: self.chat.sessions.seen(self.id),
+        };
+        self.change_as(by, FeatureKey::new(feature, room, about), merge, value).map(drop)
     }
 
     /// Writes a feature's register on behalf of any account.
     pub(crate) fn change_as(
         &mut self,
-        by: (AccountId, Option<Mid>, Hlc),
-        what: (u16, RoomId, u128),
+        by: Author,
+        register: FeatureKey,
         merge: Merge,
         value: &impl Serialize,
     ) -> Result<Key, Refusal> {
-        let key = self.chat.write_change(self.node, self.now, by, what, merge, value)?;
+        let key = self.chat.write_change(self.node, self.now, by, register, merge, value)?;
         self.chat.sessions.await_own(self.id, key);
         Ok(key)
     }
 
     /// Deletes a room's messages whose IDs are from this Unix millisecond or earlier.
     pub(crate) fn set_cutoff(&mut self, room: RoomId, ms: u64) -> Result<(), Refusal> {
-        let floor =
-            write_cutoff(self.node, self.now, room, ms).map_err(|why| (Why::Invalid, why))?;
-        self.chat.sessions.await_own(self.id, floor);
+        let cutoff =
+            write_cutoff(self.node, self.now, room, ms).map_err(|error| (Why::Invalid, error))?;
+        self.chat.sessions.await_own(self.id, cutoff);
         Ok(())
     }
 
@@ -278,12 +284,12 @@ impl RequestContext<'_> {
 
     fn record_pending_removal(&mut self, room: RoomId, kick: Kick, ban: Option<BanRemaining>) {
         let seq = self.chat.sessions.all.get(&self.id).map_or(0, |session| session.causal.barrier);
-        let out = Removal { by: kick.nick, reason: kick.reason, ban };
+        let removal = Removal { by: kick.nick, reason: kick.reason, ban };
         self.chat
             .sessions
             .uncommitted
             .kicking
-            .insert((room, kick.account), UncommittedKick { seq, out });
+            .insert((room, kick.account), UncommittedKick { seq, removal });
     }
 
     /// Makes a user a member, as if they had joined. A visitor is only admitted, because a stored
@@ -292,8 +298,10 @@ impl RequestContext<'_> {
         if !self.rooms().is_visitor(account) {
             return self.write_join(room, account);
         }
-        let by = (self.account(), None, self.chat.sessions.seen(self.id));
-        self.change_as(by, (INVITED, room, account.bits()), Merge::Last, &()).map(drop)
+        let by =
+            Author { account: self.account(), mid: None, seen: self.chat.sessions.seen(self.id) };
+        self.change_as(by, FeatureKey::new(INVITED, room, account.bits()), Merge::Last, &())
+            .map(drop)
     }
 
     /// Writes a join on a user's behalf.
@@ -303,7 +311,7 @@ impl RequestContext<'_> {
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let body = Body::Join(Join { nick: self.nick_of(account) });
         let key = self.node.append(self.now, seen, (room, account, mid), &body);
-        let key = key.map_err(|why| (Why::Invalid, why))?;
+        let key = key.map_err(|error| (Why::Invalid, error))?;
         self.chat.sessions.await_own(self.id, key);
         Ok(())
     }
@@ -354,7 +362,7 @@ impl RequestContext<'_> {
     }
 
     /// Responds with those of these messages that are still retained, read from disk.
-    pub(crate) fn read_lines(&mut self, room: RoomId, messages: Vec<Identity>) {
+    pub(crate) fn read_entries(&mut self, room: RoomId, messages: Vec<Identity>) {
         self.read(room, Query::Lines(messages));
     }
 
@@ -387,18 +395,18 @@ impl RequestContext<'_> {
 
     /// Looks up the message that the request refers to. If the result is `Unknown`, a disk read has
     /// started and the request will be executed again, so return for now.
-    pub(crate) fn find_message(&mut self, line: Identity) -> MessageLookup {
+    pub(crate) fn find_message(&mut self, message: Identity) -> MessageLookup {
         if self.lookup == MessageLookup::Unknown {
-            let why = ReadPurpose::Line(Box::new(self.raw_request.clone()));
-            self.chat.sessions.read(self.node, self.id, why, Query::Lines(vec![line]));
+            let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
+            self.chat.sessions.read(self.node, self.id, purpose, Query::Lines(vec![message]));
         }
         self.lookup.clone()
     }
 
     fn read(&mut self, room: RoomId, query: Query) {
         let complete = self.chat.is_complete(self.node, self.now);
-        let why = ReadPurpose::Page { request: self.request, room, complete };
-        self.chat.sessions.read(self.node, self.id, why, query);
+        let purpose = ReadPurpose::Page { request: self.request, room, complete };
+        self.chat.sessions.read(self.node, self.id, purpose, query);
     }
 
     /// Charges this many entries to the server-wide list limit. If that is exhausted, refuses the
@@ -433,7 +441,7 @@ impl RequestContext<'_> {
         self.chat.answer_later(self.node, self.id, PendingResponse::Named(self.request));
     }
 
-    /// Checks that a feature can store this subkey in a room, given a limit of `most`. Registers
+    /// Checks that a feature can store this subkey in a room, given a limit of `max`. Registers
     /// are never removed, but existing ones can always be changed.
     ///
     /// # Errors
@@ -443,11 +451,11 @@ impl RequestContext<'_> {
         feature: u16,
         room: RoomId,
         about: u128,
-        most: usize,
+        max: usize,
         full: String,
     ) -> Result<(), Refusal> {
         let is_new = self.rooms().feature(feature, room, about).is_none();
-        if is_new && self.rooms().features(feature, room).count() >= most {
+        if is_new && self.rooms().features(feature, room).count() >= max {
             return Err((Why::Full, full));
         }
         Ok(())

@@ -12,7 +12,7 @@ use crate::chat::Chat;
 use crate::chat::features::{Open, feature};
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;
-use crate::chat::sessions::delivery::pages::lines_in;
+use crate::chat::sessions::delivery::pages::entries_in;
 use crate::io::{Output, PasswordWork};
 use crate::node::Node;
 use crate::store::{Query, Rows};
@@ -26,9 +26,8 @@ use crate::wire::session::{self, Line, Request, Why};
 pub(crate) enum ReadPurpose {
     /// To catch up on what it missed.
     Missed,
-    /// To get the recent history of a room that it opens. Entries delivered from this position on
-    /// are merged in.
-    Open(Open, RoomId, u64),
+    /// To get the recent history of a room that it opens.
+    Open(PendingOpen),
     /// A page.
     Page {
         request: RequestId,
@@ -51,6 +50,15 @@ pub(crate) enum ReadPurpose {
     Password(Box<Request>, Option<Mid>),
     /// Not a disk read: password work for a login.
     Login(Box<PendingLogin>),
+}
+
+/// A request to open a room, while its recent history is read.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PendingOpen {
+    pub(crate) open: Open,
+    pub(crate) room: RoomId,
+    /// Entries delivered from this position on are merged into the history.
+    pub(crate) position: u64,
 }
 
 /// The reads in progress, by token.
@@ -81,8 +89,14 @@ impl Sessions {
     }
 
     /// Starts a read for a session, which handles no other request until the result arrives.
-    pub(crate) fn read(&mut self, node: &mut Node, id: SessionId, why: ReadPurpose, query: Query) {
-        let token = self.start_read(id, why);
+    pub(crate) fn read(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        purpose: ReadPurpose,
+        query: Query,
+    ) {
+        let token = self.start_read(id, purpose);
         node.emit(Output::Read(token, query));
     }
 
@@ -91,18 +105,18 @@ impl Sessions {
         &mut self,
         node: &mut Node,
         id: SessionId,
-        why: ReadPurpose,
+        purpose: ReadPurpose,
         work: PasswordWork,
     ) {
-        let token = self.start_read(id, why);
+        let token = self.start_read(id, purpose);
         node.emit(Output::Password(token, work));
     }
 
-    fn start_read(&mut self, id: SessionId, why: ReadPurpose) -> ReadToken {
+    fn start_read(&mut self, id: SessionId, purpose: ReadPurpose) -> ReadToken {
         let token = self.reads.next_token();
-        self.reads.of.insert(token, (id, self.recent.lines.end()));
+        self.reads.of.insert(token, (id, self.recent.entries.end()));
         if let Some(session) = self.all.get_mut(&id) {
-            session.requests.reading = Some((token, why));
+            session.requests.reading = Some((token, purpose));
         }
         token
     }
@@ -111,8 +125,8 @@ impl Sessions {
     pub(crate) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, ReadPurpose)> {
         let (id, _) = self.reads.of.remove(&token)?;
         let reading = &mut self.all.get_mut(&id)?.requests.reading;
-        let (_, why) = reading.take_if(|(asked, _)| *asked == token)?;
-        Some((id, why))
+        let (_, purpose) = reading.take_if(|(pending_token, _)| *pending_token == token)?;
+        Some((id, purpose))
     }
 
     /// Abandons a session's read.
@@ -148,70 +162,85 @@ impl Chat {
         if self.verify_read(node, now, token, &rows) {
             return;
         }
-        let began = self.sessions.reads.of.get(&token).map_or(0, |(_, place)| *place);
+        let began = self.sessions.reads.of.get(&token).map_or(0, |(_, position)| *position);
         let Some((id, reading)) = self.sessions.end_read(token) else { return };
         let is_current = self.sessions.refresh_rows(began, &mut rows);
         let rows = match (&reading, rows) {
             (ReadPurpose::Page { room, .. }, Rows::Events(entries)) => {
-                Rows::Page(lines_in(*room, entries), false)
+                Rows::Page(entries_in(*room, entries), false)
             }
-            (ReadPurpose::Missed, Rows::Since(lines) | Rows::Waiting(lines, _)) if !is_current => {
-                Rows::TooFar(lines.first().map_or(Key::MIN, Line::key))
-            }
+            (
+                ReadPurpose::Missed,
+                Rows::Since(timeline_entries) | Rows::Waiting(timeline_entries, _),
+            ) if !is_current => Rows::TooFar(timeline_entries.first().map_or(Key::MIN, Line::key)),
             (_, rows) => rows,
         };
         match (reading, rows) {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
-            (ReadPurpose::Open(open, room, place), Rows::Page(lines, more)) => {
-                self.finish_open(node, now, id, &open, (room, place), (lines, more));
+            (ReadPurpose::Open(pending), Rows::Page(timeline_entries, more)) => {
+                self.finish_open(node, now, id, pending, timeline_entries, more);
             }
             (ReadPurpose::Page { request, .. }, Rows::Page(..))
             | (ReadPurpose::Latest(request), Rows::Waiting(..))
                 if !is_current =>
             {
-                let why = "messages changed while they were read; try again";
-                self.refuse(node, id, busy(request, why, BUSY_MS));
+                let reason = "messages changed while they were read; try again";
+                self.refuse(node, id, busy(request, reason, BUSY_MS));
             }
-            (ReadPurpose::Page { request, room, complete }, Rows::Page(lines, more)) => {
+            (ReadPurpose::Page { request, room, complete }, Rows::Page(timeline_entries, more)) => {
                 let complete = complete && self.is_complete(node, now);
                 // The user may have been removed during the read, and the page may hold entries
                 // that were withheld until then.
                 match self.authorize_read(node, now, id, room) {
-                    Ok(()) => self.page(node, id, (request, complete), lines, more),
-                    Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),
+                    Ok(()) => self.page(node, id, request, complete, timeline_entries, more),
+                    Err((code, reason)) => self.refuse(node, id, refusal(request, code, reason)),
                 }
             }
-            (ReadPurpose::Latest(request), Rows::Waiting(mut lines, cut)) => {
+            (ReadPurpose::Latest(request), Rows::Waiting(mut timeline_entries, cut)) => {
                 // The user may have been removed from a room during the read.
                 let rooms = self.shown_rooms(id);
-                lines.retain(|line| rooms.contains(&line.event.room));
-                self.page(node, id, (request, self.is_complete(node, now)), lines, !cut.is_empty());
+                timeline_entries.retain(|entry| rooms.contains(&entry.event.room));
+                self.page(
+                    node,
+                    id,
+                    request,
+                    self.is_complete(node, now),
+                    timeline_entries,
+                    !cut.is_empty(),
+                );
             }
             (ReadPurpose::Search(search), Rows::Searched(found)) if is_current => {
                 search.finish(self, node, now, id, found);
             }
             (ReadPurpose::Search(search), Rows::Searched(_) | Rows::Busy) => {
-                let why = "the server is too busy to search; try again";
-                self.refuse(node, id, busy(search.request, why, BUSY_MS));
+                let reason = "the server is too busy to search; try again";
+                self.refuse(node, id, busy(search.request, reason, BUSY_MS));
             }
             (ReadPurpose::Message(send, extras), Rows::Message(found)) => {
-                self.send_looked_up(node, now, id, (&send, &extras), found);
+                self.send_looked_up(node, now, id, &send, &extras, found);
             }
-            (ReadPurpose::Message(send, extras), Rows::Page(lines, _)) => {
-                self.send_looked_up(node, now, id, (&send, &extras), lines.into_iter().next());
+            (ReadPurpose::Message(send, extras), Rows::Page(timeline_entries, _)) => {
+                self.send_looked_up(
+                    node,
+                    now,
+                    id,
+                    &send,
+                    &extras,
+                    timeline_entries.into_iter().next(),
+                );
             }
             (ReadPurpose::Change(request), Rows::Message(found)) => {
-                let found = found.map(|line| line.key());
+                let found = found.map(|entry| entry.key());
                 self.change_looked_up(node, now, id, *request, found);
             }
-            (ReadPurpose::Line(request), Rows::Page(lines, _)) => {
-                if let Some(ask) = feature(&request) {
-                    let sought = match lines.into_iter().next() {
-                        Some(line) if line.event.is_update() => MessageLookup::Deleted,
-                        Some(line) => MessageLookup::Found(line.event),
+            (ReadPurpose::Line(request), Rows::Page(timeline_entries, _)) => {
+                if let Some(handler) = feature(&request) {
+                    let sought = match timeline_entries.into_iter().next() {
+                        Some(entry) if entry.event.is_update() => MessageLookup::Deleted,
+                        Some(entry) => MessageLookup::Found(entry.event),
                         None => MessageLookup::Missing,
                     };
-                    self.run_feature(node, now, id, (*request, &*ask), sought);
+                    self.run_feature(node, now, id, *request, &*handler, sought);
                 }
             }
             (reading, rows) => self.read_failed(node, id, &reading, rows),
@@ -222,7 +251,7 @@ impl Chat {
     fn read_failed(&mut self, node: &mut Node, id: SessionId, reading: &ReadPurpose, rows: Rows) {
         let request = match reading {
             ReadPurpose::Missed => RequestId(0),
-            ReadPurpose::Open(open, ..) => open.request,
+            ReadPurpose::Open(pending) => pending.open.request,
             ReadPurpose::Page { request, .. } | ReadPurpose::Latest(request) => *request,
             ReadPurpose::Search(search) => search.request,
             ReadPurpose::Message(send, _) => send.request,
@@ -231,10 +260,10 @@ impl Chat {
             | ReadPurpose::Password(request, _) => request_id(request),
             ReadPurpose::Login(login) => login.request,
         };
-        let why = match rows {
-            Rows::Failed(why) => format!("the disk could not be read: {why}"),
+        let reason = match rows {
+            Rows::Failed(reason) => format!("the disk could not be read: {reason}"),
             _ => "unexpected response from storage".into(),
         };
-        self.refuse(node, id, refusal(request, Why::Storage, why));
+        self.refuse(node, id, refusal(request, Why::Storage, reason));
     }
 }

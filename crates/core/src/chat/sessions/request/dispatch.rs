@@ -73,16 +73,16 @@ impl Chat {
             (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
             (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
             // A server's status needs no account.
-            (Phase::New, asked @ (Request::Status(_) | Request::Verify(_)))
+            (Phase::New, requested @ (Request::Status(_) | Request::Verify(_)))
             // A client that was told this server is dead wants to check, even while it is
             // attaching.
-            | (Phase::New | Phase::Attaching(_), asked @ Request::Ping(_)) => {
+            | (Phase::New | Phase::Attaching(_), requested @ Request::Ping(_)) => {
                 session.requests.last = now.time;
-                let cost = rate_limit::cost(&asked);
-                self.dispatch(node, now, id, asked, cost);
+                let cost = rate_limit::cost(&requested);
+                self.dispatch(node, now, id, requested, cost);
             }
-            (Phase::New, Request::Feature(asked)) if is_invitation(&asked) => {
-                self.present_invitation(node, id, &asked);
+            (Phase::New, Request::Feature(requested)) if is_invitation(&requested) => {
+                self.present_invitation(node, id, &requested);
             }
             (Phase::New, request) if !precedes_attach(&request) => {
                 self.protocol_error(node, id, "the first request must be an attach");
@@ -102,32 +102,32 @@ impl Chat {
                     Err(error) => return self.protocol_error(node, id, &error.to_string()),
                 };
                 if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
-                    let why = "this server does not support that request: it runs a different \
+                    let reason = "this server does not support that request: it runs a different \
                                version than your client; upgrade the older one";
-                    let no = refusal(request_id(&request), Why::UnknownRequest, why);
-                    return self.refuse_at_once(node, id, no);
+                    let rejection = refusal(request_id(&request), Why::UnknownRequest, reason);
+                    return self.refuse_at_once(node, id, rejection);
                 }
                 if !session.allows(&request) {
-                    let why = "an API token can only read and post; log in to do that";
-                    let no = refusal(request_id(&request), Why::Forbidden, why);
-                    return self.refuse_at_once(node, id, no);
+                    let reason = "an API token can only read and post; log in to do that";
+                    let rejection = refusal(request_id(&request), Why::Forbidden, reason);
+                    return self.refuse_at_once(node, id, rejection);
                 }
                 if session.is_visitor() && needs_account(&request) {
-                    let why = "you need an account for that; register first";
-                    let no = refusal(request_id(&request), Why::Forbidden, why);
-                    return self.refuse_at_once(node, id, no);
+                    let reason = "you need an account for that; register first";
+                    let rejection = refusal(request_id(&request), Why::Forbidden, reason);
+                    return self.refuse_at_once(node, id, rejection);
                 }
-                if let Some(why) = size::too_long(&request) {
-                    let no = refusal(request_id(&request), Why::Invalid, why);
-                    return self.refuse_at_once(node, id, no);
+                if let Some(reason) = size::too_long(&request) {
+                    let rejection = refusal(request_id(&request), Why::Invalid, reason);
+                    return self.refuse_at_once(node, id, rejection);
                 }
                 let (bytes, cost) = (size::bytes(&request), rate_limit::cost(&request));
                 if !session.requests.fits(&node.config.limits, bytes, left) {
-                    let no = busy(request_id(&request), "too many pending requests", BUSY_MS);
+                    let rejection = busy(request_id(&request), "too many pending requests", BUSY_MS);
                     if let Some(mid) = message_id(&request) {
-                        session.requests.await_retry(now.time, mid, &no);
+                        session.requests.await_retry(now.time, mid, &rejection);
                     }
-                    return self.refuse_at_once(node, id, no);
+                    return self.refuse_at_once(node, id, rejection);
                 }
                 if !matches!(request, Request::Ping(_)) {
                     session.requests.last = now.time;
@@ -168,25 +168,25 @@ impl Chat {
     }
 
     fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
-        let asked = request_id(&request);
+        let requested = request_id(&request);
         if let Some(gateway) = self.sessions.all.get_mut(&id).and_then(|it| it.gateway.as_mut()) {
             gateway.is_synchronized &= is_inert(&request);
         }
         if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {
-            let why = "read the responses to your earlier requests first";
-            return self.refuse(node, id, busy(asked, why, BUSY_MS));
+            let reason = "read the responses to your earlier requests first";
+            return self.refuse(node, id, busy(requested, reason, BUSY_MS));
         }
         if cost > 0
-            && let Err(no) = self.sessions.pay(now, id, asked, cost)
+            && let Err(rejection) = self.sessions.pay(now, id, requested, cost)
         {
             match message_id(&request) {
-                Some(mid) => self.refuse_message(node, now, id, mid, no),
-                None => self.refuse(node, id, no),
+                Some(mid) => self.refuse_message(node, now, id, mid, rejection),
+                None => self.refuse(node, id, rejection),
             }
             return;
         }
-        if let Some(ask) = feature(&request) {
-            return self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
+        if let Some(handler) = feature(&request) {
+            return self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
         }
         match request {
             Request::Send(send) => self.send_request(node, now, id, send, Extras::default()),
@@ -207,12 +207,13 @@ impl Chat {
         request: Request,
         found: Option<Key>,
     ) {
-        if let (Some(session), Request::Feature(asked)) = (self.sessions.all.get_mut(&id), &request)
+        if let (Some(session), Request::Feature(feature_request)) =
+            (self.sessions.all.get_mut(&id), &request)
         {
-            session.requests.looked_up = Some((asked.mid, found));
+            session.requests.looked_up = Some((feature_request.mid, found));
         }
-        if let Some(ask) = feature(&request) {
-            self.run_feature(node, now, id, (request, &*ask), MessageLookup::Unknown);
+        if let Some(handler) = feature(&request) {
+            self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
         }
     }
 
@@ -222,22 +223,25 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (request, ask): (Request, &dyn FeatureHandler),
+        request: Request,
+        handler: &dyn FeatureHandler,
         sought: MessageLookup,
     ) {
-        let asked = request_id(&request);
+        let requested = request_id(&request);
         let mid = match &request {
             // A read-only request is executed every time, whatever its ID.
-            Request::Feature(asked) if features::effect(asked.number) == Effect::Changes => {
-                Some(asked.mid)
+            Request::Feature(requested)
+                if features::effect(requested.number) == Effect::Changes =>
+            {
+                Some(requested.mid)
             }
             _ => None,
         };
-        let account = ask.written_for().unwrap_or_else(|| self.sessions.account(id));
+        let account = handler.written_for().unwrap_or_else(|| self.sessions.account(id));
         let change = mid.map(|mid| Identity::of_change(account, mid));
         if let Some(change) = change.filter(|change| self.sessions.needs_disk_lookup(id, change)) {
-            let why = ReadPurpose::Change(Box::new(request));
-            return self.sessions.read(node, id, why, Query::Message(change));
+            let purpose = ReadPurpose::Change(Box::new(request));
+            return self.sessions.read(node, id, purpose, Query::Message(change));
         }
         let made = change.and_then(|change| self.sessions.applied_change(id, &change));
         if let Some(seq) = made.and_then(|key| not_durable(node, key)) {
@@ -248,22 +252,22 @@ impl Chat {
             return self.sessions.requeue_front(id, request);
         }
         let whole = &request;
-        let mut turn = RequestContext {
+        let mut context = RequestContext {
             chat: self,
             node,
             now,
             id,
-            request: asked,
+            request: requested,
             mid,
             raw_request: whole,
             lookup: sought,
         };
         let result = match made {
-            Some(_) if !bug!(MadeTwice) => ask.execute_retry(&mut turn),
-            _ => ask.execute(&mut turn),
+            Some(_) if !bug!(MadeTwice) => handler.execute_retry(&mut context),
+            _ => handler.execute(&mut context),
         };
-        if let Err((why, reason)) = result {
-            self.refuse(node, id, refusal(asked, why, reason));
+        if let Err((code, reason)) = result {
+            self.refuse(node, id, refusal(requested, code, reason));
         }
     }
 
@@ -283,13 +287,15 @@ fn not_durable(node: &Node, key: Key) -> Option<u64> {
 /// Requests that leave a gateway session nothing to synchronize.
 const fn is_inert(request: &Request) -> bool {
     match request {
-        Request::Feature(asked) => matches!(asked.number, Synchronize::NUMBER | Quit::NUMBER),
+        Request::Feature(feature_request) => {
+            matches!(feature_request.number, Synchronize::NUMBER | Quit::NUMBER)
+        }
         request => matches!(request, Request::Ping(_)),
     }
 }
 
 fn is_login(request: &Request) -> bool {
-    matches!(request, Request::Feature(asked) if asked.number == Login::NUMBER)
+    matches!(request, Request::Feature(feature_request) if feature_request.number == Login::NUMBER)
 }
 
 /// Features that are queued and run like any other, but before the session has an account.
@@ -301,7 +307,7 @@ fn precedes_attach(request: &Request) -> bool {
         PostWebhook::NUMBER,
         StartGateway::NUMBER,
     ];
-    matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
+    matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
 }
 
 /// Requests that need not wait for the session's own writes: they read no shared state.
@@ -313,13 +319,13 @@ const fn is_pipelined(request: &Request) -> bool {
 const fn message_id(request: &Request) -> Option<Mid> {
     match request {
         Request::Send(send) => Some(send.mid),
-        Request::Feature(asked)
+        Request::Feature(feature_request)
             if matches!(
-                asked.number,
+                feature_request.number,
                 SendReply::NUMBER | SendFile::NUMBER | SendTagged::NUMBER
             ) =>
         {
-            Some(asked.mid)
+            Some(feature_request.mid)
         }
         _ => None,
     }
@@ -329,7 +335,7 @@ const fn message_id(request: &Request) -> Option<Mid> {
 fn has_long_response(request: &Request) -> bool {
     match request {
         Request::Status(_) => true,
-        request => feature(request).is_some_and(|ask| ask.has_long_response()),
+        request => feature(request).is_some_and(|handler| handler.has_long_response()),
     }
 }
 

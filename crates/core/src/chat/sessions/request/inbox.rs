@@ -106,13 +106,13 @@ impl Sessions {
 
     /// The next request of a session.
     pub(crate) fn take_request(&mut self, id: SessionId) -> Option<Queued> {
-        let asks = &mut self.all.get_mut(&id)?.requests;
-        let queued = asks.inbox.pop_front()?;
-        if asks.inbox.is_empty() {
+        let requests = &mut self.all.get_mut(&id)?.requests;
+        let queued = requests.inbox.pop_front()?;
+        if requests.inbox.is_empty() {
             // An idle session keeps no buffer.
-            asks.inbox = VecDeque::new();
+            requests.inbox = VecDeque::new();
         }
-        asks.inbox_bytes -= queued.bytes;
+        requests.inbox_bytes -= queued.bytes;
         self.inbox_bytes -= queued.bytes;
         Some(queued)
     }

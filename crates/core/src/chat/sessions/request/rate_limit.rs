@@ -192,7 +192,7 @@ pub(crate) fn cost(request: &Request) -> u64 {
         Request::Status(_) => 20,
         // Only one runs at a time, in small steps.
         Request::Verify(_) => 100,
-        request => feature(request).map_or(1, |ask| ask.cost()),
+        request => feature(request).map_or(1, |handler| handler.cost()),
     }
 }
 

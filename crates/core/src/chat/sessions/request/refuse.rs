@@ -21,16 +21,20 @@ pub(crate) const BUSY_MS: u32 = 200;
 pub(crate) struct RequestRejection {
     /// Which request, or [`SESSION`].
     request: RequestId,
-    pub(crate) why: Why,
+    pub(crate) code: Why,
     /// The human-readable reason.
     reason: String,
     /// The retry delay, if the refusal is temporary.
     pub(crate) retry_ms: u32,
 }
 
-pub(crate) fn refusal(request: RequestId, why: Why, reason: impl Into<String>) -> RequestRejection {
-    let retry_ms = if why == Why::Busy { BUSY_MS } else { 0 };
-    RequestRejection { request, why, reason: reason.into(), retry_ms }
+pub(crate) fn refusal(
+    request: RequestId,
+    code: Why,
+    reason: impl Into<String>,
+) -> RequestRejection {
+    let retry_ms = if code == Why::Busy { BUSY_MS } else { 0 };
+    RequestRejection { request, code, reason: reason.into(), retry_ms }
 }
 
 /// A temporary refusal with a retry delay.
@@ -44,38 +48,43 @@ pub(crate) fn busy(
 
 /// Drops the request ID.
 impl From<RequestRejection> for Refusal {
-    fn from(no: RequestRejection) -> Self {
-        (no.why, no.reason)
+    fn from(rejection: RequestRejection) -> Self {
+        (rejection.code, rejection.reason)
     }
 }
 
 impl Chat {
     /// Refuses a request, after all earlier effects of its session.
-    pub(crate) fn refuse(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
-        for item in self.rejection_items(id, no) {
+    pub(crate) fn refuse(&mut self, node: &mut Node, id: SessionId, rejection: RequestRejection) {
+        for item in self.rejection_items(id, rejection) {
             self.answer(node, id, item);
         }
     }
 
     /// Refuses a request ahead of the responses to earlier ones.
-    pub(crate) fn refuse_at_once(&mut self, node: &mut Node, id: SessionId, no: RequestRejection) {
-        for item in self.rejection_items(id, no) {
+    pub(crate) fn refuse_at_once(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        rejection: RequestRejection,
+    ) {
+        for item in self.rejection_items(id, rejection) {
             self.deliver_answer(node, vec![id], item);
         }
     }
 
     /// Ends a session that violates the protocol.
-    pub(crate) fn protocol_error(&mut self, node: &mut Node, id: SessionId, why: &str) {
-        self.reject_session(node, id, refusal(SESSION, Why::Protocol, why));
+    pub(crate) fn protocol_error(&mut self, node: &mut Node, id: SessionId, reason: &str) {
+        self.reject_session(node, id, refusal(SESSION, Why::Protocol, reason));
     }
 
     /// The items that report a rejection to a session.
-    fn rejection_items(&self, id: SessionId, no: RequestRejection) -> Vec<Item> {
-        let RequestRejection { request, why, reason, retry_ms } = no;
-        let refused = Item::Refused(Refused { request, code: why.into(), reason, retry_ms });
-        let reads_facts = self.sessions.all.get(&id).is_some_and(Session::supports_updates);
-        if reads_facts && why.is_finer() {
-            return vec![Item::Fact(RefusalDetail { request, why }.to_fact()), refused];
+    fn rejection_items(&self, id: SessionId, rejection: RequestRejection) -> Vec<Item> {
+        let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
+        let refused = Item::Refused(Refused { request, code: cause.into(), reason, retry_ms });
+        let supports_updates = self.sessions.all.get(&id).is_some_and(Session::supports_updates);
+        if supports_updates && cause.is_finer() {
+            return vec![Item::Fact(RefusalDetail { request, why: cause }.to_fact()), refused];
         }
         vec![refused]
     }

@@ -126,14 +126,14 @@ impl Chat {
     pub(crate) fn deliver_answer(&mut self, node: &mut Node, mut ids: Vec<SessionId>, item: Item) {
         let cost = cost_of(&item);
         let limit = answers_max(&node.config.limits);
-        let (to, told) = (Recipients::of(&ids), self.sessions.traffic);
+        let (to, traffic) = (Recipients::of(&ids), self.sessions.traffic);
         let mut over = Vec::new();
         ids.retain(|id| {
             let Some(session) = self.sessions.all.get_mut(id) else { return false };
             if session.phase == Phase::Closing {
                 return false;
             }
-            session.pending.queue.add(told, cost, to);
+            session.pending.queue.add(traffic, cost, to);
             let fits = session.pending.bytes() <= limit;
             if !fits {
                 over.push(*id);
@@ -162,12 +162,13 @@ const VECTOR_ENTRY_BYTES: usize = 24;
 
 /// The size of an item for queue accounting, in bytes.
 pub(crate) fn cost_of(item: &Item) -> usize {
-    let lines = |lines: &[Line]| lines.iter().map(|line| line.event.cost()).sum::<usize>();
+    let entries_cost =
+        |entries: &[Line]| entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
     SMALL
         + match item {
             Item::Event(shown) | Item::Moved(Moved { shown, .. }) => shown.line.event.cost(),
-            Item::Page(page) => lines(&page.lines),
-            Item::RoomOpened(opened) => lines(&opened.lines),
+            Item::Page(page) => entries_cost(&page.lines),
+            Item::RoomOpened(opened) => entries_cost(&opened.lines),
             Item::Rooms(list) => list.rooms.iter().map(ListEntry::bytes).sum(),
             Item::Participants(list) => list.people.iter().map(ListEntry::bytes).sum(),
             Item::Status(status) => {
@@ -181,7 +182,7 @@ pub(crate) fn cost_of(item: &Item) -> usize {
                 welcome.token.len() + rooms.sum::<usize>()
             }
             Item::TopicIs(topic) => topic.topic.len(),
-            Item::Fact(fact) => fact.what.len(),
+            Item::Fact(update) => update.what.len(),
             Item::Refused(_)
             | Item::Done(_)
             | Item::Sent(_)

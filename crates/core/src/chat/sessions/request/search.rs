@@ -109,7 +109,7 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
 fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
     chat.rooms.direct_with(room, account).is_some()
         || (chat.rooms.name(room).is_some()
-            && chat.check_access(now_ms, (account, room), Permission::Read).is_ok())
+            && chat.check_access(now_ms, account, room, Permission::Read).is_ok())
 }
 
 impl PendingSearch {
@@ -131,8 +131,8 @@ impl PendingSearch {
         let mut results =
             SearchResults { id: self.id, hits: Vec::new(), next: found.next, is_complete };
         let mut bytes = 0;
-        for line in chat.withheld.filter_visible(node, found.lines) {
-            let Some(hit) = self.hit(chat, line) else { continue };
+        for entry in chat.withheld.filter_visible(node, found.lines) {
+            let Some(hit) = self.hit(chat, entry) else { continue };
             bytes += hit.line.event.cost() + size_of_val(hit.matches.as_slice());
             if let Some(last) = results.hits.last().filter(|_| bytes > PAGE_BYTES_MAX) {
                 results.next = Some(last.line.key());
@@ -140,21 +140,21 @@ impl PendingSearch {
             }
             results.hits.push(hit);
         }
-        let lines: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
-        chat.cover_with_token(node, session, &lines);
+        let entries: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
+        chat.cover_with_token(node, session, &entries);
         chat.answer(node, session, Item::Fact(results.to_fact()));
         chat.answer(node, session, Item::Done(Plain { request: self.request }));
     }
 
     /// The hit for a message, unless it was deleted, expired or stopped matching during the read.
-    fn hit(&self, chat: &Chat, line: Line) -> Option<SearchHit> {
-        let event = &line.event;
+    fn hit(&self, chat: &Chat, entry: Line) -> Option<SearchHit> {
+        let event = &entry.event;
         let erasure = chat.rooms.feature(ERASED_ACCOUNT, RoomId::cluster(), event.actor.bits());
         if erasure.is_some() || !is_retained(event, chat.rooms.cutoff_ms(event.room)) {
             return None;
         }
         let matches = self.query.pattern.find(event.text()?)?;
         let room_name = chat.rooms.name(event.room).map(str::to_owned);
-        Some(SearchHit::new(line, room_name, matches))
+        Some(SearchHit::new(entry, room_name, matches))
     }
 }

@@ -12,7 +12,7 @@ const FEATURE_BYTES_MAX: usize = 4096;
 /// The size of a request in memory, in bytes.
 pub(crate) fn bytes(request: &Request) -> usize {
     let more = match unread(request) {
-        Some(what) => what.len(),
+        Some(payload) => payload.len(),
         None => {
             with_texts(request, |texts| texts.iter().map(|text| text.text.len()).sum::<usize>())
         }
@@ -23,14 +23,17 @@ pub(crate) fn bytes(request: &Request) -> usize {
 /// The error message for a request that is too long, if it is.
 pub(crate) fn too_long(request: &Request) -> Option<String> {
     let text = with_texts(request, |texts| {
-        let TextField { what, text, max } = texts.iter().find(|text| text.text.len() > text.max)?;
-        Some(format!("the {what} is {} bytes long; the limit is {max}", text.len()))
+        let TextField { what: label, text, max } =
+            texts.iter().find(|text| text.text.len() > text.max)?;
+        Some(format!("the {label} is {} bytes long; the limit is {max}", text.len()))
     });
     let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
     text.or_else(|| match request {
         // The other fields of a reply or an edit have fixed sizes.
-        Request::Feature(asked) if asked.what.len() > FEATURE_BYTES_MAX && !has_message() => {
-            let bytes = asked.what.len();
+        Request::Feature(feature_request)
+            if feature_request.what.len() > FEATURE_BYTES_MAX && !has_message() =>
+        {
+            let bytes = feature_request.what.len();
             Some(format!("the request is {bytes} bytes long; the limit is {FEATURE_BYTES_MAX}"))
         }
         _ => None,
@@ -47,7 +50,7 @@ fn with_texts<R>(request: &Request, look: impl FnOnce(&[TextField<'_>]) -> R) ->
             }
         }
         request => match feature(request) {
-            Some(ask) => look(&ask.texts()),
+            Some(handler) => look(&handler.texts()),
             None => look(&[]),
         },
     }

@@ -26,14 +26,14 @@ impl RequestContext<'_> {
         if !self.is_superseded(register) {
             return Ok(());
         }
-        let why = "someone else changed that in the meantime; try again if you still want to";
-        Err((Why::Conflict, why.into()))
+        let reason = "someone else changed that in the meantime; try again if you still want to";
+        Err((Why::Conflict, reason.into()))
     }
 
     /// Whether this is a retry and the requester was kicked from the room after the original
     /// request.
-    pub(crate) fn was_kicked_since_request(&mut self, said: &str) -> bool {
-        let found = self.chat.resolve_room(self.node, self.id, said);
+    pub(crate) fn was_kicked_since_request(&mut self, room_ref: &str) -> bool {
+        let found = self.chat.resolve_room(self.node, self.id, room_ref);
         found.is_ok_and(|(room, _)| self.is_superseded(&RegisterKey::Member(room, self.account())))
     }
 
@@ -41,10 +41,10 @@ impl RequestContext<'_> {
         let session = self.chat.sessions.all.get(&self.id);
         let welcomed_ms = session.map_or(0, |session| session.causal.welcomed_ms);
         // 0 means an old client, or an ID without a time.
-        let asked_ms = self.mid.map_or(0, Mid::unix_ms);
+        let requested_ms = self.mid.map_or(0, Mid::unix_ms);
         let changed_ms = self.rooms().winner(register).map_or(0, |key| key.hlc.ms());
         let late_from = welcomed_ms.saturating_sub(RETRY_WINDOW_MS).max(1);
-        (late_from..welcomed_ms.min(changed_ms)).contains(&asked_ms)
+        (late_from..welcomed_ms.min(changed_ms)).contains(&requested_ms)
             && self.is_written_by_another(register)
             // A partly applied change is completed.
             && self.applied_change().is_none()
@@ -56,8 +56,8 @@ impl RequestContext<'_> {
         let me = self.account();
         match (register, self.rooms().register(register)) {
             // Users join and leave by themselves, but are kicked by others.
-            (RegisterKey::Member(_, whose), Some(Register::Member { state, .. })) => {
-                matches!(state, Membership::Kicked { .. }) == (*whose == me)
+            (RegisterKey::Member(_, account), Some(Register::Member { state, .. })) => {
+                matches!(state, Membership::Kicked { .. }) == (*account == me)
             }
             (_, Some(Register::Feature { by, .. })) => *by != me,
             _ => self.chat.sessions.recent.changes.by(register).is_some_and(|by| by != me),

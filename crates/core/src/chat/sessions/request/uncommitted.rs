@@ -23,7 +23,7 @@ pub(crate) struct Uncommitted {
 pub(crate) struct UncommittedKick {
     /// Its sequence number in this server's log.
     pub(crate) seq: u64,
-    pub(crate) out: Removal,
+    pub(crate) removal: Removal,
 }
 
 impl Uncommitted {

@@ -83,8 +83,8 @@ impl Verifying {
             || committed.annotated.values().any(|state| state.is_deleted);
         counting.changed |= removes && committed.sums.iter().any(|(of, _)| *of == counting.room);
         let room = counting.room;
-        let lines = batch.entries.iter().zip(&committed.outcomes);
-        for (entry, outcome) in lines.filter(|(entry, _)| entry.event.room == room) {
+        let entries = batch.entries.iter().zip(&committed.outcomes);
+        for (entry, outcome) in entries.filter(|(entry, _)| entry.event.room == room) {
             let key = entry.event.key(entry.log.origin);
             match outcome {
                 Outcome::New => counting.change(key),
@@ -183,8 +183,8 @@ impl Sessions {
 impl Chat {
     pub(crate) fn verify(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         if self.sessions.reads.verifying.is_some() {
-            let why = "this server's disk is already being verified";
-            self.refuse_at_once(node, id, busy(request, why, 1000));
+            let reason = "this server's disk is already being verified";
+            self.refuse_at_once(node, id, busy(request, reason, 1000));
             return;
         }
         let within = node.broadcast.durable().clone();
@@ -239,7 +239,9 @@ impl Chat {
                 piece
             }
             // If this is damage, the driver already knows. It may also be a full disk.
-            Rows::Failed(why) => ScrubStep { damage: Some(why.clone()), ..ScrubStep::default() },
+            Rows::Failed(error) => {
+                ScrubStep { damage: Some(error.clone()), ..ScrubStep::default() }
+            }
             _ => ScrubStep {
                 damage: Some("unexpected response from storage".into()),
                 ..ScrubStep::default()
@@ -251,8 +253,8 @@ impl Chat {
         let next = next.or_else(|| task.next_file(&node.broadcast.files));
         let file_damage = task.describe_file_damage();
         let damage = found.unwrap_or_else(|miscount| {
-            let why = format!("{}: it changed too often to be counted", miscount.why);
-            node.emit(Output::Log(Severity::Warn, why));
+            let error = format!("{}: it changed too often to be counted", miscount.why);
+            node.emit(Output::Log(Severity::Warn, error));
             None
         });
         if gone && damage.is_none() {
@@ -260,9 +262,10 @@ impl Chat {
             return true;
         }
         if let (Some(at), None) = (next, &damage) {
-            let told_at = self.sessions.reads.verifying.as_mut().map(|task| &mut task.reported_at);
-            if let Some(told_at) = told_at.filter(|at| now.time.since(**at) >= PROGRESS) {
-                *told_at = now.time;
+            let reported_at =
+                self.sessions.reads.verifying.as_mut().map(|task| &mut task.reported_at);
+            if let Some(reported_at) = reported_at.filter(|at| now.time.since(**at) >= PROGRESS) {
+                *reported_at = now.time;
                 let verified = Verified { request, events, done: false, damage: None };
                 self.deliver_answer(node, vec![session], Item::Verified(verified));
             }
@@ -270,25 +273,25 @@ impl Chat {
             return true;
         }
         self.sessions.reads.verifying = None;
-        let told = damage.as_deref().map(|why| self.redact_damage(why)).or(file_damage);
-        let verified = Verified { request, events, done: true, damage: told };
+        let reported = damage.as_deref().map(|error| self.redact_damage(error)).or(file_damage);
+        let verified = Verified { request, events, done: true, damage: reported };
         self.deliver_answer(node, vec![session], Item::Verified(verified));
-        if let (Some(why), Rows::Scrubbed(_)) = (damage, rows) {
-            node.log(Severity::Error, format!("DAMAGED: {why}"));
-            node.emit(Output::Damaged(why));
+        if let (Some(error), Rows::Scrubbed(_)) = (damage, rows) {
+            node.log(Severity::Error, format!("DAMAGED: {error}"));
+            node.emit(Output::Damaged(error));
         }
         true
     }
 
     /// Removes references to non-public rooms from a damage report. A room's ID derives from its
     /// name, so anyone who guesses the name would recognise it.
-    fn redact_damage(&self, why: &str) -> String {
-        let mut words = why.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
+    fn redact_damage(&self, reason: &str) -> String {
+        let mut words = reason.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
         let is_public =
             |room| self.rooms.name(room).is_some() && access::is_public(&self.rooms, room);
-        if why.starts_with("room ") && !words.next().is_some_and(is_public) {
+        if reason.starts_with("room ") && !words.next().is_some_and(is_public) {
             return "data in a non-public room is corrupt".into();
         }
-        why.to_string()
+        reason.to_string()
     }
 }

@@ -7,28 +7,55 @@ use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::node::{Node, Unwritable};
-use crate::store::register::RegisterKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::types::event::{Change, EncodedBody, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::Why;
 
+/// A session's write to a built-in register.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RegisterWrite {
+    pub(crate) register: RegisterKey,
+    /// The room of the event.
+    pub(crate) room: RoomId,
+    /// The client's change ID, if it sent one.
+    pub(crate) mid: Option<Mid>,
+}
+
+/// On whose behalf a feature's register is written.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Author {
+    pub(crate) account: AccountId,
+    /// The client's change ID, if it sent one.
+    pub(crate) mid: Option<Mid>,
+    /// The write is ordered after this.
+    pub(crate) seen: Hlc,
+}
+
+impl Author {
+    /// The author of a write that the server makes for an account, outside any session.
+    pub(crate) fn without_session(account: AccountId) -> Self {
+        Self { account, mid: None, seen: Hlc::default() }
+    }
+}
+
 impl Chat {
     /// Checks that this server accepts writes.
     pub(crate) fn check_writable(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
-        node.writable().map_err(|why| match why {
+        node.writable().map_err(|error| match error {
             Unwritable::Clock => {
-                let why = "this server's clock is off, so it is not accepting writes";
-                refusal(request, Why::ClockSkew, why)
+                let reason = "this server's clock is off, so it is not accepting writes";
+                refusal(request, Why::ClockSkew, reason)
             }
             Unwritable::Forked => {
-                let why = "this server is running twice (its machine was cloned), so it is not accepting writes";
-                refusal(request, Why::NotReady, why)
+                let reason = "this server is running twice (its machine was cloned), so it is not accepting writes";
+                refusal(request, Why::NotReady, reason)
             }
             Unwritable::Leaving => {
                 refusal(request, Why::NotReady, "this server is leaving the cluster")
             }
-            Unwritable::Disk(why) => refusal(request, Why::Storage, why),
+            Unwritable::Disk(reason) => refusal(request, Why::Storage, reason),
             Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })
     }
@@ -40,10 +67,10 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (register, mid): (RegisterKey, Option<Mid>),
-        room: RoomId,
+        write: RegisterWrite,
         body: impl Into<EncodedBody>,
     ) -> Result<(), Refusal> {
+        let RegisterWrite { register, room, mid } = write;
         Self::check_writable(node, RequestId(0))?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let (account, seen) = (session.account, session.causal.seen);
@@ -52,7 +79,7 @@ impl Chat {
         let EncodedBody(kind, bytes) = body.into();
         let key = node
             .append_kind(now, seen, (room, account, name), (kind, bytes))
-            .map_err(|why| (Why::Invalid, why))?;
+            .map_err(|error| (Why::Invalid, error))?;
         if mid.is_some() {
             self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
         }
@@ -67,11 +94,13 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        (account, mid, seen): (AccountId, Option<Mid>, Hlc),
-        (feature, room, about): (u16, RoomId, u128),
+        author: Author,
+        register: FeatureKey,
         merge: Merge,
         value: &impl Serialize,
     ) -> Result<Key, Refusal> {
+        let Author { account, mid, seen } = author;
+        let FeatureKey { feature, room, about } = register;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
         let register = RegisterKey::Feature(feature, room, about);
@@ -80,7 +109,7 @@ impl Chat {
         let change = Change { nick: self.nick_of(account), feature, about, merge, value };
         let key = node
             .append_change(now, seen, (room, account, name), &change)
-            .map_err(|why| (Why::Forbidden, why))?;
+            .map_err(|error| (Why::Forbidden, error))?;
         self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
         Ok(key)
     }
@@ -96,8 +125,9 @@ impl Chat {
     ) -> Result<Hlc, Refusal> {
         let Some(winner) = self.rooms.winner(&register) else { return Ok(seen) };
         if !node.clock.is_within_skew(now, winner.hlc) {
-            let why = "the current value was written by a clock that is far ahead; try again later";
-            return Err((Why::ClockSkew, why.into()));
+            let reason =
+                "the current value was written by a clock that is far ahead; try again later";
+            return Err((Why::ClockSkew, reason.into()));
         }
         // The clock does not follow a timestamp too far ahead, which must not mask the one within
         // reach.

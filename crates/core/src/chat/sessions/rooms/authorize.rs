@@ -23,21 +23,26 @@ impl Chat {
     pub(crate) fn check_access(
         &self,
         now_ms: u64,
-        (account, room): (AccountId, RoomId),
-        deed: Permission,
+        account: AccountId,
+        room: RoomId,
+        permission: Permission,
     ) -> Result<(), Denied> {
-        let coming =
-            self.sessions.uncommitted.kicking.get(&(room, account)).map(|kick| kick.out.clone());
-        access::check_permission(&self.rooms, now_ms, (account, room), coming, deed)?;
-        let comes = matches!(
-            deed,
+        let uncommitted = self
+            .sessions
+            .uncommitted
+            .kicking
+            .get(&(room, account))
+            .map(|kick| kick.removal.clone());
+        access::check_permission(&self.rooms, now_ms, account, room, uncommitted, permission)?;
+        let is_participating = matches!(
+            permission,
             Permission::Join
                 | Permission::Watch
                 | Permission::Say
                 | Permission::React
                 | Permission::SetTopic
         );
-        if comes && self.is_address_banned(now_ms, room, account) {
+        if is_participating && self.is_address_banned(now_ms, room, account) {
             return Err(Denied::AddressBanned);
         }
         Ok(())
@@ -47,17 +52,17 @@ impl Chat {
     pub(crate) fn room_for(
         &self,
         now_ms: u64,
-        whose: (AccountId, RoomId),
+        account: AccountId,
+        room: RoomId,
         name: String,
     ) -> ConversationKind {
-        let (account, room) = whose;
-        let door = RoomRules::of(&self.rooms, room).door;
-        let rank = access::rank(&self.rooms, room, account, door);
-        let silence = match self.check_access(now_ms, whose, Permission::Say) {
+        let join_policy = RoomRules::of(&self.rooms, room).door;
+        let rank = access::rank(&self.rooms, room, account, join_policy);
+        let silence = match self.check_access(now_ms, account, room, Permission::Say) {
             Ok(()) => String::new(),
             Err(denied) => denied.to_refusal(&name, Permission::Say).1,
         };
-        ConversationKind::Room { name, door, rank, silence }
+        ConversationKind::Room { name, door: join_policy, rank, silence }
     }
 
     /// Checks a session's permission in a room, using the client's name for the room in the
@@ -67,15 +72,17 @@ impl Chat {
         node: &Node,
         now: Now,
         id: SessionId,
-        (room, name): (RoomId, &str),
-        deed: Permission,
+        room: RoomId,
+        name: &str,
+        permission: Permission,
     ) -> Result<(), Refusal> {
-        let judged = self.check_access(
+        let authorized = self.check_access(
             node.clock.client_time_ms(now),
-            (self.sessions.account(id), room),
-            deed,
+            self.sessions.account(id),
+            room,
+            permission,
         );
-        judged.map_err(|denied| denied.to_refusal(name, deed))
+        authorized.map_err(|denied| denied.to_refusal(name, permission))
     }
 
     /// Checks that a session can post, and builds the response to its message if not.
@@ -83,11 +90,13 @@ impl Chat {
         &self,
         node: &Node,
         now: Now,
-        (id, request): (SessionId, RequestId),
-        room: (RoomId, &str),
+        id: SessionId,
+        request: RequestId,
+        room: RoomId,
+        name: &str,
     ) -> Result<(), RequestRejection> {
-        let judged = self.authorize(node, now, id, room, Permission::Say);
-        judged.map_err(|(why, reason)| refusal(request, why, reason))
+        let authorized = self.authorize(node, now, id, room, name, Permission::Say);
+        authorized.map_err(|(code, reason)| refusal(request, code, reason))
     }
 
     /// Checks that a session can read a room whose history it requested.
@@ -98,22 +107,24 @@ impl Chat {
         id: SessionId,
         room: RoomId,
     ) -> Result<(), Refusal> {
-        let judged = self.check_access(
+        let authorized = self.check_access(
             node.clock.client_time_ms(now),
-            (self.sessions.account(id), room),
+            self.sessions.account(id),
+            room,
             Permission::Read,
         );
-        judged.map_err(|denied| denied.to_refusal_by_id(&self.rooms, room, Permission::Read))
+        authorized.map_err(|denied| denied.to_refusal_by_id(&self.rooms, room, Permission::Read))
     }
 
     /// Why a room that a client claims to have open is closed, or `None` if it can stay open.
     pub(crate) fn reopen_denial(
         &self,
         now_ms: u64,
-        whose: (AccountId, RoomId),
+        account: AccountId,
+        room: RoomId,
         name: &str,
     ) -> Option<ClosedWhy> {
-        let denied = self.check_access(now_ms, whose, Permission::Watch).err()?;
+        let denied = self.check_access(now_ms, account, room, Permission::Watch).err()?;
         Some(match denied {
             Denied::Removal(Removal { by, reason, .. }, _) => ClosedWhy::Kicked { by, reason },
             denied => {
@@ -150,13 +161,13 @@ impl Chat {
         now: Now,
         room: RoomId,
         accounts: BTreeSet<AccountId>,
-        why: &ClosedWhy,
+        reason: &ClosedWhy,
     ) {
         let now_ms = node.clock.client_time_ms(now);
         for account in accounts {
-            let may = self.check_access(now_ms, (account, room), Permission::Watch);
-            if may.is_err() && !bug!(StrangersStay) {
-                if let Err(denied) = self.check_access(now_ms, (account, room), Permission::Join) {
+            let authorized = self.check_access(now_ms, account, room, Permission::Watch);
+            if authorized.is_err() && !bug!(StrangersStay) {
+                if let Err(denied) = self.check_access(now_ms, account, room, Permission::Join) {
                     let is_affected = |id: &SessionId| {
                         let session = self.sessions.all.get(id);
                         session.is_some_and(|s| s.supports_updates() && s.rooms.contains_key(&room))
@@ -166,7 +177,7 @@ impl Chat {
                         self.send_update(node, ids, &Removed::because(room, &denied));
                     }
                 }
-                self.close_rooms(node, room, account, None, why);
+                self.close_rooms(node, room, account, None, reason);
             }
         }
     }

@@ -6,6 +6,7 @@ use crate::chat::rooms::Naming;
 use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
+use crate::chat::sessions::request::write::RegisterWrite;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Body, RoomCreate};
@@ -29,7 +30,8 @@ impl Chat {
         node: &Node,
         now: Now,
         id: SessionId,
-        (room, name): (RoomId, &str),
+        room: RoomId,
+        name: &str,
         naming: Naming,
     ) -> Result<(), Refusal> {
         if !self.is_free(room) {
@@ -39,19 +41,19 @@ impl Chat {
         self.check_name(node, now, name)?;
         let limits = &node.config.limits;
         if self.rooms.count() + self.sessions.uncommitted.creating.len() >= limits.rooms {
-            let most = limits.rooms;
+            let max = limits.rooms;
             // Deleted rooms count, because their tombstones are stored forever.
-            let why = format!(
-                "can't create {name}: the cluster has reached the limit of {most} rooms; {RAISE_LIMIT_HINT}"
+            let reason = format!(
+                "can't create {name}: the cluster has reached the limit of {max} rooms; {RAISE_LIMIT_HINT}"
             );
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
         let founded = self.sessions.all.get(&id).map_or(0, |s| self.rooms.founded(s.account));
         if founded >= limits.rooms_founded {
-            let why = format!(
+            let reason = format!(
                 "can't create {name}: you have reached the limit of {founded} rooms; ask someone else to create it"
             );
-            return Err((Why::Full, why));
+            return Err((Why::Full, reason));
         }
         Ok(())
     }
@@ -63,7 +65,8 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (room, name): (RoomId, &str),
+        room: RoomId,
+        name: &str,
         mid: Option<Mid>,
     ) -> Result<(), Refusal> {
         if !self.is_free(room) {
@@ -73,7 +76,8 @@ impl Chat {
         let is_released = RoomId::public(name) == room;
         let name = if is_released { name.to_string() } else { composed(name) };
         let body = Body::RoomCreate(RoomCreate { name });
-        self.write(node, now, id, (RegisterKey::Room(room), mid), room, &body)?;
+        let write = RegisterWrite { register: RegisterKey::Room(room), room, mid };
+        self.write(node, now, id, write, &body)?;
         self.sessions.charge_extra(now, id, NEW_ROOM);
         self.sessions.uncommitted.creating.insert(room);
         Ok(())
@@ -88,8 +92,8 @@ impl RequestContext<'_> {
 
     /// Creates a room with the requester as its founder.
     pub(crate) fn create_room(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
-        self.chat.check_can_create(self.node, self.now, self.id, (room, name), Naming::Explicit)?;
-        self.chat.create_room(self.node, self.now, self.id, (room, name), self.mid)
+        self.chat.check_can_create(self.node, self.now, self.id, room, name, Naming::Explicit)?;
+        self.chat.create_room(self.node, self.now, self.id, room, name, self.mid)
     }
 
     /// For a retry: whether the original request created the room, whatever its current name.
@@ -99,7 +103,7 @@ impl RequestContext<'_> {
 
     /// A group ID that nobody else can derive. A retry yields the same one on any server.
     pub(crate) fn new_group_id(&self) -> RoomId {
-        let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
-        RoomId::group(self.token_key().sign(GROUP_ID_CONTEXT, &asked))
+        let seed = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
+        RoomId::group(self.token_key().sign(GROUP_ID_CONTEXT, &seed))
     }
 }

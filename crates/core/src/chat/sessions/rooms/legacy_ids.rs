@@ -43,7 +43,7 @@ impl RoomAddressing {
     fn alias(&self, room: RoomId) -> Option<&(RoomId, String)> {
         match self {
             Self::Ids => None,
-            Self::Names(told) => told.get(&room),
+            Self::Names(names) => names.get(&room),
         }
     }
 
@@ -52,9 +52,9 @@ impl RoomAddressing {
         self.alias(room).map_or(room, |(id, _)| *id)
     }
 
-    fn line(&self, line: &mut Line) {
-        if let Some((room, _)) = self.alias(line.event.room) {
-            line.event = Arc::new(Event { room: *room, ..(*line.event).clone() });
+    fn translate_entry(&self, entry: &mut Line) {
+        if let Some((room, _)) = self.alias(entry.event.room) {
+            entry.event = Arc::new(Event { room: *room, ..(*entry.event).clone() });
         }
     }
 
@@ -71,14 +71,14 @@ impl RoomAddressing {
             Item::Sent(sent) => sent.room = self.id(sent.room),
             Item::RoomOpened(opened) => {
                 opened.room.id = self.id(opened.room.id);
-                opened.lines.iter_mut().for_each(|line| self.line(line));
+                opened.lines.iter_mut().for_each(|entry| self.translate_entry(entry));
             }
             Item::RoomClosed(closed) => closed.room = self.id(closed.room),
-            Item::Event(Shown { line, .. })
-            | Item::Moved(Moved { shown: Shown { line, .. }, .. }) => {
-                self.line(line);
+            Item::Event(Shown { line: entry, .. })
+            | Item::Moved(Moved { shown: Shown { line: entry, .. }, .. }) => {
+                self.translate_entry(entry);
             }
-            Item::Page(page) => page.lines.iter_mut().for_each(|line| self.line(line)),
+            Item::Page(page) => page.lines.iter_mut().for_each(|entry| self.translate_entry(entry)),
             Item::Rooms(list) => {
                 list.rooms.iter_mut().for_each(|room| room.id = RoomId::public(&room.name));
             }
@@ -114,15 +114,15 @@ impl Session {
 
 impl Sessions {
     /// Translates the room IDs in a client's entry references to the real ones.
-    pub(crate) fn untranslate(&self, id: SessionId, lines: &[(RoomId, Key)]) -> Vec<(RoomId, Key)> {
-        let Some(RoomAddressing::Names(told)) =
+    pub(crate) fn untranslate(&self, id: SessionId, keys: &[(RoomId, Key)]) -> Vec<(RoomId, Key)> {
+        let Some(RoomAddressing::Names(names)) =
             self.all.get(&id).map(|session| &session.client.addressing)
         else {
-            return lines.to_vec();
+            return keys.to_vec();
         };
         let own =
-            |room: RoomId| told.iter().find(|(_, (told, _))| *told == room).map(|(own, _)| *own);
-        lines.iter().map(|(room, key)| (own(*room).unwrap_or(*room), *key)).collect()
+            |room: RoomId| names.iter().find(|(_, (names, _))| *names == room).map(|(own, _)| *own);
+        keys.iter().map(|(room, key)| (own(*room).unwrap_or(*room), *key)).collect()
     }
 }
 
@@ -132,8 +132,8 @@ impl Chat {
         if self.rooms.all_have_original_names() && name.is_ascii() {
             return true;
         }
-        let is_called_so = |name: &str| RoomId::public(name) == room;
-        is_called_so(name) && self.rooms.name(room).is_none_or(is_called_so)
+        let has_name = |name: &str| RoomId::public(name) == room;
+        has_name(name) && self.rooms.name(room).is_none_or(has_name)
     }
 
     /// Records that a session uses this name for a room. An open room keeps the name under which it
@@ -149,19 +149,19 @@ impl Chat {
         }
         let is_expected = self.needs_no_alias(room, name);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
-        let RoomAddressing::Names(told) = &mut session.client.addressing else { return };
+        let RoomAddressing::Names(names) = &mut session.client.addressing else { return };
         if session.rooms.contains_key(&room) {
             return;
         }
-        if told.len() >= ALIASES_MAX {
-            told.retain(|room, _| session.rooms.contains_key(room));
+        if names.len() >= ALIASES_MAX {
+            names.retain(|room, _| session.rooms.contains_key(room));
         }
         if is_expected {
-            told.remove(&room);
+            names.remove(&room);
         } else {
-            told.insert(room, (RoomId::public(name), name.to_owned()));
+            names.insert(room, (RoomId::public(name), name.to_owned()));
         }
-        if told.is_empty() {
+        if names.is_empty() {
             self.sessions.index.with_aliases.remove(&id);
         } else {
             self.sessions.index.with_aliases.insert(id);
@@ -171,15 +171,16 @@ impl Chat {
     /// Prepares to open a room under this name: closes the same room under another name, and
     /// another room under this name.
     pub(crate) fn open_under(&mut self, node: &mut Node, id: SessionId, room: RoomId, name: &str) {
-        let told = RoomId::public(name);
+        let legacy_id = RoomId::public(name);
         let Some(session) = self.sessions.all.get(&id) else { return };
         if session.client.addressing == RoomAddressing::Ids
             || (self.rooms.all_have_original_names() && name.is_ascii())
         {
             return;
         }
-        let is_other =
-            |open: &&RoomId| (**open == room) != (session.client.addressing.id(**open) == told);
+        let is_other = |open: &&RoomId| {
+            (**open == room) != (session.client.addressing.id(**open) == legacy_id)
+        };
         let others: Vec<RoomId> = session.rooms.keys().filter(is_other).copied().collect();
         for other in others {
             let Some(view) = self.leave_room(id, other, None) else { continue };

@@ -6,12 +6,13 @@ use crate::chat::access::Permission;
 use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::OpenRoom;
-use crate::chat::sessions::delivery::pages::newest_lines;
+use crate::chat::sessions::delivery::pages::newest_entries;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::messages::recent::CachedEntry;
 use crate::chat::sessions::request::context::RequestContext;
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::disk_reads::{PendingOpen, ReadPurpose};
 use crate::chat::sessions::request::refuse::refusal;
+use crate::chat::sessions::request::write::RegisterWrite;
 use crate::node::Node;
 use crate::store::register::{Membership, RegisterKey};
 use crate::store::{Query, is_retained};
@@ -37,7 +38,7 @@ impl RequestContext<'_> {
     /// Leaves a room on all of the requester's devices, and returns whether they were a member.
     pub(crate) fn leave(&mut self, room: RoomId, reason: &str) -> Result<bool, Refusal> {
         let left =
-            self.chat.end_membership(self.node, self.now, self.id, (room, self.mid), reason)?;
+            self.chat.end_membership(self.node, self.now, self.id, room, self.mid, reason)?;
         if left {
             self.chat.leave_room(self.id, room, None);
         }
@@ -45,8 +46,8 @@ impl RequestContext<'_> {
     }
 
     /// Closes a room in this session only, if it is open.
-    pub(crate) fn close_in_session(&mut self, said: &str) -> Result<(), Refusal> {
-        let (room, _) = self.chat.resolve_room(self.node, self.id, said)?;
+    pub(crate) fn close_in_session(&mut self, room_ref: &str) -> Result<(), Refusal> {
+        let (room, _) = self.chat.resolve_room(self.node, self.id, room_ref)?;
         self.chat.leave_room(self.id, room, None);
         Ok(())
     }
@@ -64,35 +65,29 @@ impl Chat {
         let (room, name) = self.room_to_enter(node, now, id, &open.room)?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         if session.rooms.len() >= ROOMS_OPEN_MAX && !session.rooms.contains_key(&room) {
-            let why = format!("you have {ROOMS_OPEN_MAX} rooms open; close one first");
-            return Err((Why::Full, why));
+            let reason = format!("you have {ROOMS_OPEN_MAX} rooms open; close one first");
+            return Err((Why::Full, reason));
         }
         let account = session.account;
-        let deed = match open.mode {
+        let permission = match open.mode {
             Mode::Join => Permission::Join,
             Mode::Watch => Permission::Watch,
         };
-        self.authorize(node, now, id, (room, name), deed)?;
+        self.authorize(node, now, id, room, name, permission)?;
         if open.mode == Mode::Join {
             if !self.rooms.is_member(room, account) {
                 let nick = self.nick_of(account);
                 let body = Body::Join(Join { nick });
                 Self::check_writable(node, open.request)?;
-                self.check_can_create(node, now, id, (room, name), Naming::Implicit)?;
+                self.check_can_create(node, now, id, room, name, Naming::Implicit)?;
                 // The join carries the change ID and marks completion, because the server may crash
                 // between the two writes.
-                self.create_room(node, now, id, (room, name), None)?;
+                self.create_room(node, now, id, room, name, None)?;
                 if self.rooms.is_visitor(account) {
                     GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
                 } else {
-                    self.write(
-                        node,
-                        now,
-                        id,
-                        (RegisterKey::Member(room, account), mid),
-                        room,
-                        &body,
-                    )?;
+                    let register = RegisterKey::Member(room, account);
+                    self.write(node, now, id, RegisterWrite { register, room, mid }, &body)?;
                 }
                 self.sessions.uncommitted.kicking.remove(&(room, account));
             }
@@ -106,15 +101,27 @@ impl Chat {
                 return Ok(());
             }
         }
-        let place = self.sessions.recent.lines.end();
+        let position = self.sessions.recent.entries.end();
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
         if limit == 0 {
-            self.finish_open(node, now, id, &open, (room, place), (Vec::new(), false));
+            self.finish_open(
+                node,
+                now,
+                id,
+                PendingOpen { open, room, position },
+                Vec::new(),
+                false,
+            );
             return Ok(());
         }
         let within = node.broadcast.durable().clone();
         let query = Query::Page { room, before: Key::MAX, limit, within };
-        self.sessions.read(node, id, ReadPurpose::Open(open, room, place), query);
+        self.sessions.read(
+            node,
+            id,
+            ReadPurpose::Open(PendingOpen { open, room, position }),
+            query,
+        );
         Ok(())
     }
 
@@ -125,40 +132,47 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        open: &Open,
-        (room, place): (RoomId, u64),
-        rows: (Vec<Line>, bool),
+        pending: PendingOpen,
+        rows: Vec<Line>,
+        more: bool,
     ) {
+        let PendingOpen { open, room, position } = pending;
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
-        let rows = (self.withheld.filter_visible(node, rows.0), rows.1);
-        let recent = self.sessions.recent.lines.from(place);
-        let in_room = recent.map(|recent| recent.filter(|kept| kept.line.event.room == room));
-        let lines = in_room.and_then(|recent| with_recent(rows, recent, limit));
-        let Some(mut lines) = lines.filter(|_| !self.rooms.is_deleted(room)) else {
+        let rows = self.withheld.filter_visible(node, rows);
+        let recent = self.sessions.recent.entries.from(position);
+        let in_room = recent.map(|recent| recent.filter(|cached| cached.entry.event.room == room));
+        let entries = in_room.and_then(|recent| with_recent(rows, more, recent, limit));
+        let Some(mut entries) = entries.filter(|_| !self.rooms.is_deleted(room)) else {
             // The cache overflowed during the read, or the room was deleted: start again.
-            let open = Open { mode: Mode::Watch, ..open.clone() };
+            let open = Open { mode: Mode::Watch, ..open };
             self.sessions.requeue_front(id, open.into());
             return;
         };
-        let floor = self.rooms.cutoff_ms(room);
-        lines.retain(|line| !line.event.is_update() && is_retained(&line.event, floor));
+        let cutoff = self.rooms.cutoff_ms(room);
+        entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff));
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
-        let watched = self.authorize(node, now, id, (room, name), Permission::Watch);
-        if let Err((why, reason)) = watched {
-            return self.refuse(node, id, refusal(open.request, why, reason));
+        let watched = self.authorize(node, now, id, room, name, Permission::Watch);
+        if let Err((code, reason)) = watched {
+            return self.refuse(node, id, refusal(open.request, code, reason));
         }
         self.open_under(node, id, room, name);
         let since = node.clock.last();
         let opened = self.opened_room(id, room, name, since);
-        let newest = lines.last().map_or(Key::MIN, Line::key);
+        let newest = entries.last().map_or(Key::MIN, Line::key);
         let was = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
         let newest = newest.max(was.map_or(Key::MIN, |view| view.newest));
-        let (lines, _) = newest_lines(lines);
+        let (entries, _) = newest_entries(entries);
         let (complete, unreachable) = (self.is_complete(node, now), node.unreachable());
         let name = opened.name.clone();
-        let shown = lines.clone();
-        let item = RoomOpened { request: open.request, room: opened, lines, complete, unreachable };
+        let shown = entries.clone();
+        let item = RoomOpened {
+            request: open.request,
+            room: opened,
+            lines: entries,
+            complete,
+            unreachable,
+        };
         self.deliver_answer(node, vec![id], Item::RoomOpened(item));
         self.enter_room(id, room, OpenRoom { name, since, newest });
         self.cover_with_token(node, id, &shown);
@@ -170,7 +184,8 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        (room, mid): (RoomId, Option<Mid>),
+        room: RoomId,
+        mid: Option<Mid>,
         reason: &str,
     ) -> Result<bool, Refusal> {
         let account = self.sessions.account(id);
@@ -183,7 +198,8 @@ impl Chat {
             GatewayContext::new(self, node, now).leave_as_visitor(id, room, reason)?;
         } else {
             let body = Leave { nick: self.nick_of(account) }.with_reason(reason);
-            self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, body)?;
+            let write = RegisterWrite { register: RegisterKey::Member(room, account), room, mid };
+            self.write(node, now, id, write, body)?;
         }
         Ok(true)
     }
@@ -201,8 +217,8 @@ impl Chat {
         let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
         // This may be a retry after a failover.
         let left = matches!(self.rooms.membership(room, account), Some((_, Membership::Left)));
-        let leaves = close.mode == CloseMode::Leave
-            && self.end_membership(node, now, id, (room, mid), "")?;
+        let leaves =
+            close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
         if !leaves && !open && !left {
             return Err((Why::NotIn, format!("you are not in {name}")));
         }
@@ -217,26 +233,27 @@ impl Chat {
 /// the previous page. Returns `None` if a message moved there, because its replacement was not
 /// read.
 fn with_recent<'a>(
-    (mut lines, more): (Vec<Line>, bool),
+    mut entries: Vec<Line>,
+    more: bool,
     since: impl Iterator<Item = &'a CachedEntry>,
     limit: usize,
 ) -> Option<Vec<Line>> {
-    let (oldest, read) = (lines.first().filter(|_| more).map(Line::key), lines.len());
-    for kept in since.filter(|kept| kept.line.identity().is_some()) {
-        if let Some(from) = kept.from {
-            lines.retain(|line| line.key() != from);
+    let (oldest, read) = (entries.first().filter(|_| more).map(Line::key), entries.len());
+    for cached in since.filter(|cached| cached.entry.identity().is_some()) {
+        if let Some(from) = cached.from {
+            entries.retain(|entry| entry.key() != from);
         }
-        let key = kept.line.key();
+        let key = cached.entry.key();
         if oldest.is_none_or(|oldest| oldest < key)
-            && let Err(place) = lines.binary_search_by_key(&key, Line::key)
+            && let Err(position) = entries.binary_search_by_key(&key, Line::key)
         {
-            lines.insert(place, kept.line.clone());
+            entries.insert(position, cached.entry.clone());
         }
     }
-    if lines.len() < read {
+    if entries.len() < read {
         return None;
     }
-    let over = lines.len().saturating_sub(limit);
-    lines.drain(..over);
-    Some(lines)
+    let over = entries.len().saturating_sub(limit);
+    entries.drain(..over);
+    Some(entries)
 }

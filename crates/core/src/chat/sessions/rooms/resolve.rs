@@ -29,11 +29,11 @@ impl Chat {
         &mut self,
         node: &Node,
         id: SessionId,
-        said: &'a str,
+        room_ref: &'a str,
     ) -> Result<(RoomId, &'a str), Refusal> {
-        let (by_id, name) = id_and_name(said);
+        let (by_id, name) = id_and_name(room_ref);
         let room = match by_id {
-            Some(room) if self.is_room(node, (room, name)) => room,
+            Some(room) if self.is_room(node, room, name) => room,
             Some(_) => NO_ROOM,
             None => {
                 let room = self.room_of(node, id, name)?;
@@ -51,12 +51,13 @@ impl Chat {
         node: &Node,
         now: Now,
         id: SessionId,
-        said: &'a str,
+        room_ref: &'a str,
     ) -> Result<(RoomId, &'a str), Refusal> {
-        let (room, name) = self.resolve_room(node, id, said)?;
-        if id_and_name(said).0.is_some() {
-            let whose = (self.sessions.account(id), room);
-            let found = self.check_access(node.clock.client_time_ms(now), whose, Permission::Find);
+        let (room, name) = self.resolve_room(node, id, room_ref)?;
+        if id_and_name(room_ref).0.is_some() {
+            let account = self.sessions.account(id);
+            let found =
+                self.check_access(node.clock.client_time_ms(now), account, room, Permission::Find);
             if room == NO_ROOM || found == Err(Denied::Unknown) {
                 return Err(self.unknown_room(node, now, name));
             }
@@ -75,7 +76,7 @@ impl Chat {
 
     /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
     /// ID counts as a room not replicated here yet if the name would yield it.
-    fn is_room(&self, node: &Node, (room, name): (RoomId, &str)) -> bool {
+    fn is_room(&self, node: &Node, room: RoomId, name: &str) -> bool {
         self.rooms.name(room).is_some()
             || self.id_for_name(node, name).is_ok_and(|found| found == room)
     }
@@ -96,7 +97,7 @@ impl Chat {
         if let Some(room) = self.rooms.find(name) {
             return Ok(room);
         }
-        check_room(name).map_err(|why| (Why::Invalid, why))?;
+        check_room(name).map_err(|error| (Why::Invalid, error))?;
         // First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.check_changes_supported().is_ok();
         Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
@@ -108,11 +109,12 @@ impl Chat {
         node: &Node,
         now: Now,
         id: SessionId,
-        (mid, said): (Mid, &str),
+        mid: Mid,
+        room_ref: &str,
     ) -> Result<RoomId, Refusal> {
-        let (by_id, name) = id_and_name(said);
+        let (by_id, name) = id_and_name(room_ref);
         if let Some(room) = by_id {
-            let found = self.room_to_enter(node, now, id, said);
+            let found = self.room_to_enter(node, now, id, room_ref);
             return found.map(|(room, _)| room).or_else(|unknown| {
                 let account = self.sessions.account(id);
                 if self.was_accepted(Identity { room, account, mid }) {
@@ -120,16 +122,16 @@ impl Chat {
                 }
                 let was_in = self.rooms.membership(room, account).is_some();
                 if was_in && self.rooms.is_deleted(room) {
-                    let why = "the room this was meant for has been deleted";
-                    return Err((Why::Expired, why.into()));
+                    let reason = "the room this was meant for has been deleted";
+                    return Err((Why::Expired, reason.into()));
                 }
                 Err(unknown)
             });
         }
         let found = self.id_for_name(node, name)?;
-        let Some(room) = self.resolve_by_send_time(node, id, mid, (found, name)) else {
-            let why = "the room this was meant for has been deleted; this is a new room with the same name";
-            return Err((Why::Expired, why.into()));
+        let Some(room) = self.resolve_by_send_time(node, id, mid, found, name) else {
+            let reason = "the room this was meant for has been deleted; this is a new room with the same name";
+            return Err((Why::Expired, reason.into()));
         };
         self.record_alias(id, room, name);
         Ok(room)
@@ -142,7 +144,8 @@ impl Chat {
         node: &Node,
         id: SessionId,
         mid: Mid,
-        (found, name): (RoomId, &str),
+        found: RoomId,
+        name: &str,
     ) -> Option<RoomId> {
         if !self.rooms.shares_a_name(found) || bug!(NameTakesLines) {
             return Some(found);
@@ -184,8 +187,8 @@ impl Chat {
     /// of them.
     pub(crate) fn message_query(&self, message: Identity, to: &Target) -> Query {
         let rooms = match to {
-            Target::Room(said) if self.rooms.shares_a_name(message.room) => {
-                let (by_id, name) = id_and_name(said);
+            Target::Room(room_ref) if self.rooms.shares_a_name(message.room) => {
+                let (by_id, name) = id_and_name(room_ref);
                 if by_id.is_some() { Vec::new() } else { self.rooms.rooms_named(name) }
             }
             _ => Vec::new(),
@@ -202,7 +205,8 @@ impl Chat {
         &mut self,
         node: &Node,
         id: SessionId,
-        (name, since): (&str, Hlc),
+        name: &str,
+        since: Hlc,
         all: &[Opened],
     ) -> Result<RoomId, Refusal> {
         // A client that has that room open under another name already knows that this name has
@@ -229,15 +233,15 @@ impl Chat {
     /// Checks that a name has one text direction and did not belong to a room that was just
     /// deleted.
     pub(crate) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
-        check_direction(name).map_err(|why| (Why::Invalid, why))?;
+        check_direction(name).map_err(|error| (Why::Invalid, error))?;
         let free_at = self.rooms.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
         let now = node.clock.client_time_ms(now);
         if free_at < now {
             return Ok(());
         }
         let seconds = (free_at - now) / 1000 + 1;
-        let why = format!("{name} was just deleted; its name can be reused in {seconds} s");
-        Err((Why::Forbidden, why))
+        let reason = format!("{name} was just deleted; its name can be reused in {seconds} s");
+        Err((Why::Forbidden, reason))
     }
 }
 

@@ -9,15 +9,19 @@ use crate::wire::session::{ClosedWhy, Item, Level, Line, Refused, Request};
 
 impl World {
     /// What a session has received since the last call, as text.
-    pub(super) fn heard(&mut self, id: SessionId) -> Vec<String> {
+    pub(super) fn transcript(&mut self, id: SessionId) -> Vec<String> {
         self.take(id).iter().map(show).collect()
     }
 
     /// Sends a request, and returns what the requester receives.
-    pub(super) fn asks(&mut self, id: SessionId, ask: impl FnOnce(u64) -> Request) -> Vec<String> {
+    pub(super) fn exchange(
+        &mut self,
+        id: SessionId,
+        make_request: impl FnOnce(u64) -> Request,
+    ) -> Vec<String> {
         let request = self.request();
-        self.ask(id, ask(request.0));
-        self.heard(id)
+        self.submit(id, make_request(request.0));
+        self.transcript(id)
     }
 }
 
@@ -40,11 +44,11 @@ fn body(event: &Event) -> String {
     }
 }
 
-pub(super) fn lines(lines: &[Line]) -> String {
-    lines.iter().map(|line| body(&line.event)).collect::<Vec<_>>().join(" | ")
+pub(super) fn describe_entries(entries: &[Line]) -> String {
+    entries.iter().map(|entry| body(&entry.event)).collect::<Vec<_>>().join(" | ")
 }
 
-fn words(item: &Item) -> String {
+fn describe_item(item: &Item) -> String {
     match item {
         Item::Welcome(welcome) => format!("welcome {}", welcome.nick),
         Item::Refused(Refused { code, reason, retry_ms, .. }) => match retry_ms {
@@ -56,12 +60,12 @@ fn words(item: &Item) -> String {
             let level = if sent.level == Level::Stored { "stored" } else { "replicated" };
             format!("{level} on {}", sent.replicas)
         }
-        Item::Replicated(told) => {
-            format!("replicated: {:?}", told.mids.iter().map(|(_, n)| n).collect::<Vec<_>>())
+        Item::Replicated(replicated) => {
+            format!("replicated: {:?}", replicated.mids.iter().map(|(_, n)| n).collect::<Vec<_>>())
         }
         Item::RoomOpened(opened) => {
             let complete = if opened.complete { "" } else { ", not complete" };
-            format!("open {}: {}{complete}", opened.room.name, lines(&opened.lines))
+            format!("open {}: {}{complete}", opened.room.name, describe_entries(&opened.lines))
         }
         Item::RoomClosed(closed) => match &closed.why {
             ClosedWhy::Kicked { by, reason } => format!("out of {}: {by}, {reason}", closed.name),
@@ -75,7 +79,7 @@ fn words(item: &Item) -> String {
         Item::Page(page) => {
             let more = if page.more { ", more" } else { "" };
             let complete = if page.complete { "" } else { ", not complete" };
-            format!("page {}{more}{complete}", lines(&page.lines))
+            format!("page {}{more}{complete}", describe_entries(&page.lines))
         }
         Item::Rooms(list) => {
             let rooms = list.rooms.iter().map(|room| {
@@ -87,14 +91,15 @@ fn words(item: &Item) -> String {
             format!("rooms {}", rooms.collect::<Vec<_>>().join(", "))
         }
         Item::Participants(list) => {
-            let people = list.people.iter().map(|who| {
+            let users = list.people.iter().map(|who| {
                 let member = if who.member { "" } else { " watching" };
-                let servers: Vec<&str> = who.servers.iter().map(|slot| slot.as_str()).collect();
+                let servers: Vec<&str> =
+                    who.servers.iter().map(|server_name| server_name.as_str()).collect();
                 format!("{} {}{member} at {}", who.nick, who.rank, servers.join("+"))
             });
-            let mut people: Vec<String> = people.collect();
-            people.sort();
-            format!("in {}: {}", list.room, people.join(", "))
+            let mut users: Vec<String> = users.collect();
+            users.sort();
+            format!("in {}: {}", list.room, users.join(", "))
         }
         Item::Named(named) => match &named.taken {
             Some(taken) => format!("named {}, for {taken} is taken", named.nick),
@@ -114,12 +119,12 @@ fn words(item: &Item) -> String {
             format!("leave for {}", servers.join(" "))
         }
         Item::Pong(pong) => format!("pong at {}", pong.clock_ms),
-        Item::Fact(fact) => format!("fact {}", fact.number),
+        Item::Fact(update) => format!("fact {}", update.number),
         Item::Status(status) => format!("status {}", status.state),
         Item::Verified(verified) => {
             let end = if verified.done { ", done" } else { "" };
             let damage =
-                verified.damage.as_deref().map_or(String::new(), |what| format!(": {what}"));
+                verified.damage.as_deref().map_or(String::new(), |message| format!(": {message}"));
             format!("verified {} events{end}{damage}", verified.events)
         }
     }
@@ -127,8 +132,8 @@ fn words(item: &Item) -> String {
 
 pub(super) fn show(item: &Arc<Item>) -> String {
     match item.request().0 {
-        0 => words(item),
-        request => format!("#{request} {}", words(item)),
+        0 => describe_item(item),
+        request => format!("#{request} {}", describe_item(item)),
     }
 }
 

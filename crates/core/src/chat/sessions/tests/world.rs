@@ -21,7 +21,7 @@ use crate::wire::session::{
 pub(super) use crate::kit::{Fsync, Server as World, WALL_MS, peer};
 
 /// An item sent to a session, with its cost.
-pub(super) type Told = (SessionId, Arc<Item>, usize);
+pub(super) type Delivery = (SessionId, Arc<Item>, usize);
 
 /// One of this many servers, with a disk that responds.
 pub(super) fn with_disk(limits: Limits, servers: usize) -> World {
@@ -70,7 +70,7 @@ impl World {
     }
 
     /// Server 2 pushes the first events of its log.
-    pub(super) fn hears(&mut self, events: impl IntoIterator<Item = Event>) {
+    pub(super) fn receive_events(&mut self, events: impl IntoIterator<Item = Event>) {
         let events: Vec<Arc<Event>> = events.into_iter().map(Arc::new).collect();
         let chain = events.iter().fold(CHAIN_START, |chain, event| event.chain(chain));
         let events = Events { log: Log::of(peer(2).origin), base: 1, hops: 0, events, chain };
@@ -112,9 +112,9 @@ impl World {
     }
 
     pub(super) fn welcome(&mut self, id: SessionId) -> Welcome {
-        let told = self.take(id);
-        let Some(Item::Welcome(welcome)) = told.first().map(|item| &**item) else {
-            panic!("no welcome: {told:?}")
+        let received = self.take(id);
+        let Some(Item::Welcome(welcome)) = received.first().map(|item| &**item) else {
+            panic!("no welcome: {received:?}")
         };
         welcome.clone()
     }
@@ -125,21 +125,27 @@ impl World {
     }
 
     /// Sends a request. `take` returns the responses.
-    pub(super) fn ask(&mut self, id: SessionId, request: Request) {
+    pub(super) fn submit(&mut self, id: SessionId, request: Request) {
         self.input(Input::Request(id, request));
     }
 
     pub(super) fn open(&mut self, id: SessionId, room: &str, mode: Mode) -> Vec<Arc<Item>> {
         let request = self.request();
-        self.ask(id, Request::from(Open { request, room: room.into(), last: 0, mode }));
+        self.submit(id, Request::from(Open { request, room: room.into(), last: 0, mode }));
         self.take(id)
     }
 
-    pub(super) fn say(&mut self, id: SessionId, to: Target, mid: u128, text: &str) -> RequestId {
+    pub(super) fn send_message(
+        &mut self,
+        id: SessionId,
+        to: Target,
+        mid: u128,
+        text: &str,
+    ) -> RequestId {
         let request = self.request();
         let mid = Mid::at(self.now.wall_ms, mid);
         let text = text.into();
-        self.ask(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
+        self.submit(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
         request
     }
 
@@ -148,7 +154,7 @@ impl World {
         let (mine, others) =
             std::mem::take(&mut self.delivered).into_iter().partition(|t| t.0 == id);
         self.delivered = others;
-        let mine: Vec<Told> = mine;
+        let mine: Vec<Delivery> = mine;
         let bytes = mine.iter().map(|(.., cost)| cost).sum();
         self.input(Input::Drained(id, bytes));
         mine.into_iter().map(|(_, item, _)| item).collect()
@@ -156,10 +162,10 @@ impl World {
 
     pub(super) fn status(&mut self, id: SessionId) -> Status {
         let request = self.request();
-        self.ask(id, Request::Status(crate::wire::session::Plain { request }));
-        let told = self.take(id);
-        let Some(Item::Status(status)) = told.first().map(|item| &**item) else {
-            panic!("no status: {told:?}")
+        self.submit(id, Request::Status(crate::wire::session::Plain { request }));
+        let received = self.take(id);
+        let Some(Item::Status(status)) = received.first().map(|item| &**item) else {
+            panic!("no status: {received:?}")
         };
         status.clone()
     }
@@ -184,7 +190,7 @@ pub(super) fn first_event(ms: u64, actor: AccountId, body: impl Into<Body>) -> E
 }
 
 /// A feature request that uses this number as both its request ID and its change ID.
-pub(super) fn asked<F: Feature>(number: u64, feature: &F) -> Request {
+pub(super) fn numbered_request<F: Feature>(number: u64, feature: &F) -> Request {
     kit::feature_request(RequestId(number), Mid::at(WALL_MS, number.into()), feature)
 }
 

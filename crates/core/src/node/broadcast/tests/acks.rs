@@ -178,8 +178,8 @@ fn replaced_disk_loses_its_counts() {
     world.broadcast.link_down(world.now, link(2));
     world.broadcast.link_up(new, link(3));
     assert_eq!(world.broadcast.replicated_upto(log(1)), 0);
-    let said = world.flush();
-    assert!(said.iter().any(|line| line.starts_with("log Warn: s2 has a new disk")), "{said:?}");
+    let sent = world.flush();
+    assert!(sent.iter().any(|line| line.starts_with("log Warn: s2 has a new disk")), "{sent:?}");
     let holders: Vec<&NameHolder> = world.broadcast.holders().collect();
     let holder = |n, server, generation| NameHolder {
         slot: slot(n),
@@ -221,8 +221,9 @@ fn peer_disk_counts_are_persisted_with_next_events() {
     assert_eq!(batch.disks, [(server, log(1), 1), (server, log(1), 2)]);
 
     let disks = vec![(server, log(1), 2)];
-    let slots = vec![NameHolder { slot: slot(2), server, generation: 0, minor: None }];
-    let world = World::new(&config(3), &LoadedState { disks, slots, ..loaded(&[(1, 2)]) });
+    let name_holders = vec![NameHolder { slot: slot(2), server, generation: 0, minor: None }];
+    let world =
+        World::new(&config(3), &LoadedState { disks, slots: name_holders, ..loaded(&[(1, 2)]) });
     assert_eq!(world.broadcast.replicated_upto(log(1)), 2);
 }
 
@@ -258,24 +259,24 @@ fn rolled_back_disk_does_not_count() {
 #[test]
 fn sweep_alone_triggers_a_write() {
     let mut world = World::linked(&Config { ..config(1) });
-    let floors = RetentionCutoffs::new([(RoomId::new(7), 5)].into());
-    world.broadcast.sweep(floors.clone(), None);
+    let cutoffs = RetentionCutoffs::new([(RoomId::new(7), 5)].into());
+    world.broadcast.sweep(cutoffs.clone(), None);
     world.flush();
     let (_, batch) = world.broadcast.saving().map(|(t, b)| (t, b.clone())).unwrap();
-    assert_eq!((batch.sweep, &batch.floors), (Some(None), &floors));
+    assert_eq!((batch.sweep, &batch.floors), (Some(None), &cutoffs));
     world.persist();
     world.append_event();
     world.flush();
     let (_, batch) = world.broadcast.saving().unwrap();
-    assert_eq!((batch.sweep, &batch.floors), (None, &floors), "floors stay, a sweep is one");
+    assert_eq!((batch.sweep, &batch.floors), (None, &cutoffs), "floors stay, a sweep is one");
 }
 
 #[test]
 fn sweep_covers_only_newly_expired_range() {
     let mut world = World::linked(&config(1));
-    let mut begins_at = |floors: &[(u128, u64)]| {
-        let floors = floors.iter().map(|(room, ms)| (RoomId::new(*room), *ms));
-        world.broadcast.sweep(RetentionCutoffs::new(floors.collect()), None);
+    let mut begins_at = |cutoffs: &[(u128, u64)]| {
+        let cutoffs = cutoffs.iter().map(|(room, ms)| (RoomId::new(*room), *ms));
+        world.broadcast.sweep(RetentionCutoffs::new(cutoffs.collect()), None);
         world.flush();
         let after = world.broadcast.saving().and_then(|(_, batch)| batch.sweep.flatten());
         world.persist();
@@ -298,9 +299,9 @@ fn announcement_is_not_postponed_by_the_next() {
     world.frame(2, events(2, 2, 2, 0));
     world.flush();
     world.persist();
-    let said = world.pass_ms(1000);
+    let sent = world.pass_ms(1000);
     let lines = ["60 ms: to s2: have s2 2", "160 ms: to s3: have s2 2"];
-    assert_eq!(said, lines, "the push took the older one along");
+    assert_eq!(sent, lines, "the push took the older one along");
     let mut world = World::linked(&config(4));
     for (at, n) in [(0, 2), (60, 3)] {
         world.now.time = crate::types::time::Time::from_micros(at * 1000);
@@ -309,13 +310,13 @@ fn announcement_is_not_postponed_by_the_next() {
         world.flush();
         world.persist();
     }
-    let said = world.pass_ms(1000);
+    let sent = world.pass_ms(1000);
     let lines = [
         "60 ms: to s3: have s2 1, s3 1",
         "100 ms: to s4: have s2 1, s3 1",
         "160 ms: to s2: have s3 1",
     ];
-    assert_eq!(said, lines);
+    assert_eq!(sent, lines);
 }
 
 #[test]

@@ -28,22 +28,22 @@ fn total_cache_evicts_longest_idle_log_first() {
         world.frame(2, events(run, from, to, 0));
     }
     world.settle();
-    let asked = |world: &World, run, from, to| {
+    let requested = |world: &World, run, from, to| {
         let mut world = world.fork_state();
         world.frame(2, want(run, from, to, crate::wire::frame::Push::Unchanged));
         world.flush()
     };
-    assert_eq!(asked(&world, 101, 1, 4), ["to s2: range s101 1..4, done"], "all ten fit");
+    assert_eq!(requested(&world, 101, 1, 4), ["to s2: range s101 1..4, done"], "all ten fit");
     world.frame(2, events(103, 23, 23, 0));
     world.settle();
-    assert_eq!(asked(&world, 101, 1, 4), ["read s101 1..4, 262144 bytes"]);
-    assert_eq!(asked(&world, 102, 11, 14), ["to s2: range s102 11..14, done"]);
+    assert_eq!(requested(&world, 101, 1, 4), ["read s101 1..4, 262144 bytes"]);
+    assert_eq!(requested(&world, 102, 11, 14), ["to s2: range s102 11..14, done"]);
     // A single log keeps its newest events.
     world.frame(2, events(103, 24, 40, 0));
     world.settle();
-    assert_eq!(asked(&world, 102, 14, 14), ["read s102 14..14, 262144 bytes"]);
-    assert_eq!(asked(&world, 103, 30, 40), ["read s103 30..40, 262144 bytes"]);
-    assert_eq!(asked(&world, 103, 31, 40), ["to s2: range s103 31..40, done"]);
+    assert_eq!(requested(&world, 102, 14, 14), ["read s102 14..14, 262144 bytes"]);
+    assert_eq!(requested(&world, 103, 30, 40), ["read s103 30..40, 262144 bytes"]);
+    assert_eq!(requested(&world, 103, 31, 40), ["to s2: range s103 31..40, done"]);
 }
 
 #[test]

@@ -8,14 +8,14 @@ const NOTHING: [&str; 0] = [];
 #[test]
 fn digest_is_sent_periodically() {
     let mut world = World::linked(&config(4));
-    let mut asked = std::collections::BTreeSet::new();
+    let mut requested = std::collections::BTreeSet::new();
     for nth in 1..=40 {
-        let said = world.pass_ms(5000);
-        let [line] = &said[..] else { panic!("one digest in each period: {said:?}") };
+        let sent = world.pass_ms(5000);
+        let [line] = &sent[..] else { panic!("one digest in each period: {sent:?}") };
         assert!(line.starts_with(&format!("{} ms: to s", nth * 5000)) && line.ends_with("digest"));
-        asked.insert(line.clone().split_off(line.find("to").unwrap()));
+        requested.insert(line.clone().split_off(line.find("to").unwrap()));
     }
-    assert_eq!(asked.len(), 3, "each of them, by and by");
+    assert_eq!(requested.len(), 3, "each of them, by and by");
     for n in 2..=4 {
         world.broadcast.link_down(world.now, link(n));
     }
@@ -47,8 +47,8 @@ fn digest_matching_older_request_counts_for_that_state() {
     world.frame(2, events(2, 2, 2, 0));
     world.settle();
     world.frame(2, digest(&[(2, 1)]));
-    let said = world.flush();
-    assert!(!said.iter().any(|line| line.contains("vector")), "{said:?}");
+    let sent = world.flush();
+    assert!(!sent.iter().any(|line| line.contains("vector")), "{sent:?}");
     assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 1);
     // It counts once.
     world.frame(2, digest(&[(2, 1)]));

@@ -7,12 +7,12 @@ use crate::wire::frame::{Frame, HAVES_MAX, Haves, RolledBack};
 
 const NOTHING: [&str; 0] = [];
 
-fn with(standing: Standing) -> Peer {
-    Peer { standing, ..peer(2) }
+fn with(disk_health: Standing) -> Peer {
+    Peer { standing: disk_health, ..peer(2) }
 }
 
 /// s1 of three with two own events that s2 also has on disk. Then s2 reconnects.
-fn again(standing: Standing) -> World {
+fn again(disk_health: Standing) -> World {
     let mut world = World::linked(&config(3));
     world.append_event();
     world.append_event();
@@ -20,7 +20,7 @@ fn again(standing: Standing) -> World {
     world.frame(2, have(&[(1, 2)]));
     world.broadcast.link_down(world.now, link(2));
     world.flush();
-    world.broadcast.link_up(with(standing), link(2));
+    world.broadcast.link_up(with(disk_health), link(2));
     world.flush();
     world
 }
@@ -156,8 +156,8 @@ fn reported_own_rollback_is_persisted() {
     world.frame(2, Frame::RolledBack(lost));
     assert_eq!(world.flush(), ["log Error: ROLLED BACK"]);
     assert_eq!(world.broadcast.disk_health(), Standing::RolledBack);
-    let standing = world.broadcast.saving().and_then(|(_, batch)| batch.disk_health);
-    assert_eq!(standing, Some(Standing::RolledBack));
+    let disk_health = world.broadcast.saving().and_then(|(_, batch)| batch.disk_health);
+    assert_eq!(disk_health, Some(Standing::RolledBack));
     world.frame(3, Frame::RolledBack(lost));
     assert_eq!(world.flush(), NOTHING);
 }
@@ -178,12 +178,12 @@ fn damaged_disk_is_healthy_after_catching_up() {
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
     world.broadcast.check_repaired();
-    let said = world.flush();
-    assert!(said.iter().any(|line| line.starts_with("log Info: the damaged disk")), "{said:?}");
+    let sent = world.flush();
+    assert!(sent.iter().any(|line| line.starts_with("log Info: the damaged disk")), "{sent:?}");
     assert_eq!(world.broadcast.disk_health(), Standing::Sound);
     world.broadcast.check_repaired();
     assert_eq!(world.flush(), NOTHING);
-    let mut sound = World::linked(&config(3));
-    sound.broadcast.check_repaired();
-    assert_eq!(sound.flush(), NOTHING);
+    let mut healthy = World::linked(&config(3));
+    healthy.broadcast.check_repaired();
+    assert_eq!(healthy.flush(), NOTHING);
 }

@@ -82,11 +82,11 @@ fn link_is_pruned_at_most_once_a_second() {
         world.broadcast.set_health(link(3), LinkState::Suspect, 0);
         world.broadcast.check_feeds(world.now);
         world.broadcast.set_health(link(3), LinkState::Up, 0);
-        let mut said = world.flush();
+        let mut sent = world.flush();
         world.pass_ms(ms);
-        said.extend(flood(world, from, &hops));
-        said.extend(flood(world, from + 1, &hops));
-        said
+        sent.extend(flood(world, from, &hops));
+        sent.extend(flood(world, from + 1, &hops));
+        sent
     };
     assert_eq!(again(&mut world, 3, 999), ["to s4: want s2 3..2, and push"]);
     world.pass_ms(1);
@@ -170,13 +170,13 @@ fn own_log_is_never_grafted() {
     }
     assert!(world.broadcast.is_pruned(link(2), log(1)));
     world.broadcast.check_feeds(world.now);
-    let said = world.flush();
-    assert_eq!(said.iter().filter(|line| line.contains("want s1")).count(), 0, "{said:?}");
+    let sent = world.flush();
+    assert_eq!(sent.iter().filter(|line| line.contains("want s1")).count(), 0, "{sent:?}");
 }
 
 #[test]
 fn graft_prefers_origin_then_nearest() {
-    let asked = |gone: u8, rtts: &[(u8, u64)]| {
+    let requested = |gone: u8, rtts: &[(u8, u64)]| {
         let mut world = World::linked(&config(6));
         for n in 2..=6 {
             world.frame(n, Frame::Lagging(Lagging {}));
@@ -185,13 +185,13 @@ fn graft_prefers_origin_then_nearest() {
             world.broadcast.set_health(link(*n), LinkState::Up, *rtt);
         }
         world.broadcast.link_down(world.now, link(gone));
-        let said = world.flush();
-        said.into_iter().find(|line| line.contains("want s2")).unwrap()
+        let sent = world.flush();
+        sent.into_iter().find(|line| line.contains("want s2")).unwrap()
     };
     let rtts = [(2, 9000), (3, 300), (4, 100), (5, 200)];
-    assert_eq!(asked(6, &rtts), "to s2: want s2 1..0, and push");
-    assert_eq!(asked(2, &rtts), "to s6: want s2 1..0, and push", "not measured yet: zero");
-    assert_eq!(asked(6, &rtts[1..]), "to s2: want s2 1..0, and push");
+    assert_eq!(requested(6, &rtts), "to s2: want s2 1..0, and push");
+    assert_eq!(requested(2, &rtts), "to s6: want s2 1..0, and push", "not measured yet: zero");
+    assert_eq!(requested(6, &rtts[1..]), "to s2: want s2 1..0, and push");
 }
 
 #[test]
@@ -216,8 +216,8 @@ fn log_started_after_queue_drop_is_grafted_too() {
     world.settle();
     assert!(world.broadcast.is_pruned(link(2), log(101)));
     world.broadcast.check_feeds(world.now);
-    let said = world.flush();
-    assert!(said.contains(&"to s2: want s101 2..1, and push".to_string()), "{said:?}");
+    let sent = world.flush();
+    assert!(sent.contains(&"to s2: want s101 2..1, and push".to_string()), "{sent:?}");
     assert!(!world.broadcast.is_pruned(link(2), log(101)));
 }
 
@@ -258,16 +258,16 @@ fn planned_mesh_pushes_each_log_once_per_feed() {
                     };
                     let others = (1..=servers).filter(|n| *n != to);
                     let pushing: Vec<u8> = others.filter(pushes).collect();
-                    let what = format!("{pushing:?} push s{maker} to s{to} of {servers}");
-                    assert!(pushing.contains(&maker), "{what}");
-                    let most = usize::from(feeds.min(servers - 1));
-                    assert_eq!(pushing.len(), most, "{what}, {feeds} feeds");
+                    let message = format!("{pushing:?} push s{maker} to s{to} of {servers}");
+                    assert!(pushing.contains(&maker), "{message}");
+                    let max = usize::from(feeds.min(servers - 1));
+                    assert_eq!(pushing.len(), max, "{message}, {feeds} feeds");
                     // Both ends know the plan, so the receiver expects exactly those feeds.
                     let world = &worlds[usize::from(to) - 1];
                     let declines = |n: u8| world.broadcast.declines(link(n), log(maker));
                     let expected: Vec<u8> =
                         (1..=servers).filter(|n| *n != to && !declines(*n)).collect();
-                    assert_eq!(pushing, expected, "{what}, as s{to} sees it");
+                    assert_eq!(pushing, expected, "{message}, as s{to} sees it");
                 }
             }
         }

@@ -119,7 +119,7 @@ fn fork_clears_only_its_own_buffer() {
 
 #[test]
 fn fork_log_message_names_the_cloned_server() {
-    let told = |frame: Frame| {
+    let sent = |frame: Frame| {
         let mut world = World::linked(&config(2));
         world.frame(2, events(2, 1, 1, 0));
         world.frame(2, frame);
@@ -128,11 +128,11 @@ fn fork_log_message_names_the_cloned_server() {
             _ => None,
         })
     };
-    let own = told(events(1, 1, 1, 1)).unwrap();
+    let own = sent(events(1, 1, 1, 1)).unwrap();
     assert!(own.contains("s2 has events of this run") && own.contains("Stop the clone"), "{own}");
     let Frame::Have(mut haves) = have(&[(2, 1)]) else { unreachable!() };
     haves.haves[0].chain ^= 1;
-    let others = told(Frame::Have(haves)).unwrap();
+    let others = sent(Frame::Have(haves)).unwrap();
     assert!(others.contains("differs from the copy of s2 at or before event 1"), "{others}");
 }
 
@@ -176,9 +176,9 @@ fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
     // A digest, a vector or a digest in response, and nothing more.
     for _ in 0..4 {
         for at in 0..2 {
-            let said: Vec<Output> =
+            let emitted: Vec<Output> =
                 std::iter::from_fn(|| sides[at].broadcast.poll_output()).collect();
-            for output in said {
+            for output in emitted {
                 match output {
                     Output::Send { frame, .. } => {
                         sides[1 - at].frame(at as u8 + 1, Frame::clone(&frame));

@@ -218,14 +218,14 @@ impl World {
         Some(match output {
             Output::Send { links, class, frame, cost } => {
                 let to: Vec<String> = links.iter().map(|link| format!("s{}", link.0)).collect();
-                let (what, of_class) = show_frame(&frame);
-                assert_eq!(class, of_class, "{what}");
+                let (message, of_class) = show_frame(&frame);
+                assert_eq!(class, of_class, "{message}");
                 if let Frame::Events(Events { events, .. }) | Frame::Range(Range { events, .. }) =
                     &*frame
                 {
-                    assert_eq!(cost, events.len() * COST, "{what}");
+                    assert_eq!(cost, events.len() * COST, "{message}");
                 }
-                format!("to {}: {what}", to.join(" "))
+                format!("to {}: {message}", to.join(" "))
             }
             Output::DropQueue(link, class) => format!("drop the {class:?} queue of s{}", link.0),
             Output::Persist(token, batch) => {
@@ -271,11 +271,11 @@ fn show_frame(frame: &Frame) -> (String, Class) {
         }
         Frame::Range(Range { log, base, events, done, .. }) => {
             let end = if *done { ", done" } else { "" };
-            let what = match events.len() as u64 {
+            let message = match events.len() as u64 {
                 0 => format!("nothing of {} from {base}{end}", of(*log)),
                 n => format!("range {} {base}..{}{end}", of(*log), base + n - 1),
             };
-            (what, Class::CatchUp)
+            (message, Class::CatchUp)
         }
         Frame::Have(haves) => (format!("have {}", listed(haves)), Class::Control),
         Frame::Vector(haves) => (format!("vector {}", listed(haves)), Class::Control),

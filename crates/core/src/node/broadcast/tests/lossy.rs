@@ -65,8 +65,8 @@ fn lagging_peer_gets_own_events_again() {
     world.pass_ms(1);
     world.broadcast.wrote(link(2), Class::CatchUp, COST);
     world.frame(2, have(&[]));
-    let told: Vec<String> = world.flush();
-    assert_eq!(told, ["to s2: range s1 1..1, done", "to s2: have s1 1"]);
+    let sent: Vec<String> = world.flush();
+    assert_eq!(sent, ["to s2: range s1 1..1, done", "to s2: have s1 1"]);
     world.frame(2, have(&[]));
     assert_eq!(world.flush(), NOTHING, "that may be on its way, too");
     world.frame(2, have(&[(1, 1)]));
@@ -80,16 +80,16 @@ fn long_silent_peer_is_probed() {
     world.frame(3, have(&[(1, 1)]));
     let suspect = |world: &World| world.broadcast.rank(link(2), log(3)).0;
     // With two links, one peer that owes a proof is probed every half second.
-    let probes = |said: Vec<String>| -> Vec<String> {
-        said.into_iter().filter(|line| line.contains("have")).collect()
+    let probes = |sent: Vec<String>| -> Vec<String> {
+        sent.into_iter().filter(|line| line.contains("have")).collect()
     };
     let at = [600, 1100, 1600].map(|at| format!("{at} ms: to s2: have s1 1"));
     assert_eq!(probes(world.pass_ms(1899)), at);
     assert!(!suspect(&world));
     world.pass_ms(1);
     assert!(suspect(&world));
-    let said = probes(world.pass_ms(10_000));
-    assert!(said.len() >= 20 && said.iter().all(|line| line.contains("to s2: have")), "{said:?}");
+    let sent = probes(world.pass_ms(10_000));
+    assert!(sent.len() >= 20 && sent.iter().all(|line| line.contains("to s2: have")), "{sent:?}");
     // An announcement that shows less is no proof.
     world.frame(2, have(&[]));
     assert!(suspect(&world));
@@ -133,10 +133,10 @@ fn suspect_feed_is_replaced() {
     world.persist();
     world.frame(3, have(&[(1, 2)]));
     world.frame(4, have(&[(1, 2)]));
-    let said = world.pass_ms(2000);
-    let wants: Vec<&String> = said.iter().filter(|line| line.contains("want")).collect();
-    assert_eq!(wants.len(), 3, "of each log but its own: {said:?}");
-    assert!(wants.iter().all(|line| line.starts_with("2100 ms: to s4: want")), "{said:?}");
+    let sent = world.pass_ms(2000);
+    let wants: Vec<&String> = sent.iter().filter(|line| line.contains("want")).collect();
+    assert_eq!(wants.len(), 3, "of each log but its own: {sent:?}");
+    assert!(wants.iter().all(|line| line.starts_with("2100 ms: to s4: want")), "{sent:?}");
 }
 
 #[test]
@@ -144,8 +144,8 @@ fn only_a_have_reveals_missing_events() {
     let mut world = lossy();
     world.pass_ms(100); // s2 was notified again
     world.frame(3, events(3, 1, 1, 0));
-    let said = world.flush();
-    assert!(!said.iter().any(|line| line.contains("range")), "a push is none: {said:?}");
+    let sent = world.flush();
+    assert!(!sent.iter().any(|line| line.contains("range")), "a push is none: {sent:?}");
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(3, have(&[]));
@@ -163,34 +163,34 @@ fn heal_fanout_skips_peers_with_response_in_flight() {
     world.pass_ms(200);
     world.broadcast.wrote(link(2), Class::CatchUp, COST);
     world.frame(3, have(&[]));
-    let told: Vec<String> = world.flush();
-    assert!(told.contains(&"to s2: have s1 1".into()), "{told:?}");
+    let sent: Vec<String> = world.flush();
+    assert!(sent.contains(&"to s2: have s1 1".into()), "{sent:?}");
 }
 
 #[test]
 fn overdue_own_event_is_resent_despite_recent_proof() {
     let mut world = lossy();
     world.frame(3, have(&[(1, 1)]));
-    let say = |world: &mut World, at: u64| {
+    let post = |world: &mut World, at: u64| {
         world.pass_ms(at - world.now.time.as_micros() / 1000);
         world.append_event();
         world.flush();
         world.persist();
     };
-    say(&mut world, 50);
+    post(&mut world, 50);
     world.pass_ms(45);
     world.frame(2, have(&[(1, 1)])); // proves the first; the second may be on its way
-    say(&mut world, 120);
+    post(&mut world, 120);
     world.pass_ms(20);
     world.frame(2, have(&[(1, 1)]));
-    let ranges = |said: Vec<String>| -> Vec<String> {
-        said.into_iter().filter(|line| line.contains("range")).collect()
+    let ranges = |sent: Vec<String>| -> Vec<String> {
+        sent.into_iter().filter(|line| line.contains("range")).collect()
     };
     assert_eq!(ranges(world.flush()), NOTHING, "90 ms after the second event");
     world.pass_ms(15);
     world.frame(2, have(&[(1, 1)]));
-    let told = ranges(world.flush());
-    assert_eq!(told, ["to s2: range s1 2..3, done"], "105 ms after it");
+    let resent = ranges(world.flush());
+    assert_eq!(resent, ["to s2: range s1 2..3, done"], "105 ms after it");
 }
 
 #[test]

@@ -122,8 +122,8 @@ fn immediate_ack_covers_only_the_peers_own_log() {
     world.settle();
     assert_eq!(world.pass_ms(10), NOTHING);
     world.frame(2, events(2, 1, 1, 0));
-    let told = ["to s3: events s2 1..1, 1 hops", "write s2 1", "to s2: have s2 1"];
-    assert_eq!(world.settle(), told);
+    let expected = ["to s3: events s2 1..1, 1 hops", "write s2 1", "to s2: have s2 1"];
+    assert_eq!(world.settle(), expected);
     let ticks = ["100 ms: to s2: have s3 1"];
     assert_eq!(world.pass_ms(90), ticks);
     assert_eq!(world.pass_ms(10), ["110 ms: to s3: have s2 1"]);
@@ -133,26 +133,26 @@ fn immediate_ack_covers_only_the_peers_own_log() {
 #[test]
 fn one_announcement_covers_half_a_tick() {
     let mut world = World::linked(&config(3));
-    let mut told = Vec::new();
+    let mut sent = Vec::new();
     for seq in 1..=40 {
         world.frame(2, events(2, seq, seq, 0));
-        told.extend(world.settle());
+        sent.extend(world.settle());
         world.pass_ms(5);
     }
-    let to = |peer: &str| told.iter().filter(|line| line.starts_with(peer)).count();
+    let to = |peer: &str| sent.iter().filter(|line| line.starts_with(peer)).count();
     let haves = |line: &&String| line.starts_with("to s3: have");
     assert_eq!((to("to s2: have"), to("to s3: events")), (40, 40));
-    assert_eq!(told.iter().filter(haves).count(), 3, "in 200 ms, with what goes anyway: {told:?}");
+    assert_eq!(sent.iter().filter(haves).count(), 3, "in 200 ms, with what goes anyway: {sent:?}");
 }
 
 #[test]
 fn pushed_frames_have_bounded_size() {
     let mut world = World::linked(&config(2));
-    let most = crate::wire::frame::EVENTS_BYTES_MAX / COST;
-    (0..=most).for_each(|_| world.append_event());
-    let last = most + 1;
+    let max = crate::wire::frame::EVENTS_BYTES_MAX / COST;
+    (0..=max).for_each(|_| world.append_event());
+    let last = max + 1;
     let lines = [
-        format!("to s2: events s1 1..{most}, 0 hops"),
+        format!("to s2: events s1 1..{max}, 0 hops"),
         format!("to s2: events s1 {last}..{last}, 0 hops"),
     ];
     assert_eq!(world.flush()[..2], lines);

@@ -74,9 +74,9 @@ fn full_write_queue_drops_events_and_requests_later() {
     assert!(!world.broadcast.is_full(), "what is on the disk does not count");
     assert_eq!(world.pass_ms(99), NOTHING);
     let lines = ["100 ms: to s2: have s1 2", "100 ms: to s2: want s2 1..1, and push"];
-    let mut said = world.pass_ms(1);
-    said.sort();
-    assert_eq!(said, lines);
+    let mut sent = world.pass_ms(1);
+    sent.sort();
+    assert_eq!(sent, lines);
 }
 
 #[test]

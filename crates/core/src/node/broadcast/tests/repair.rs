@@ -11,9 +11,9 @@ use crate::wire::frame::{Frame, HAVES_MAX, Haves, Lagging, Push};
 const NOTHING: [&str; 0] = [];
 
 /// The times at which a frame was sent, in milliseconds.
-fn moments(lines: &[String], what: &str) -> Vec<u64> {
-    let said = lines.iter().filter(|line| line.contains(what));
-    said.map(|line| line.split(' ').next().unwrap().parse().unwrap()).collect()
+fn moments(lines: &[String], needle: &str) -> Vec<u64> {
+    let sent = lines.iter().filter(|line| line.contains(needle));
+    sent.map(|line| line.split(' ').next().unwrap().parse().unwrap()).collect()
 }
 
 #[test]
@@ -125,17 +125,17 @@ fn unanswered_request_alternates_links_forever() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 1)]));
     world.frame(3, have(&[(2, 1)]));
-    let said = world.pass_ms(30_000);
-    let asked: Vec<&str> = said.iter().filter_map(|line| line.split(' ').nth(3)).collect();
-    let wants: Vec<String> = said.iter().filter(|line| line.contains("want")).cloned().collect();
-    assert!(asked.len() >= wants.len());
+    let sent = world.pass_ms(30_000);
+    let requested: Vec<&str> = sent.iter().filter_map(|line| line.split(' ').nth(3)).collect();
+    let wants: Vec<String> = sent.iter().filter(|line| line.contains("want")).cloned().collect();
+    assert!(requested.len() >= wants.len());
     let to: Vec<char> = wants
         .iter()
         .map(|line| line.chars().nth(line.find("to s").unwrap() + 4).unwrap())
         .collect();
     assert_eq!(to.iter().collect::<String>(), "23".repeat(to.len() / 2 + 1)[..to.len()]);
     // The backoff doubles from 100 ms to 2 s, with up to 25% jitter.
-    let at = moments(&said, "want");
+    let at = moments(&sent, "want");
     assert_eq!(at[0], 50);
     for (nth, pair) in at.windows(2).enumerate() {
         let least = (100 << nth.min(10)).min(2000);
@@ -156,15 +156,15 @@ fn retry_waits_for_the_round_trip() {
         world.broadcast.set_health(link(n), LinkState::Up, rtt * 1000);
         world.frame(n, have(&[(2, 10)]));
     }
-    let asked = moments(&world.pass_ms(3000), "want");
-    let waits: Vec<_> = asked.windows(2).map(|pair| pair[1] - pair[0]).collect();
-    assert_eq!((asked[0], waits.len()), (50, 3), "{asked:?}");
+    let requested = moments(&world.pass_ms(3000), "want");
+    let waits: Vec<_> = requested.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    assert_eq!((requested[0], waits.len()), (50, 3), "{requested:?}");
     for (waited, least) in waits.iter().zip([100, 200, 400]) {
         assert!((rtt + least..=rtt + least * 5 / 4 + 1).contains(waited), "{waits:?}");
     }
     // The same applies between the parts of a response, since a sender may wait a round trip
     // between them.
-    let to = if asked.len().is_multiple_of(2) { 3 } else { 2 };
+    let to = if requested.len().is_multiple_of(2) { 3 } else { 2 };
     world.frame(to, range(2, 1, 3, false));
     world.settle();
     assert_eq!(moments(&world.pass_ms(rtt + 399), "want"), []);
@@ -176,8 +176,8 @@ fn absurd_round_trip_does_not_delay_retry() {
     let mut world = World::linked(&config(2));
     world.broadcast.set_health(link(2), LinkState::Up, u64::MAX);
     world.frame(2, have(&[(2, 1)]));
-    let asked = moments(&world.pass_ms(2175), "want");
-    assert!(asked.len() == 2 && asked[1] >= 2150, "{asked:?}");
+    let requested = moments(&world.pass_ms(2175), "want");
+    assert!(requested.len() == 2 && requested[1] >= 2150, "{requested:?}");
 }
 
 #[test]
@@ -217,8 +217,8 @@ fn multipart_response_is_awaited_and_next_window_requested() {
     world.settle();
     assert_eq!(moments(&world.pass_ms(399), "want"), []);
     world.frame(2, range(2, 3, 4, true));
-    let said = world.flush();
-    assert!(said.contains(&"to s2: want s2 5..10, and push".to_string()), "{said:?}");
+    let sent = world.flush();
+    assert!(sent.contains(&"to s2: want s2 5..10, and push".to_string()), "{sent:?}");
     world.frame(2, range(2, 5, 10, true));
     world.settle();
     assert_eq!(moments(&world.pass_ms(4000), "want"), [], "nothing is missing");
@@ -232,8 +232,8 @@ fn empty_response_moves_request_to_another_link() {
     world.pass_ms(50);
     world.frame(2, range(2, 1, 0, true));
     assert_eq!(world.flush(), NOTHING, "not at once: it may be everybody's answer");
-    let said = world.pass_ms(100);
-    assert_eq!(said, ["150 ms: to s3: want s2 1..2, and push"]);
+    let sent = world.pass_ms(100);
+    assert_eq!(sent, ["150 ms: to s3: want s2 1..2, and push"]);
     // An unsolicited response is handled like any other events.
     world.frame(2, range(2, 1, 0, true));
     assert_eq!(world.pass_ms(100), NOTHING);
@@ -246,8 +246,8 @@ fn request_waits_until_disk_has_space() {
     world.frame(2, have(&[(2, 4)]));
     world.pass_ms(50);
     world.frame(2, range(2, 1, 2, true));
-    let said = world.flush();
-    assert_eq!(said, ["write s2 1, s2 2"], "no next window into a full queue");
+    let sent = world.flush();
+    assert_eq!(sent, ["write s2 1, s2 2"], "no next window into a full queue");
     assert_eq!(moments(&world.pass_ms(60_000), "want"), [], "it would be dropped");
     world.persist();
     assert_eq!(moments(&world.pass_ms(100), "want s2 3..4"), [60_150]);
@@ -261,8 +261,8 @@ fn far_behind_server_pulls_then_grafts() {
     assert_eq!(world.pass_ms(50), ["50 ms: to s2: want s2 1..1001"]);
     assert!(world.broadcast.is_pruned(link(2), log(2)));
     world.frame(2, range(2, 1, 1, true));
-    let said = world.flush();
-    assert!(said.contains(&"to s2: want s2 2..1001, and push".to_string()), "{said:?}");
+    let sent = world.flush();
+    assert!(sent.contains(&"to s2: want s2 2..1001, and push".to_string()), "{sent:?}");
     assert!(!world.broadcast.is_pruned(link(2), log(2)));
 }
 
@@ -287,8 +287,8 @@ fn window_reaching_the_end_needs_no_more_requests() {
     world.settle();
     world.frame(3, have(&[(2, 3)]));
     world.frame(3, want(2, 1, 2, Push::Unchanged));
-    let said = world.pass_ms(100);
-    assert_eq!(moments(&said, "to s3: want s2 3..3, and push"), [100]);
+    let sent = world.pass_ms(100);
+    assert_eq!(moments(&sent, "to s3: want s2 3..3, and push"), [100]);
 }
 
 #[test]
@@ -314,7 +314,7 @@ fn announcement_is_satisfied_by_its_last_event() {
 /// Event 3 finds the buffer full after these frames, then event 1 arrives. Asserts that 2 and 3 are
 /// requested.
 #[track_caller]
-fn assert_asks_for_what_did_not_fit(before: &[Frame]) {
+fn assert_overflow_is_requested(before: &[Frame]) {
     let limits = Limits { buffer_events: 1, ..Limits::default() };
     let mut world = World::linked(&Config { limits, ..config(2) });
     before.iter().for_each(|frame| world.frame(2, frame.clone()));
@@ -328,8 +328,8 @@ fn assert_asks_for_what_did_not_fit(before: &[Frame]) {
 
 #[test]
 fn events_dropped_from_full_buffer_are_requested() {
-    assert_asks_for_what_did_not_fit(&[]);
-    assert_asks_for_what_did_not_fit(&[have(&[(2, 1)])]);
+    assert_overflow_is_requested(&[]);
+    assert_overflow_is_requested(&[have(&[(2, 1)])]);
 }
 
 #[test]

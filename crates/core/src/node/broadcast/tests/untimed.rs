@@ -119,7 +119,7 @@ fn feed_age_order_is_kept() {
 
 #[test]
 fn retry_count_is_forgotten() {
-    let asked = |of: &[u8]| {
+    let requested = |of: &[u8]| {
         let mut world = announced();
         for n in of {
             let want = format!("to s{n}: want s2 1..1, and push");
@@ -128,7 +128,7 @@ fn retry_count_is_forgotten() {
         }
         world.broadcast
     };
-    assert_eq!(asked(&[2]), asked(&[2, 3, 2, 3, 2]));
+    assert_eq!(requested(&[2]), requested(&[2, 3, 2, 3, 2]));
 }
 
 /// s1 of three, where every server receives every log from both others.
@@ -236,8 +236,8 @@ fn frame_without_effect_is_redundant() {
 
 /// The first event of server `n`, sent by `actor`.
 fn first(n: u8, actor: u128) -> Frame {
-    let said = Arc::unwrap_or_clone(event(n, 1));
-    let event = Arc::new(Event { actor: AccountId::new(actor), ..said });
+    let event_copy = Arc::unwrap_or_clone(event(n, 1));
+    let event = Arc::new(Event { actor: AccountId::new(actor), ..event_copy });
     let chain = event.chain(CHAIN_START);
     Frame::Events(Events { log: log(n), base: 1, hops: 0, events: vec![event], chain })
 }

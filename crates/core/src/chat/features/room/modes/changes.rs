@@ -105,6 +105,6 @@ fn entry(rooms: &Rooms, now_ms: u64, room: RoomId, change: &Change) -> Option<Ro
         _ => return None,
     };
     let is_listed = masks::contains(rooms, room, list, &mask)
-        || banned_account(rooms, now_ms, room, (list, &mask)).is_some();
+        || banned_account(rooms, now_ms, room, list, &mask).is_some();
     Some(RoomMode::Mask(list, mask, is_listed))
 }

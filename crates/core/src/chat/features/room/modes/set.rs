@@ -92,8 +92,8 @@ impl SetRoomMode {
                 if context.rooms().feature(ROOM, room, LISTING).is_none() {
                     policy::set(context, room, LISTING, Some(listing))?;
                 }
-                let door = if *on { Door::Invited } else { Door::Open };
-                policy::set(context, room, JOIN_POLICY, Some(door))
+                let join_policy = if *on { Door::Invited } else { Door::Open };
+                policy::set(context, room, JOIN_POLICY, Some(join_policy))
             }
             RoomMode::Hidden(on) => {
                 let listing = if *on { Listing::Hidden } else { Listing::Listed };
@@ -107,9 +107,9 @@ impl SetRoomMode {
             }
             RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
             RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
-                let why =
+                let reason =
                     "a key must be one word without commas, and can't be * or start with a colon";
-                Err((Why::Invalid, why.into()))
+                Err((Why::Invalid, reason.into()))
             }
             RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
             RoomMode::Limit(Some(0)) => {
@@ -160,7 +160,7 @@ fn set_posting(
         return Ok(());
     }
     // Older servers know this register, but would enforce only the strictest restriction.
-    context.node.check_feature(ROOM_MODES).map_err(|why| (Why::Forbidden, why))?;
+    context.node.check_feature(ROOM_MODES).map_err(|error| (Why::Forbidden, error))?;
     context.change(ROOM, room, WRITERS, Merge::Last, &(posting.writers(), posting))
 }
 
@@ -229,10 +229,10 @@ fn add_mask(
 ) -> Result<(), Refusal> {
     let (is_valid, mask) = (is_word(mask), complete(mask));
     if !is_valid || mask.len() > MASK_BYTES_MAX {
-        let why = format!(
+        let reason = format!(
             "a mask must be one word of at most {MASK_BYTES_MAX} bytes without commas, such as spam*!*@*"
         );
-        return Err((Why::Invalid, why));
+        return Err((Why::Invalid, reason));
     }
     let rooms = context.rooms();
     if masks::contains(rooms, room, list, &mask) {
@@ -240,8 +240,9 @@ fn add_mask(
             return Ok(());
         }
     } else if masks::listed(rooms, room).filter(|(_, it)| it.list == list).count() >= MASKS_MAX {
-        let why = format!("this list has reached the limit of {MASKS_MAX} masks; remove one first");
-        return Err((Why::Full, why));
+        let reason =
+            format!("this list has reached the limit of {MASKS_MAX} masks; remove one first");
+        return Err((Why::Full, reason));
     }
     store_mask(context, room, list, mask, true)
 }
@@ -254,7 +255,7 @@ fn remove_mask(
     mask: &str,
 ) -> Result<(), Refusal> {
     let mask = complete(mask);
-    let banned = banned_account(context.rooms(), context.clock_ms(), room, (list, &mask));
+    let banned = banned_account(context.rooms(), context.clock_ms(), room, list, &mask);
     if let Some(account) = banned {
         lift_ban(context, room, account)?;
     }
@@ -281,16 +282,16 @@ fn store_mask(
 }
 
 /// Tells members whether they can post, and closes the room for outsiders who have lost access.
-pub(crate) fn changed(after: &mut CommitContext<'_>) {
-    let reason = match after.change.feature {
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let reason = match context.change.feature {
         ROOM_MASKS => "you are no longer allowed to read the room",
         _ => "the room now needs a key",
     };
-    after.changed_for_all();
-    after.evict_unauthorized(after.event.room, after.change.nick.clone(), reason);
+    context.changed_for_all();
+    context.evict_unauthorized(context.event.room, context.change.nick.clone(), reason);
 }
 
 /// Tells the user whether they can post.
-pub(crate) fn voice_changed(after: &mut CommitContext<'_>) {
-    after.changed_for(after.subject());
+pub(crate) fn voice_changed(context: &mut CommitContext<'_>) {
+    context.changed_for(context.subject());
 }

@@ -49,19 +49,21 @@ pub(crate) struct StoredWebhook {
 }
 
 impl StoredWebhook {
-    fn decode((about, value, creator): (u128, &[u8], AccountId)) -> Option<Self> {
+    fn decode(about: u128, value: &[u8], creator: AccountId) -> Option<Self> {
         let ((room, name), _) = postcard::take_from_bytes(value).ok()?;
         Some(Self { account: AccountId::new(about), room, name, creator })
     }
 
     pub(super) fn find(rooms: &Rooms, account: AccountId) -> Option<Self> {
         let (value, creator) = rooms.feature(WEBHOOK, RoomId::cluster(), account.bits())?;
-        Self::decode((account.bits(), value, creator))
+        Self::decode(account.bits(), value, creator)
     }
 
     /// Every webhook that was ever created.
     pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
-        rooms.features(WEBHOOK, RoomId::cluster()).filter_map(Self::decode)
+        rooms
+            .features(WEBHOOK, RoomId::cluster())
+            .filter_map(|(about, value, creator)| Self::decode(about, value, creator))
     }
 
     /// A room's webhooks that are not revoked.
@@ -84,7 +86,7 @@ impl StoredWebhook {
             .split_first_chunk()
             .filter(|(random, given)| **given == tag(key, random))
             .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".to_owned()))?;
-        let (why, reason) = match Self::find(rooms, account(key, random)) {
+        let (code, reason) = match Self::find(rooms, account(key, random)) {
             Some(webhook) if webhook.is_revoked(rooms) && !bug!(RevokedWebhookPosts) => {
                 (Why::BadLink, "this webhook was revoked")
             }
@@ -104,7 +106,7 @@ impl StoredWebhook {
                  the cluster was restored from an older backup",
             ),
         };
-        Err((why, reason.into()))
+        Err((code, reason.into()))
     }
 
     /// The first 48 bits of its account.
@@ -127,7 +129,7 @@ impl StoredWebhook {
     }
 
     pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
-        access::removal_of(rooms, now_ms, (self.creator, self.room)).is_some()
+        access::removal_of(rooms, now_ms, self.creator, self.room).is_some()
             || suspend::suspension(rooms, now_ms, self.creator).is_some()
     }
 }

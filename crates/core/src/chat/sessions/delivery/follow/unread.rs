@@ -49,7 +49,7 @@ impl Chat {
     /// words.
     fn lacks_words(&self, reader: &Reader, room: RoomId) -> bool {
         self.tails.get(room).is_some_and(|tail| tail.lacks_words_of(reader))
-            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.lines > 0)
+            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.messages > 0)
     }
 
     /// Whether a room may have more unread messages than its cached history shows, because ignored
@@ -109,17 +109,17 @@ impl Chat {
             // Every direct message counts as a mention.
             Some(other) => {
                 let nick = self.nick_of(other);
-                (ConversationKind::Person { account: other, nick }, unread.lines)
+                (ConversationKind::Person { account: other, nick }, unread.messages)
             }
             None => {
                 let name = self.rooms.name(room)?.to_string();
-                (self.room_for(now_ms, (account, room), name), unread.mentions)
+                (self.room_for(now_ms, account, room, name), unread.mentions)
             }
         };
         let conversation = Conversation {
             room,
             with,
-            unread: unread.lines,
+            unread: unread.messages,
             mentions,
             first_unread: unread.first,
             newest: tail.newest().cloned(),

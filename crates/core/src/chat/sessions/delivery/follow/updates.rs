@@ -78,8 +78,8 @@ impl Chat {
         }
     }
 
-    /// Sends a session up to `most` conversations, and returns how many it processed.
-    fn update_follower(&mut self, node: &mut Node, now: Now, id: SessionId, most: usize) -> usize {
+    /// Sends a session up to `max` conversations, and returns how many it processed.
+    fn update_follower(&mut self, node: &mut Node, now: Now, id: SessionId, max: usize) -> usize {
         let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return 0 };
         follower.is_due = false;
         if follower.waits(now.time) {
@@ -88,7 +88,7 @@ impl Chat {
         let reader = follower.reader.clone();
         let now_ms = node.clock.client_time_ms(now);
         let (mut mine, mut looked) = (ConversationsUpdate::default(), 0);
-        while looked < most
+        while looked < max
             && let Some(room) = self.sessions.followers.take_stale(id)
         {
             looked += 1;
@@ -101,14 +101,14 @@ impl Chat {
             self.send_update(node, vec![id], &mine);
         }
         if let Some(request) = self.sessions.followers.on_sent(now.time, id) {
-            self.send_still_loading(node, (id, reader.account));
+            self.send_still_loading(node, id, reader.account);
             self.answer(node, id, Item::Done(Plain { request }));
         }
         looked
     }
 
     /// Lists the conversations that were still loading when the initial response timed out.
-    fn send_still_loading(&mut self, node: &mut Node, (id, account): (SessionId, AccountId)) {
+    fn send_still_loading(&mut self, node: &mut Node, id: SessionId, account: AccountId) {
         let is_known = |room: &RoomId| self.is_known(account, *room);
         let unread = self.sessions.followers.all.get(&id).map(|follower| &follower.loading);
         let later: Vec<RoomId> = unread.into_iter().flatten().copied().filter(is_known).collect();

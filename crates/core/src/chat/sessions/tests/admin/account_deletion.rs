@@ -1,6 +1,6 @@
 //! Deleting accounts in a cluster of three servers.
 
-use super::cluster::{Cluster, User, facts};
+use super::cluster::{Cluster, User, updates_of};
 use crate::chat::features::account::delete::{DELETED, DELETED_WITH_MESSAGES, DeleteAccount};
 use crate::chat::features::account::devices::RevokeDevice;
 use crate::chat::features::account::login::Login;
@@ -61,7 +61,7 @@ impl Cluster {
     fn log_in(&mut self, server: usize, name: &str, password: &str, device: &str) -> String {
         let session = self.connect(server);
         let (name, password, device) = (name.into(), Secret::new(password), device.into());
-        self.ask(&session, &Login { name, password, device })
+        self.submit(&session, &Login { name, password, device })
     }
 
     fn change_password(&mut self, user: &User, nth: usize) {
@@ -85,7 +85,7 @@ impl Cluster {
     #[track_caller]
     fn delete_own(&mut self, user: &User, messages: bool) {
         let reason = if messages { DELETED_WITH_MESSAGES } else { DELETED };
-        assert_eq!(self.ask(user, &DeleteAccount::new(user.account, messages)), refused(reason));
+        assert_eq!(self.submit(user, &DeleteAccount::new(user.account, messages)), refused(reason));
     }
 }
 
@@ -134,11 +134,11 @@ fn only_the_owner_deletes_others_and_can_delete_their_messages_later() {
     cluster.send(&ann, &Target::Room("tea".into()), "hunter2");
     let [without, with] = [false, true].map(|messages| DeleteAccount::new(ann.account, messages));
     assert_eq!(
-        cluster.ask(&bob, &without),
+        cluster.submit(&bob, &without),
         "Forbidden: only the owner of this cluster can do that"
     );
     let nobody = DeleteAccount::new(AccountId::new(7), true);
-    assert_eq!(cluster.ask(&olga, &nobody), "Unknown: there is no such account");
+    assert_eq!(cluster.submit(&olga, &nobody), "Unknown: there is no such account");
 
     cluster.succeeds(&olga, &without);
     assert_eq!(cluster.take(&ann).last().map(show), Some(refused(DELETED)));
@@ -155,10 +155,10 @@ fn owner_transfers_ownership_to_all_servers_first() {
     let (mut cluster, olga) = Cluster::new();
     let ann = cluster.guest(1, "ann");
     let own = DeleteAccount::new(olga.account, false);
-    assert!(cluster.ask(&olga, &own).ends_with("transfer ownership first"));
+    assert!(cluster.submit(&olga, &own).ends_with("transfer ownership first"));
     cluster.isolate_third();
     cluster.succeeds(&olga, &transfer_to(&ann));
-    assert!(cluster.ask(&olga, &own).ends_with("when all servers are connected"));
+    assert!(cluster.submit(&olga, &own).ends_with("when all servers are connected"));
     cluster.heal();
     cluster.delete_own(&olga, false);
     assert_eq!(cluster.converged().owner, Some(ann.account));
@@ -174,7 +174,7 @@ fn transfer_to_a_concurrently_deleted_account_leaves_the_owner_in_place() {
     cluster.heal();
     assert_eq!(cluster.converged().owner, Some(olga.account));
     cluster.succeeds(&olga, &Invite { room: None, until_ms: WALL_MS + 3_600_000, people: 1 });
-    let secret = cluster.fact::<InvitationIs>().secret;
+    let secret = cluster.update::<InvitationIs>().secret;
     cluster.succeeds(&bob, &UseInvitation { secret });
     cluster.succeeds(&olga, &transfer_to(&bob));
     assert_eq!(cluster.converged().owner, Some(bob.account));
@@ -224,17 +224,17 @@ fn invitations_and_reset_links_stop_working() {
     cluster.succeeds(&olga, &Appoint { rank: Rank::Op, ..transfer_to(&ann) });
     let invitations = [None, Some(tea())].map(|room| {
         cluster.succeeds(&ann, &Invite { room, until_ms: WALL_MS + 3_600_000, people: 5 });
-        cluster.fact::<InvitationIs>().secret
+        cluster.update::<InvitationIs>().secret
     });
     cluster.succeeds(&olga, &MakeResetLink { account: ann.account });
-    let secret = cluster.fact::<ResetLink>().secret;
+    let secret = cluster.update::<ResetLink>().secret;
     cluster.delete_own(&ann, false);
     for secret in invitations {
-        assert!(cluster.ask(&bob, &UseInvitation { secret }).contains("no longer valid"));
+        assert!(cluster.submit(&bob, &UseInvitation { secret }).contains("no longer valid"));
     }
     let reset = ResetPassword { secret, password: Secret::new(PASSWORDS[0]), device: "x".into() };
     let session = cluster.connect(2);
-    assert!(cluster.ask(&session, &reset).ends_with("an account that was deleted."));
+    assert!(cluster.submit(&session, &reset).ends_with("an account that was deleted."));
 }
 
 #[test]
@@ -304,7 +304,7 @@ fn direct_conversation_ends_with_its_last_message() {
     let [with_olga, with_bob] = [&olga, &bob].map(|user| RoomId::direct(ann.account, user.account));
     assert_eq!([with_olga, with_bob].map(|room| rooms.has_direct(room)), [true, false]);
     let gone = [&olga, &bob].map(|user| {
-        let updates = facts::<ConversationsUpdate>(&cluster.take(user));
+        let updates = updates_of::<ConversationsUpdate>(&cluster.take(user));
         updates.into_iter().flat_map(|update| update.gone).collect::<Vec<_>>()
     });
     assert_eq!(gone, [vec![], vec![with_bob]]);

@@ -1,6 +1,6 @@
 //! The owner's lists of the cluster's users and rooms.
 
-use super::owner::{ask, owned};
+use super::owner::{owned, submit};
 use crate::chat::features::Tell;
 use crate::chat::features::admin::census::{CensusPage, GetCensus, Kind, Seen};
 use crate::chat::sessions::tests::world::*;
@@ -13,41 +13,40 @@ use crate::wire::session::{Item, Mode};
 fn only_owner_can_list_users_and_rooms() {
     let (mut world, (ann, first), (bob, _)) = owned();
     world.open(bob, "tea", Mode::Join);
-    let people = GetCensus::People(AccountId::new(0));
-    let told = ask(&mut world, bob, &people);
-    assert_eq!(told, "Forbidden: only the owner of this cluster can do that");
-    let mut told = |what: GetCensus| {
+    let users = GetCensus::People(AccountId::new(0));
+    let response = submit(&mut world, bob, &users);
+    assert_eq!(response, "Forbidden: only the owner of this cluster can do that");
+    let mut response = |feature: GetCensus| {
         let request = world.request();
-        world.ask(ann, kit::feature_request(request, Mid::default(), &what));
-        let told = world.take(ann);
-        let fact = told.iter().find_map(|item| match &**item {
-            Item::Fact(fact) => CensusPage::read(fact),
+        world.submit(ann, kit::feature_request(request, Mid::default(), &feature));
+        let response = world.take(ann);
+        let update = response.iter().find_map(|item| match &**item {
+            Item::Fact(update) => CensusPage::read(update),
             _ => None,
         });
-        fact.unwrap()
+        update.unwrap()
     };
-    let people = told(people).people;
-    let seen =
-        people.iter().map(|one| (one.nick.as_str(), one.kind, one.seen, one.rooms, one.rank));
+    let users = response(users).people;
+    let seen = users.iter().map(|one| (one.nick.as_str(), one.kind, one.seen, one.rooms, one.rank));
     let guest = |nick, rooms, rank| (nick, Kind::Guest, Seen::Now, rooms, rank);
     let mut seen: Vec<_> = seen.collect();
     seen.sort_by_key(|(nick, ..)| *nick);
     assert_eq!(seen, [guest("ann", 0, Rank::Founder), guest("bob", 1, Rank::Member)]);
-    let rooms = told(GetCensus::Rooms(RoomId::new(0))).rooms;
+    let rooms = response(GetCensus::Rooms(RoomId::new(0))).rooms;
     let rooms: Vec<_> =
         rooms.iter().map(|room| (room.name.as_str(), room.members, room.ops)).collect();
     assert_eq!(rooms, [("tea", 1, 1)]);
-    let behind = told(GetCensus::People(people.last().unwrap().account)).people;
-    assert!(behind.is_empty() && people.iter().any(|one| one.account == first));
+    let behind = response(GetCensus::People(users.last().unwrap().account)).people;
+    assert!(behind.is_empty() && users.iter().any(|one| one.account == first));
 }
 
 /// The rooms after this one as listed for the owner, with their member and moderator counts.
 fn rooms_behind(world: &mut World, ann: SessionId, room: RoomId) -> Vec<(RoomId, u32, u32)> {
     let request = world.request();
-    world.ask(ann, kit::feature_request(request, Mid::default(), &GetCensus::Rooms(room)));
-    let told = world.take(ann);
-    let pieces = told.iter().filter_map(|item| match &**item {
-        Item::Fact(fact) => CensusPage::read(fact),
+    world.submit(ann, kit::feature_request(request, Mid::default(), &GetCensus::Rooms(room)));
+    let received = world.take(ann);
+    let pieces = received.iter().filter_map(|item| match &**item {
+        Item::Fact(update) => CensusPage::read(update),
         _ => None,
     });
     let rooms = pieces.flat_map(|piece| piece.rooms);

@@ -98,17 +98,17 @@ impl Cluster {
         panic!("the server stays busy")
     }
 
-    pub(super) fn ask(&mut self, user: &User, feature: &impl Feature) -> String {
+    pub(super) fn submit(&mut self, user: &User, feature: &impl Feature) -> String {
         self.request(user, |request, mid| kit::feature_request(request, mid, feature))
     }
 
     #[track_caller]
     pub(super) fn succeeds(&mut self, user: &User, feature: &impl Feature) {
-        assert_eq!(self.ask(user, feature), "done");
+        assert_eq!(self.submit(user, feature), "done");
     }
 
-    pub(super) fn fact<T: Tell>(&self) -> T {
-        facts(&self.received).pop().expect("the update was sent")
+    pub(super) fn update<T: Tell>(&self) -> T {
+        updates_of(&self.received).pop().expect("the update was sent")
     }
 
     pub(super) fn guest(&mut self, server: usize, nick: &str) -> User {
@@ -168,7 +168,8 @@ impl Cluster {
     }
 }
 
-pub(super) fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
-    let read = |item: &Arc<Item>| if let Item::Fact(fact) = &**item { T::read(fact) } else { None };
+pub(super) fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+    let read =
+        |item: &Arc<Item>| if let Item::Fact(update) = &**item { T::read(update) } else { None };
     items.iter().filter_map(read).collect()
 }

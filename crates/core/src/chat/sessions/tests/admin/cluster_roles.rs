@@ -1,6 +1,6 @@
 //! The roles that the cluster's owner grants and revokes, and their limits.
 
-use super::owner::{ask, owned, pass};
+use super::owner::{owned, pass, submit};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::owner::{ClaimOwnership, FEATURE_ID};
@@ -21,13 +21,13 @@ fn redundant_owner_actions_write_nothing() {
     let (mut world, (ann, first), (bob, second)) = owned();
     let written = world.written.len();
     let appoint = Appoint { room: CLUSTER, account: first, rank: Rank::Founder };
-    assert_eq!(ask(&mut world, ann, &appoint), "done");
+    assert_eq!(submit(&mut world, ann, &appoint), "done");
     assert_eq!(world.written.len(), written, "it is hers");
     world.input(Input::SessionDown(bob));
     world.pass_ms(60_000);
     let freed = [1, 2].map(|_| {
         let before = world.written.len();
-        assert_eq!(ask(&mut world, ann, &FreeName { account: second }), "done");
+        assert_eq!(submit(&mut world, ann, &FreeName { account: second }), "done");
         world.written.len() - before
     });
     assert!(freed[0] > 0 && freed[1] == 0, "{freed:?}");
@@ -38,7 +38,7 @@ fn cluster_can_be_transferred_back_and_forth() {
     let (mut world, mut owner, mut other) = owned();
     for _ in 0..24 {
         let appoint = Appoint { room: CLUSTER, account: other.1, rank: Rank::Founder };
-        assert_eq!(ask(&mut world, owner.0, &appoint), "done");
+        assert_eq!(submit(&mut world, owner.0, &appoint), "done");
         std::mem::swap(&mut owner, &mut other);
     }
 }
@@ -59,8 +59,8 @@ fn hands_over_after(owners: u64) -> String {
     let mut world = world_of(Limits::default(), 1, &loaded);
     world.disk = Some(Disk::default());
     let ((ann, _), (_, bob)) = (world.guest("ann"), world.guest("bob"));
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
-    ask(&mut world, ann, &Appoint { room: CLUSTER, account: bob.account, rank: Rank::Founder })
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    submit(&mut world, ann, &Appoint { room: CLUSTER, account: bob.account, rank: Rank::Founder })
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! When the cluster's owner can release a guest's name, and when the guest keeps it.
 
-use super::owner::{ask, once, pass};
+use super::owner::{once, pass, submit};
 use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
@@ -14,16 +14,16 @@ fn owner_releases_name_of_offline_old_guest() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     let free = FreeName { account: welcome.account };
-    assert!(ask(&mut world, ann, &free).starts_with("Forbidden: this cluster has no owner yet"));
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    assert!(submit(&mut world, ann, &free).starts_with("Forbidden: this cluster has no owner yet"));
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     assert_eq!(
-        ask(&mut world, ann, &free),
+        submit(&mut world, ann, &free),
         "Forbidden: bob is online, so the name can't be released"
     );
     world.input(Input::SessionDown(bob));
     world.pass_ms(60_000);
     assert_eq!(world.replica.rooms().account("bob"), Some(welcome.account));
-    assert_eq!(ask(&mut world, ann, &free), "done");
+    assert_eq!(submit(&mut world, ann, &free), "done");
     assert_eq!(world.guest("bob").1.nick, "bob", "another one has it");
     let again = world.again(&welcome, Vec::new());
     assert!(world.welcome(again).nick.starts_with("bob~"));
@@ -33,7 +33,7 @@ fn owner_releases_name_of_offline_old_guest() {
 fn retry_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (mut bob, welcome)) = (world.guest("ann"), world.guest("bob"));
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     for is_freed in [true, false] {
         world.input(Input::SessionDown(bob));
         world.pass_ms(60_000);
@@ -47,7 +47,7 @@ fn retry_does_not_release_reclaimed_name() {
 fn retry_after_restart_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, owner), (bob, guest)) = (world.guest("ann"), world.guest("bob"));
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     world.input(Input::SessionDown(bob));
     world.pass_ms(60_000);
     let free = FreeName { account: guest.account };
@@ -75,6 +75,9 @@ fn name_is_not_released_without_quorum() {
         world.input(gone);
     }
     world.pass_ms(60_000);
-    let told = ask(&mut world, ann, &FreeName { account: welcome.account });
-    assert!(told.starts_with("NotReady: this server can't reach enough other servers"), "{told}");
+    let response = submit(&mut world, ann, &FreeName { account: welcome.account });
+    assert!(
+        response.starts_with("NotReady: this server can't reach enough other servers"),
+        "{response}"
+    );
 }

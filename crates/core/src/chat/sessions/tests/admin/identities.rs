@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::cluster::{Cluster, User, facts};
+use super::cluster::{Cluster, User, updates_of};
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::identities::{
@@ -113,8 +113,8 @@ fn private_room_is_read_only_by_the_holders_of_its_members() {
     cluster.old_message(&private, "ann", "secret");
 
     let by_namesake = AssignIdentity::new(identity("ann"), Some(namesake.account));
-    assert!(cluster.ask(&namesake, &by_namesake).starts_with("Forbidden"));
-    assert!(cluster.ask(&namesake, &ListIdentities::default()).starts_with("Forbidden"));
+    assert!(cluster.submit(&namesake, &by_namesake).starts_with("Forbidden"));
+    assert!(cluster.submit(&namesake, &ListIdentities::default()).starts_with("Forbidden"));
     assert_eq!(cluster.read(&anna, name), "page ");
     cluster.assign(&olga, "ann", &anna);
     assert_eq!(cluster.read(&anna, name), "page ann: secret");
@@ -131,7 +131,7 @@ fn taken_and_reserved_names_get_suffixes_that_depend_on_no_other_room() {
     let names = |taken: &[&str]| {
         let (mut cluster, olga) = Cluster::new();
         for name in taken {
-            cluster.ask(&olga, &CreateGroup { name: Some((*name).into()), people: Vec::new() });
+            cluster.submit(&olga, &CreateGroup { name: Some((*name).into()), people: Vec::new() });
         }
         // The private room keeps its former name reserved.
         let first = cluster.converged().find("plans").unwrap();
@@ -198,8 +198,11 @@ fn import_on_a_server_that_missed_the_first_one_undoes_nothing() {
     let topic =
         |request, _| Topic { request, room: "tea".into(), text: Some(String::new()) }.into();
     cluster.request(&olga, topic);
-    let door = Some(Door::Invited);
-    cluster.succeeds(&olga, &SetRoom { room: id(&tea), door, listing: None, writers: None });
+    let join_policy = Some(Door::Invited);
+    cluster.succeeds(
+        &olga,
+        &SetRoom { room: id(&tea), door: join_policy, listing: None, writers: None },
+    );
     assert_eq!(cluster.import(2, &[&tea]), [Created("tea".into())]);
     cluster.heal();
     let rooms = cluster.converged();
@@ -213,8 +216,11 @@ fn room_that_became_private_on_either_side_leaks_nothing() {
     cluster.import(0, &[&tea]);
     let closed = ImportedRoom { kind: Private, ..tea.clone() };
     assert!(matches!(cluster.import(0, &[&closed])[..], [Skipped(_)]));
-    let door = Some(Door::Invited);
-    cluster.succeeds(&olga, &SetRoom { room: id(&tea), door, listing: None, writers: None });
+    let join_policy = Some(Door::Invited);
+    cluster.succeeds(
+        &olga,
+        &SetRoom { room: id(&tea), door: join_policy, listing: None, writers: None },
+    );
     assert_eq!(cluster.import(0, &[&closed]), [Exists("tea".into())]);
     cluster.import(0, &[&room(Public, "tea", &["ann", "eve"])]);
     assert_eq!(cluster.converged().imported_members(id(&tea)), [identity("ann")].into());
@@ -231,14 +237,14 @@ fn holder_sees_the_rooms_at_once_with_nothing_unread_and_those_of_later_imports(
     let listed = |cluster: &mut Cluster| {
         cluster.pass(1500);
         cluster.received = cluster.take(&ann);
-        let updates = facts::<ConversationsUpdate>(&cluster.received);
+        let updates = updates_of::<ConversationsUpdate>(&cluster.received);
         let all = updates.into_iter().flat_map(|update| update.conversations);
         all.map(|it| (it.room, it.unread)).collect::<BTreeSet<_>>()
     };
     assert_eq!(listed(&mut cluster), [].into());
     cluster.assign(&olga, "ann", &ann);
     assert_eq!(listed(&mut cluster), [(id(&den), 0)].into());
-    assert_eq!(cluster.fact::<OwnIdentities>().identities, [identity("ann")]);
+    assert_eq!(cluster.update::<OwnIdentities>().identities, [identity("ann")]);
 
     let new = room(Direct, "", &["bob", "ann"]);
     cluster.import(2, &[&den, &room(Private, "other", &["bob", "ann"]), &new]);
@@ -269,10 +275,10 @@ fn correcting_an_assignment_takes_everything_back() {
     cluster.pass(1500);
     cluster.received = cluster.take(&eve);
     assert!(cluster.received.iter().any(|item| show(item).starts_with("out of den")));
-    assert_eq!(cluster.fact::<ConversationsUpdate>().gone, [id(&den)]);
-    assert_eq!(cluster.fact::<OwnIdentities>().identities, []);
+    assert_eq!(cluster.update::<ConversationsUpdate>().gone, [id(&den)]);
+    assert_eq!(cluster.update::<OwnIdentities>().identities, []);
     assert_eq!(cluster.read(&eve, "den"), "page ");
-    assert!(cluster.ask(&eve, &DeleteMessage::new(message)).starts_with("Unknown"));
+    assert!(cluster.submit(&eve, &DeleteMessage::new(message)).starts_with("Unknown"));
     assert_eq!(Vec::from_iter(cluster.converged().members(id(&den))), [ann.account]);
 
     cluster.succeeds(&olga, &AssignIdentity::new(identity("ann"), None));
@@ -291,8 +297,11 @@ fn ban_holds_and_ownerless_room_can_get_a_moderator() {
     cluster.assign(&olga, "ann", &olga);
     cluster.assign(&olga, "bob", &bob);
     cluster.succeeds(&olga, &Appoint { room: id(&den), account: bob.account, rank: Rank::Op });
-    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
-    cluster.succeeds(&bob, &Ban { room: id(&den), whom: UserRef::Account(cleo.account), sentence });
+    let action = BanAction::Banned { for_ms: 0, reason: String::new() };
+    cluster.succeeds(
+        &bob,
+        &Ban { room: id(&den), whom: UserRef::Account(cleo.account), sentence: action },
+    );
     cluster.assign(&olga, "cleo", &cleo);
     assert!(cluster.read(&cleo, "den").contains("banned"));
     assert_eq!(cluster.read(&olga, "den"), "page ");
@@ -308,16 +317,16 @@ fn holder_edits_deletes_and_is_found_as_the_author_of_old_messages() {
     let [anns, first, second] = [("ann", "word 1"), ("bob", "word 2"), ("bob", "word 3")]
         .map(|(author, text)| cluster.old_message(&tea, author, text));
     let edit = |message| EditMessage::new(message, "word 4".into());
-    assert!(cluster.ask(&robert, &edit(first)).starts_with("Forbidden"));
+    assert!(cluster.submit(&robert, &edit(first)).starts_with("Forbidden"));
     cluster.assign(&olga, "bob", &robert);
     cluster.succeeds(&robert, &edit(first));
     cluster.succeeds(&robert, &DeleteMessage::new(second));
-    assert!(cluster.ask(&robert, &edit(anns)).starts_with("Forbidden"));
-    assert!(cluster.ask(&robert, &DeleteMessage::new(anns)).starts_with("Forbidden"));
+    assert!(cluster.submit(&robert, &edit(anns)).starts_with("Forbidden"));
+    assert!(cluster.submit(&robert, &DeleteMessage::new(anns)).starts_with("Forbidden"));
     cluster.send(&robert, &world::room("tea"), "word 5");
 
     cluster.succeeds(&olga, &Search { from: Some("robert".into()), ..Search::new("word".into()) });
-    let hits = cluster.fact::<SearchResults>().hits;
+    let hits = cluster.update::<SearchResults>().hits;
     let texts = Vec::from_iter(hits.iter().filter_map(|hit| hit.line.event.text()));
     assert_eq!(texts, ["word 5", "word 4"]);
 }
@@ -341,7 +350,7 @@ fn deleting_an_account_with_its_messages_erases_its_identities_and_passes_on_the
     cluster.pass(10_000);
     assert!(!cluster.is_stored("hunter2") && !cluster.is_stored("ann-in-slack"));
     cluster.succeeds(&olga, &ListIdentities::default());
-    let [listed] = &cluster.fact::<IdentityList>().identities[..] else { panic!("not one") };
+    let [listed] = &cluster.update::<IdentityList>().identities[..] else { panic!("not one") };
     assert_eq!((&listed.profile.source_id[..], listed.private_rooms), ("U-bob", 1));
     assert_eq!(listed.holder, Some((bob.account, "bob".into())));
     assert_eq!(cluster.converged().founder(id(&den)), Some(bob.account));
@@ -355,11 +364,11 @@ fn assignment_needs_a_known_identity_and_a_real_account_with_space() {
     cluster.import(0, &[&room(Public, "tea", &names)]);
     for (identity, to) in [(olga.account, olga.account), (identity("u0"), identity("u1"))] {
         assert!(
-            cluster.ask(&olga, &AssignIdentity::new(identity, Some(to))).starts_with("Unknown")
+            cluster.submit(&olga, &AssignIdentity::new(identity, Some(to))).starts_with("Unknown")
         );
     }
     names[1..].iter().for_each(|name| cluster.assign(&olga, name, &olga));
-    let answer = cluster.ask(&olga, &AssignIdentity::new(identity("u0"), Some(olga.account)));
+    let answer = cluster.submit(&olga, &AssignIdentity::new(identity("u0"), Some(olga.account)));
     assert!(answer.ends_with("olga has reached the limit of 64 imported identities"), "{answer}");
 }
 
@@ -380,7 +389,9 @@ fn large_import_waits_for_the_disk_and_stops_at_the_limit_of_rooms() {
     let [second, third] = ["second", "third"].map(|name| room(Public, name, &[]));
     assert_eq!([import(&all), import(&all)], [Ok(Created("all".into())), Ok(Exists("all".into()))]);
     assert!(import(&second).is_ok());
-    assert!(matches!(import(&third), Err(ImportError::Refused(why)) if why.contains("of 2 rooms")));
+    assert!(
+        matches!(import(&third), Err(ImportError::Refused(reason)) if reason.contains("of 2 rooms"))
+    );
     world.run_until_idle();
     let rooms = world.replica.rooms();
     assert_eq!((pauses, rooms.identity_count()), (2, 2500));

@@ -11,7 +11,7 @@ use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::{ConversationKind, FollowAccount};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, Role, admin::owner};
-use crate::chat::sessions::tests::room::access::told_of_room;
+use crate::chat::sessions::tests::room::access::room_update;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::kit::{self, Disk};
@@ -36,19 +36,22 @@ pub(crate) fn pass(after_ms: u64) -> Secret {
 /// Sends a request once with this change ID, and returns the last response.
 pub(crate) fn once<F: Feature>(world: &mut World, id: SessionId, mid: u128, feature: &F) -> String {
     let request = world.request();
-    world.ask(id, kit::feature_request(request, Mid::at(WALL_MS, mid), feature));
-    let told = world.heard(id);
-    let answer = told.iter().rev().find_map(|told| told.strip_prefix(&format!("#{} ", request.0)));
+    world.submit(id, kit::feature_request(request, Mid::at(WALL_MS, mid), feature));
+    let received = world.transcript(id);
+    let answer = received
+        .iter()
+        .rev()
+        .find_map(|received| received.strip_prefix(&format!("#{} ", request.0)));
     answer.unwrap_or_default().to_owned()
 }
 
 /// Sends a request as clients do, retrying while the server is busy.
-pub(crate) fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> String {
+pub(crate) fn submit<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> String {
     let RequestId(mid) = world.request();
     for _ in 0..5 {
-        let told = once(world, id, mid.into(), feature);
-        if !told.starts_with("Busy") {
-            return told;
+        let response = once(world, id, mid.into(), feature);
+        if !response.starts_with("Busy") {
+            return response;
         }
         world.pass_ms(200);
     }
@@ -59,17 +62,17 @@ pub(crate) fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> 
 pub(crate) fn owned() -> (World, (SessionId, AccountId), (SessionId, AccountId)) {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, first), (bob, second)) = (world.guest("ann"), world.guest("bob"));
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     (world, (ann, first.account), (bob, second.account))
 }
 
 #[test]
 fn first_to_redeem_link_owns_cluster_and_second_is_told_who() {
     let (mut world, (ann, _), (bob, _)) = owned();
-    let told = ask(&mut world, bob, &ClaimOwnership { secret: pass(0) });
-    assert!(told.starts_with("Forbidden: ann opened a link first and owns"), "{told}");
+    let response = submit(&mut world, bob, &ClaimOwnership { secret: pass(0) });
+    assert!(response.starts_with("Forbidden: ann opened a link first and owns"), "{response}");
     assert_eq!(
-        ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }),
+        submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }),
         "done",
         "the user is already the owner"
     );
@@ -79,9 +82,9 @@ fn first_to_redeem_link_owns_cluster_and_second_is_told_who() {
 #[test]
 fn newer_link_changes_owner_and_older_does_not() {
     let (mut world, (ann, _), (bob, _)) = owned();
-    assert_eq!(ask(&mut world, bob, &ClaimOwnership { secret: pass(5) }), "done");
-    let told = ask(&mut world, ann, &ClaimOwnership { secret: pass(4) });
-    assert!(told.starts_with("Forbidden: bob opened a link first"), "{told}");
+    assert_eq!(submit(&mut world, bob, &ClaimOwnership { secret: pass(5) }), "done");
+    let response = submit(&mut world, ann, &ClaimOwnership { secret: pass(4) });
+    assert!(response.starts_with("Forbidden: bob opened a link first"), "{response}");
 }
 
 #[test]
@@ -98,7 +101,7 @@ fn new_link_recovers_cluster_after_any_number_of_transfers() {
     let mut world = world_of(Limits::default(), 1, &loaded);
     world.disk = Some(Disk::default());
     let (ann, _) = world.guest("ann");
-    assert_eq!(ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
+    assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
 }
 
 #[test]
@@ -107,14 +110,14 @@ fn link_is_valid_for_a_day_in_its_own_cluster() {
     let (ann, _) = world.guest("ann");
     let other = OwnerPass { made_ms: WALL_MS, number: 5 };
     let other = other.seal(&TokenKey::new([1; 32]), ClusterId::new(2));
-    let told = ask(&mut world, ann, &ClaimOwnership { secret: other });
+    let response = submit(&mut world, ann, &ClaimOwnership { secret: other });
     assert!(
-        told.starts_with("Invalid: this link is incomplete or belongs to another cluster"),
-        "{told}"
+        response.starts_with("Invalid: this link is incomplete or belongs to another cluster"),
+        "{response}"
     );
     world.now.wall_ms += DAY_MS;
-    let told = ask(&mut world, ann, &ClaimOwnership { secret: pass(0) });
-    assert!(told.starts_with("Forbidden: this link expired after a day"), "{told}");
+    let response = submit(&mut world, ann, &ClaimOwnership { secret: pass(0) });
+    assert!(response.starts_with("Forbidden: this link expired after a day"), "{response}");
 }
 
 #[test]
@@ -134,8 +137,11 @@ fn ownership_claim_needs_quorum() {
     let mut world = world_of(Limits::default(), 3, &crate::store::LoadedState::default());
     world.pass_ms(1600);
     let (ann, _) = world.guest("ann");
-    let told = ask(&mut world, ann, &ClaimOwnership { secret: pass(0) });
-    assert!(told.starts_with("NotReady: this server can't reach enough other servers"), "{told}");
+    let response = submit(&mut world, ann, &ClaimOwnership { secret: pass(0) });
+    assert!(
+        response.starts_with("NotReady: this server can't reach enough other servers"),
+        "{response}"
+    );
 }
 
 #[test]
@@ -143,11 +149,11 @@ fn cluster_is_transferred_but_never_ownerless() {
     let (mut world, (ann, first), (bob, second)) = owned();
     let cluster = RoomId::cluster();
     let appoint = |account, rank| Appoint { room: cluster, account, rank };
-    let told = ask(&mut world, bob, &appoint(second, Rank::Founder));
-    assert_eq!(told, "Forbidden: only the owner of this cluster can do that");
-    assert_eq!(ask(&mut world, ann, &appoint(first, Rank::Member)), "done");
+    let response = submit(&mut world, bob, &appoint(second, Rank::Founder));
+    assert_eq!(response, "Forbidden: only the owner of this cluster can do that");
+    assert_eq!(submit(&mut world, ann, &appoint(first, Rank::Member)), "done");
     assert_eq!(world.replica.owner().as_deref(), Some("ann"), "nobody else is");
-    assert_eq!(ask(&mut world, ann, &appoint(second, Rank::Founder)), "done");
+    assert_eq!(submit(&mut world, ann, &appoint(second, Rank::Founder)), "done");
     assert_eq!(world.replica.owner().as_deref(), Some("bob"));
 }
 
@@ -159,15 +165,15 @@ fn owner_is_founder_of_every_visible_room() {
         RoomId::public(name)
     });
     let close = |room| SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
-    assert_eq!(ask(&mut world, bob, &close(den)), "done");
-    let told = [den, tea].map(|room| ask(&mut world, ann, &DeleteRoom { room }));
-    let why = "Forbidden: den still has members; you can delete it once they have left";
-    assert_eq!(told, [why, "done"]);
+    assert_eq!(submit(&mut world, bob, &close(den)), "done");
+    let received = [den, tea].map(|room| submit(&mut world, ann, &DeleteRoom { room }));
+    let reason = "Forbidden: den still has members; you can delete it once they have left";
+    assert_eq!(received, [reason, "done"]);
     world.open(bob, "soup", Mode::Join);
-    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
-    let ban = Ban { room: RoomId::public("soup"), whom: UserRef::Account(first), sentence };
-    let told = ask(&mut world, bob, &ban);
-    assert_eq!(told, "Forbidden: the founder of a room can't be removed from it");
+    let action = BanAction::Banned { for_ms: 0, reason: String::new() };
+    let ban = Ban { room: RoomId::public("soup"), whom: UserRef::Account(first), sentence: action };
+    let received = submit(&mut world, bob, &ban);
+    assert_eq!(received, "Forbidden: the founder of a room can't be removed from it");
 }
 
 #[test]
@@ -176,7 +182,7 @@ fn owner_can_take_over_joined_room() {
     [bob, ann].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let room = RoomId::public("tea");
     let take = TransferRoom { room, to: UserRef::Account(account) };
-    assert_eq!(ask(&mut world, ann, &take), "done");
+    assert_eq!(submit(&mut world, ann, &take), "done");
     assert_eq!(world.replica.rooms().founder(room), Some(account));
 }
 
@@ -186,12 +192,12 @@ fn owner_can_delete_abandoned_private_room() {
     world.open(bob, "den", Mode::Join);
     let room = RoomId::public("den");
     let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
-    assert_eq!(ask(&mut world, bob, &close), "done");
+    assert_eq!(submit(&mut world, bob, &close), "done");
     let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
-    world.asks(bob, |n| Request::from(leave(n)));
+    world.exchange(bob, |n| Request::from(leave(n)));
     let cid = world.guest("cid").0;
-    let told = [cid, ann].map(|id| ask(&mut world, id, &DeleteRoom { room }));
-    assert_eq!(told, ["Unknown: there is no such room", "done"]);
+    let received = [cid, ann].map(|id| submit(&mut world, id, &DeleteRoom { room }));
+    assert_eq!(received, ["Unknown: there is no such room", "done"]);
     assert_eq!(world.replica.rooms().name(room), None);
 }
 
@@ -201,11 +207,11 @@ fn transfer_updates_room_permissions_of_both_owners() {
     let cid = world.guest("cid").0;
     for id in [cid, ann, bob] {
         world.open(id, "tea", Mode::Join);
-        assert_eq!(ask(&mut world, id, &FollowAccount {}), "done");
+        assert_eq!(submit(&mut world, id, &FollowAccount {}), "done");
     }
     let hands_over = Appoint { room: RoomId::cluster(), account: second, rank: Rank::Founder };
-    assert_eq!(ask(&mut world, ann, &hands_over), "done");
-    let ranks = [ann, bob].map(|id| match told_of_room(&mut world, id) {
+    assert_eq!(submit(&mut world, ann, &hands_over), "done");
+    let ranks = [ann, bob].map(|id| match room_update(&mut world, id) {
         Some(ConversationKind::Room { rank, .. }) => Some(rank),
         _ => None,
     });
@@ -218,15 +224,15 @@ fn former_owner_loses_access_to_unjoined_rooms() {
     world.open(bob, "den", Mode::Join);
     let room = RoomId::public("den");
     let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
-    assert_eq!(ask(&mut world, bob, &close), "done");
-    assert_eq!(ask(&mut world, bob, &AdmitUser { room, whom: UserRef::Account(first) }), "done");
+    assert_eq!(submit(&mut world, bob, &close), "done");
+    assert_eq!(submit(&mut world, bob, &AdmitUser { room, whom: UserRef::Account(first) }), "done");
     world.open(ann, "den", Mode::Watch);
-    world.say(bob, Target::Room("den".into()), 1, "hello");
-    assert_eq!(world.heard(ann), ["bob: hello"]);
+    world.send_message(bob, Target::Room("den".into()), 1, "hello");
+    assert_eq!(world.transcript(ann), ["bob: hello"]);
     let hands_over = Appoint { room: RoomId::cluster(), account: second, rank: Rank::Founder };
-    assert_eq!(ask(&mut world, ann, &hands_over), "done");
-    world.say(bob, Target::Room("den".into()), 2, "she is gone");
-    assert!(!world.heard(ann).contains(&"bob: she is gone".to_string()));
+    assert_eq!(submit(&mut world, ann, &hands_over), "done");
+    world.send_message(bob, Target::Room("den".into()), 2, "she is gone");
+    assert!(!world.transcript(ann).contains(&"bob: she is gone".to_string()));
 }
 
 #[test]
@@ -235,18 +241,18 @@ fn demoted_owner_loses_access_to_private_room_they_left() {
     [bob, ann].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
     let role = |world: &mut World, rank| {
         let (request, room, nick) = (world.request(), "den".into(), "ann".into());
-        world.ask(bob, Request::from(Role { request, room, nick, rank }));
+        world.submit(bob, Request::from(Role { request, room, nick, rank }));
     };
     role(&mut world, Rank::Op);
-    let (room, door) = (RoomId::public("den"), Some(Door::Invited));
-    let close = SetRoom { room, door, listing: None, writers: None };
-    assert_eq!(ask(&mut world, bob, &close), "done");
+    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let close = SetRoom { room, door: join_policy, listing: None, writers: None };
+    assert_eq!(submit(&mut world, bob, &close), "done");
     let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
-    world.asks(ann, |n| Request::from(leave(n)));
+    world.exchange(ann, |n| Request::from(leave(n)));
     world.open(ann, "den", Mode::Watch);
     role(&mut world, Rank::Member);
-    let out = "out of den: bob, you left the room and are no longer its moderator";
-    assert_eq!(world.heard(ann), ["bob makes ann member", out]);
+    let removed = "out of den: bob, you left the room and are no longer its moderator";
+    assert_eq!(world.transcript(ann), ["bob makes ann member", removed]);
 }
 
 #[test]
@@ -256,15 +262,15 @@ fn owner_appoints_member_as_moderator_of_unmoderated_room() {
     let (cid, welcome) = world.guest("cid");
     world.open(cid, "tea", Mode::Join);
     let appoint = |account| Appoint { room: RoomId::public("tea"), account, rank: Rank::Op };
-    let told = ask(&mut world, ann, &appoint(welcome.account));
-    let why = "Forbidden: tea still has a moderator, who can appoint others; if they lost their \
+    let response = submit(&mut world, ann, &appoint(welcome.account));
+    let reason = "Forbidden: tea still has a moderator, who can appoint others; if they lost their \
                account, suspend it first";
-    assert_eq!(told, why);
+    assert_eq!(response, reason);
     let gone = Suspend { account: second, term: Term::ForGood, reason: String::new() };
-    assert_eq!(ask(&mut world, ann, &gone), "done");
-    let told = ask(&mut world, ann, &appoint(first));
-    assert_eq!(told, "Invalid: ann is not a member of tea; only members can become moderators");
-    assert_eq!(ask(&mut world, ann, &appoint(welcome.account)), "done");
+    assert_eq!(submit(&mut world, ann, &gone), "done");
+    let response = submit(&mut world, ann, &appoint(first));
+    assert_eq!(response, "Invalid: ann is not a member of tea; only members can become moderators");
+    assert_eq!(submit(&mut world, ann, &appoint(welcome.account)), "done");
     assert_eq!(world.replica.rooms().rank(RoomId::public("tea"), welcome.account), Rank::Op);
 }
 

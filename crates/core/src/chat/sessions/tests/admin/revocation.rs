@@ -1,6 +1,6 @@
 //! Listing and revoking invitations, links that stay ended, link previews, and the chat's name.
 
-use super::owner::{DAY_MS, ask, once, owned, pass};
+use super::owner::{DAY_MS, once, owned, pass, submit};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
 use crate::chat::features::admin::suspend::{Suspend, Term};
@@ -15,7 +15,7 @@ use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, Kick, Role, Tell};
-use crate::chat::sessions::tests::connect::newcomers::at_closed_door;
+use crate::chat::sessions::tests::connect::newcomers::attach_where_guests_are_refused;
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::room::invitations::invite;
 use crate::chat::sessions::tests::world::*;
@@ -59,12 +59,12 @@ impl Setup {
 
     #[track_caller]
     fn succeeds(&mut self, id: SessionId, request: &impl Feature) {
-        assert_eq!(ask(&mut self.world, id, request), "done");
+        assert_eq!(submit(&mut self.world, id, request), "done");
     }
 
     #[track_caller]
     fn sends(&mut self, id: SessionId, request: impl Into<Request>) {
-        self.world.ask(id, request.into());
+        self.world.submit(id, request.into());
         assert_eq!(refused(&self.world.take(id)), []);
     }
 
@@ -83,8 +83,8 @@ impl Setup {
         self.succeeds(self.ann, &suspend);
     }
 
-    fn set_visibility(&mut self, door: Door) {
-        let set = SetRoom { room: tea(), door: Some(door), listing: None, writers: None };
+    fn set_visibility(&mut self, join_policy: Door) {
+        let set = SetRoom { room: tea(), door: Some(join_policy), listing: None, writers: None };
         self.succeeds(self.cid, &set);
     }
 
@@ -93,8 +93,8 @@ impl Setup {
         self.sends(self.cid, Kick { request, room, nick, reason: String::new() });
     }
 
-    fn ban_bob(&mut self, sentence: BanAction) {
-        let ban = Ban { room: tea(), whom: UserRef::Account(self.bob_account), sentence };
+    fn ban_bob(&mut self, action: BanAction) {
+        let ban = Ban { room: tea(), whom: UserRef::Account(self.bob_account), sentence: action };
         self.succeeds(self.cid, &ban);
     }
 
@@ -108,7 +108,7 @@ impl Setup {
     }
 
     fn list(&mut self, id: SessionId) -> Vec<InvitationInfo> {
-        let pieces: Vec<InvitationList> = facts(&mut self.world, id, &ListInvitations {});
+        let pieces: Vec<InvitationList> = updates_of(&mut self.world, id, &ListInvitations {});
         assert!(pieces[0].is_first);
         pieces.into_iter().flat_map(|piece| piece.invitations).collect()
     }
@@ -124,19 +124,19 @@ impl Setup {
     /// Whether a new user gets in by the link.
     fn admits(&mut self, secret: &Secret) -> bool {
         let user = self.world.guest("eve").0;
-        let answer = ask(&mut self.world, user, &UseInvitation { secret: secret.clone() });
+        let answer = submit(&mut self.world, user, &UseInvitation { secret: secret.clone() });
         answer == "done" || answer.starts_with("open ")
     }
 }
 
 fn received<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
-    let read = |item: &Item| if let Item::Fact(fact) = item { T::read(fact) } else { None };
+    let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     world.take(id).iter().filter_map(|item| read(item)).collect()
 }
 
-fn facts<T: Tell>(world: &mut World, id: SessionId, request: &impl Feature) -> Vec<T> {
+fn updates_of<T: Tell>(world: &mut World, id: SessionId, request: &impl Feature) -> Vec<T> {
     let number = world.request().0;
-    world.ask(id, asked(number, request));
+    world.submit(id, numbered_request(number, request));
     received(world, id)
 }
 
@@ -176,10 +176,10 @@ fn a_revoked_invitation_admits_nobody_and_stays_revoked_after_a_restart() {
     setup.succeeds(bob, &RevokeInvitations::Id(id));
     setup.succeeds(bob, &RevokeInvitations::Link(by_link.clone()));
     assert_eq!(setup.list(bob).len(), 1);
-    assert_eq!(ask(&mut setup.world, ann, &UseInvitation { secret: by_id.clone() }), REVOKED);
+    assert_eq!(submit(&mut setup.world, ann, &UseInvitation { secret: by_id.clone() }), REVOKED);
     let mut restarted = with_disk_of(1, &setup.world);
-    let answers =
-        [by_id, by_link, other].map(|link| at_closed_door(&mut restarted, "eve", Some(&link)));
+    let answers = [by_id, by_link, other]
+        .map(|link| attach_where_guests_are_refused(&mut restarted, "eve", Some(&link)));
     assert_eq!(answers, [REVOKED, REVOKED, "welcome eve"]);
 }
 
@@ -189,9 +189,9 @@ fn a_user_cannot_revoke_an_invitation_that_is_not_in_their_list() {
     let Setup { ann, cid, .. } = setup;
     let secret = invite(&mut setup.world, ann, None, 5);
     let id = setup.list(ann)[0].id;
-    let by_id = ask(&mut setup.world, cid, &RevokeInvitations::Id(id));
+    let by_id = submit(&mut setup.world, cid, &RevokeInvitations::Id(id));
     assert!(by_id.starts_with(&format!("Unknown: There is no invitation {id} that")), "{by_id}");
-    let by_link = ask(&mut setup.world, cid, &RevokeInvitations::Link(secret.clone()));
+    let by_link = submit(&mut setup.world, cid, &RevokeInvitations::Link(secret.clone()));
     assert!(by_link.starts_with("Forbidden: Only the invitation's creator"), "{by_link}");
     setup.succeeds(cid, &RevokeInvitations::All);
     assert!(setup.admits(&secret));
@@ -346,13 +346,13 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
     let named = |name: &str| SetChatName { name: name.into() };
     let unnamed = ChatInfo { name: None, is_owner: false, can_invite: true };
     assert_eq!(
-        facts::<ChatInfo>(&mut setup.world, bob, &FollowAccount {}),
+        updates_of::<ChatInfo>(&mut setup.world, bob, &FollowAccount {}),
         std::slice::from_ref(&unnamed)
     );
-    let refusal = ask(&mut setup.world, bob, &named("Mine"));
+    let refusal = submit(&mut setup.world, bob, &named("Mine"));
     assert_eq!(refusal, "Forbidden: only the owner of this cluster can do that");
     for invalid in ["a".repeat(65).as_str(), "a\u{1b}[2J", "a\u{202e}b", "\u{2800}"] {
-        let refusal = ask(&mut setup.world, ann, &named(invalid));
+        let refusal = submit(&mut setup.world, ann, &named(invalid));
         assert!(refusal.starts_with("Invalid: The chat's name can"), "{refusal}");
     }
 
@@ -366,17 +366,17 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
 
     setup.succeeds(ann, &named(""));
     let of_owner = ChatInfo { name: None, is_owner: true, can_invite: true };
-    assert_eq!(facts::<ChatInfo>(&mut setup.world, ann, &GetChatInfo {}), [of_owner]);
+    assert_eq!(updates_of::<ChatInfo>(&mut setup.world, ann, &GetChatInfo {}), [of_owner]);
 }
 
 #[test]
 fn links_use_the_first_https_address_even_if_only_its_own_server_is_configured_with_it() {
-    let slot = |n: u8| Slot::new(format!("s{n}")).unwrap();
+    let server_name = |n: u8| Slot::new(format!("s{n}")).unwrap();
     let (public, local) = ("https://chat.example.org", "http://127.0.0.1:7400");
     let [mut first, mut second] = [(1, 2, local), (2, 1, public)].map(|(me, other, address)| {
         let mut world = world_as(me, Limits::default(), 2, &LoadedState::default());
         world.disk = Some(Disk::default());
-        let known = |n| (slot(n), (n == me).then(|| address.to_owned()));
+        let known = |n| (server_name(n), (n == me).then(|| address.to_owned()));
         world.input(Input::WebAddresses(vec![known(1), known(2)]));
         world.link(other);
         world
@@ -390,7 +390,7 @@ fn links_use_the_first_https_address_even_if_only_its_own_server_is_configured_w
     let ann = first.guest("ann").0;
     first.open(ann, "tea", Mode::Join);
     let request = Invite { room: Some(tea()), until_ms: WALL_MS + DAY_MS, people: 1 };
-    let created: CreatedInvitation = facts(&mut first, ann, &request).remove(0);
+    let created: CreatedInvitation = updates_of(&mut first, ann, &request).remove(0);
     let at = |address| link(address, LinkPurpose::Join, &created.secret);
     assert_eq!((&created.links, &created.local_link), (&vec![at(public)], &Some(at(local))));
 }

@@ -32,12 +32,12 @@ const DAY_MS: u64 = 86_400_000;
 pub(crate) fn register(name: &str) -> impl FnOnce(u64) -> Request + use<> {
     let (name, password) = (name.to_string(), Secret::new(PASSWORD));
     let register = RegisterAccount { name, password, device: "laptop".into() };
-    move |n| asked(n, &register)
+    move |n| numbered_request(n, &register)
 }
 
 fn change(old: &str, new: &str) -> impl FnOnce(u64) -> Request + use<> {
     let change = ChangePassword { old: Secret::new(old), new: Secret::new(new) };
-    move |n| asked(n, &change)
+    move |n| numbered_request(n, &change)
 }
 
 fn nick(nick: &str) -> impl FnOnce(u64) -> Request + use<> {
@@ -56,7 +56,7 @@ fn days_pass(world: &mut World, days: u64) {
 pub(crate) fn registered() -> (World, SessionId, Welcome) {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
-    assert_eq!(world.asks(ann, register("ann")), ["token", "#1 done"]);
+    assert_eq!(world.exchange(ann, register("ann")), ["token", "#1 done"]);
     (world, ann, welcome)
 }
 
@@ -73,30 +73,31 @@ pub(crate) fn log_in(
     let (name, password) = (name.to_string(), Secret::new(password));
     let login = Login { name, password, device: "phone".into() };
     let request = world.request();
-    world.ask(id, asked(request.0, &login));
+    world.submit(id, numbered_request(request.0, &login));
     match &**world.take(id).last().unwrap() {
-        Item::Fact(fact) => Ok((id, LoggedIn::read(fact).unwrap())),
+        Item::Fact(update) => Ok((id, LoggedIn::read(update).unwrap())),
         Item::Refused(refused) => Err(refused.reason.clone()),
         other => panic!("{other:?}"),
     }
 }
 
 /// Attaches with the token from a login.
-pub(crate) fn come_in(world: &mut World, (id, logged_in): &(SessionId, LoggedIn)) -> Welcome {
+pub(crate) fn attach_logged_in(world: &mut World, login: &(SessionId, LoggedIn)) -> Welcome {
+    let (id, logged_in) = login;
     let token = logged_in.token.clone();
-    world.ask(*id, Request::Attach(Attach { token, nick: None, ..guest("x") }));
+    world.submit(*id, Request::Attach(Attach { token, nick: None, ..guest("x") }));
     world.welcome(*id)
 }
 
 pub(crate) fn devices(world: &mut World, id: SessionId) -> Vec<Device> {
     let request = world.request();
-    world.ask(id, asked(request.0, &ListDevices {}));
-    let told = world.take(id);
-    let facts = told.iter().filter_map(|item| match &**item {
-        Item::Fact(fact) => DeviceList::read(fact),
+    world.submit(id, numbered_request(request.0, &ListDevices {}));
+    let received = world.take(id);
+    let updates = received.iter().filter_map(|item| match &**item {
+        Item::Fact(update) => DeviceList::read(update),
         _ => None,
     });
-    facts.flat_map(|told| told.devices).collect()
+    updates.flat_map(|received| received.devices).collect()
 }
 
 #[test]
@@ -104,7 +105,7 @@ fn registered_guest_logs_in_to_same_account() {
     let (mut world, ann, welcome) = registered();
     world.open(ann, "lobby", Mode::Join);
     let phone = log_in(&mut world, 2, "ANN", PASSWORD).unwrap();
-    let again = come_in(&mut world, &phone);
+    let again = attach_logged_in(&mut world, &phone);
     assert_eq!((again.account, again.nick.as_str()), (welcome.account, "ann"));
     assert_eq!(world.replica.rooms().memberships(again.account).count(), 1);
     assert_eq!(log_in(&mut world, 2, "ann", "wrong horse").unwrap_err(), NO);
@@ -116,21 +117,24 @@ fn login_after_attach_is_refused() {
     let (mut world, ann, _) = registered();
     let (name, device) = ("ann".to_string(), "phone".to_string());
     let login = Login { name, password: Secret::new(PASSWORD), device };
-    let no = "#2 Invalid: log in before attaching, on a new connection";
-    assert_eq!(world.asks(ann, |n| asked(n, &login)), [no]);
+    let expected = "#2 Invalid: log in before attaching, on a new connection";
+    assert_eq!(world.exchange(ann, |n| numbered_request(n, &login)), [expected]);
 }
 
 #[test]
 fn password_appears_in_no_debug_output_or_event() {
     let (mut world, ann, _) = registered();
-    world.asks(ann, change(PASSWORD, "battery staple"));
+    world.exchange(ann, change(PASSWORD, "battery staple"));
     let shown = |text: &str, password: &str| {
         let bytes: Vec<String> = password.bytes().map(|byte| byte.to_string()).collect();
         text.contains(password) || text.contains(&bytes.join(", "))
     };
-    let asked = register("ann")(1);
-    let said = format!("{asked:?} {:?} {:?}", world.written, world.replica);
-    assert!(said.len() > 1000 && ![PASSWORD, "battery staple"].iter().any(|one| shown(&said, one)));
+    let requested = register("ann")(1);
+    let debug_output = format!("{requested:?} {:?} {:?}", world.written, world.replica);
+    assert!(
+        debug_output.len() > 1000
+            && ![PASSWORD, "battery staple"].iter().any(|one| shown(&debug_output, one))
+    );
 }
 
 #[test]
@@ -139,25 +143,25 @@ fn registering_ends_other_sessions() {
     let (ann, welcome) = world.guest("ann");
     let other = world.again(&welcome, Vec::new());
     world.take(other);
-    world.asks(ann, register("ann"));
-    let why = "BadToken: this account has a password now; log in with it";
-    assert_eq!(world.heard(other), [why]);
+    world.exchange(ann, register("ann"));
+    let reason = "BadToken: this account has a password now; log in with it";
+    assert_eq!(world.transcript(other), [reason]);
     let again = world.again(&welcome, Vec::new());
-    assert_eq!(world.heard(again), [why], "nor does the token of a guest get in");
+    assert_eq!(world.transcript(again), [reason], "nor does the token of a guest get in");
     assert_eq!(world.closed, [other, again]);
-    assert_eq!(world.asks(ann, nick("ann")), ["#2 named ann"], "she goes on");
+    assert_eq!(world.exchange(ann, nick("ann")), ["#2 named ann"], "she goes on");
 }
 
 #[test]
 fn password_change_needs_old_password_and_ends_other_sessions() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
-    let no = "#3 Forbidden: wrong password";
-    assert_eq!(world.asks(ann, change("wrong horse", "battery staple")), [no]);
-    assert_eq!(world.asks(ann, change(PASSWORD, "battery staple")), ["token", "#4 done"]);
-    let why = "BadToken: this account's password was changed; log in with the new one";
-    assert_eq!(world.heard(phone.0).last().map(String::as_str), Some(why));
+    attach_logged_in(&mut world, &phone);
+    let expected = "#3 Forbidden: wrong password";
+    assert_eq!(world.exchange(ann, change("wrong horse", "battery staple")), [expected]);
+    assert_eq!(world.exchange(ann, change(PASSWORD, "battery staple")), ["token", "#4 done"]);
+    let reason = "BadToken: this account's password was changed; log in with the new one";
+    assert_eq!(world.transcript(phone.0).last().map(String::as_str), Some(reason));
     assert_eq!(log_in(&mut world, 2, "ann", PASSWORD).unwrap_err(), NO);
     assert!(log_in(&mut world, 2, "ann", "battery staple").is_ok());
 }
@@ -166,18 +170,18 @@ fn password_change_needs_old_password_and_ends_other_sessions() {
 fn revoked_device_needs_password_again() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
+    attach_logged_in(&mut world, &phone);
     let listed = devices(&mut world, ann);
     let mut names: Vec<&str> = listed.iter().map(|device| device.name.as_str()).collect();
     names.sort_unstable();
     assert_eq!(names, ["laptop", "phone"]);
     let device = listed.iter().find(|device| device.name == "phone").unwrap().id;
-    assert_eq!(world.asks(ann, |n| asked(n, &RevokeDevice { device })), ["#4 done"]);
-    let why = "BadToken: this device was taken back (logged out); log in with the password";
-    assert_eq!(world.heard(phone.0).last().map(String::as_str), Some(why));
+    assert_eq!(world.exchange(ann, |n| numbered_request(n, &RevokeDevice { device })), ["#4 done"]);
+    let reason = "BadToken: this device was taken back (logged out); log in with the password";
+    assert_eq!(world.transcript(phone.0).last().map(String::as_str), Some(reason));
     assert_eq!(devices(&mut world, ann).len(), 1);
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    assert_eq!(come_in(&mut world, &phone).nick, "ann");
+    assert_eq!(attach_logged_in(&mut world, &phone).nick, "ann");
 }
 
 #[test]
@@ -190,7 +194,10 @@ fn guessing_does_not_slow_owners_token_or_other_address() {
     assert!(world.passwords_checked < 15, "{} slow hashes", world.passwords_checked);
     assert!(log_in(&mut world, 1, "ann", PASSWORD).is_err(), "throttled here");
     assert!(log_in(&mut world, 2, "ann", PASSWORD).is_ok());
-    assert_eq!(world.asks(ann, nick("anna")).last().map(String::as_str), Some("#104 named anna"));
+    assert_eq!(
+        world.exchange(ann, nick("anna")).last().map(String::as_str),
+        Some("#104 named anna")
+    );
 }
 
 #[test]
@@ -198,12 +205,12 @@ fn unchecked_password_costs_no_attempt() {
     let (mut world, ann, _) = registered();
     world.passwords_to_reject = 40;
     for _ in 0..20 {
-        let told = log_in(&mut world, 2, "ann", PASSWORD).unwrap_err();
-        assert_eq!(told, "too many users are logging in right now");
-        let told = world.asks(ann, change(PASSWORD, "battery staple"));
+        let received = log_in(&mut world, 2, "ann", PASSWORD).unwrap_err();
+        assert_eq!(received, "too many users are logging in right now");
+        let received = world.exchange(ann, change(PASSWORD, "battery staple"));
         assert!(
-            told.last().unwrap().ends_with("the server is busy checking passwords"),
-            "{told:?}"
+            received.last().unwrap().ends_with("the server is busy checking passwords"),
+            "{received:?}"
         );
         world.pass_ms(100);
     }
@@ -214,14 +221,14 @@ fn unchecked_password_costs_no_attempt() {
 fn name_without_password_behaves_like_wrong_password() {
     let (mut world, ..) = registered();
     world.guest("bob");
-    let told = ["ann", "bob", "nobody"].map(|name| {
+    let received = ["ann", "bob", "nobody"].map(|name| {
         let before = world.passwords_checked;
         let tries = (0..12).map(|_| log_in(&mut world, 1, name, "wrong horse").unwrap_err());
         let tries: Vec<String> = tries.collect();
         (tries, world.passwords_checked - before)
     });
-    assert_eq!((&told[1], &told[2]), (&told[0], &told[0]));
-    assert_eq!(told[0].1, 10, "then throttled");
+    assert_eq!((&received[1], &received[2]), (&received[0], &received[0]));
+    assert_eq!(received[0].1, 10, "then throttled");
 }
 
 #[test]
@@ -229,34 +236,36 @@ fn recent_login_skips_slow_hash_and_is_broadcast() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
-    world.asks(ann, register("ann"));
+    world.exchange(ann, register("ann"));
     log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     let looked_at = world.passwords_checked;
     log_in(&mut world, 3, "ann", PASSWORD).unwrap();
     assert_eq!(world.passwords_checked, looked_at);
-    let words = world.sent.iter().filter_map(|(_, frame)| match &**frame {
-        Frame::Words(words) => Some(words.words.iter().filter(|word| word.number == LOGIN_EVENT)),
+    let events = world.sent.iter().filter_map(|(_, frame)| match &**frame {
+        Frame::Words(events) => {
+            Some(events.words.iter().filter(|event| event.number == LOGIN_EVENT))
+        }
         _ => None,
     });
-    assert_eq!(words.flatten().count(), 2, "another address is news");
+    assert_eq!(events.flatten().count(), 2, "another address is news");
 }
 
 #[test]
 fn registered_name_is_reserved_under_another_nick() {
     let (mut world, ann, _) = registered();
     let (bob, _) = world.guest("bob");
-    world.asks(ann, nick("away"));
+    world.exchange(ann, nick("away"));
     let taken = "Conflict: \"Ann\" is taken; choose another nick";
-    assert_eq!(world.asks(bob, nick("Ann")), [format!("#3 {taken}")]);
-    assert_eq!(world.asks(bob, register("Ann")), [format!("#4 {taken}")]);
-    assert_eq!(world.asks(ann, nick("ann")), ["#5 named ann"]);
+    assert_eq!(world.exchange(bob, nick("Ann")), [format!("#3 {taken}")]);
+    assert_eq!(world.exchange(bob, register("Ann")), [format!("#4 {taken}")]);
+    assert_eq!(world.exchange(ann, nick("ann")), ["#5 named ann"]);
 }
 
 #[test]
 fn reregistering_own_name_reports_nick_change() {
     let (mut world, ann, _) = registered();
-    assert_eq!(world.asks(ann, nick("away")), ["#2 named away"]);
-    assert_eq!(world.asks(ann, register("ann")), ["named ann", "#3 done"]);
+    assert_eq!(world.exchange(ann, nick("away")), ["#2 named away"]);
+    assert_eq!(world.exchange(ann, register("ann")), ["named ann", "#3 done"]);
 }
 
 #[test]
@@ -264,15 +273,15 @@ fn respelling_cannot_lose_name_to_another_guest() {
     let mut world = with_disk(Limits::default(), 1);
     let ((bob, of_bob), (_, other)) = (world.guest("bob"), world.guest("bob"));
     assert!(other.nick.starts_with("bob~"));
-    let no = "Conflict: someone else is waiting for your name \"bob\" and would get it if you \
+    let expected = "Conflict: someone else is waiting for your name \"bob\" and would get it if you \
               changed it to \"Bob\"; register \"bob\" first";
-    assert_eq!(world.asks(bob, nick("Bob")), [format!("#1 {no}")]);
-    assert_eq!(world.asks(bob, register("Bob")), [format!("#2 {no}")]);
+    assert_eq!(world.exchange(bob, nick("Bob")), [format!("#1 {expected}")]);
+    assert_eq!(world.exchange(bob, register("Bob")), [format!("#2 {expected}")]);
     let again = world.attach(Attach { token: of_bob.token, ..guest("Bob") });
     assert_eq!(world.welcome(again).nick, "bob", "nor by attaching with that name");
     assert_eq!(world.replica.rooms().account("bob"), Some(of_bob.account));
-    assert_eq!(world.asks(bob, register("bob")), ["token", "#3 done"]);
-    assert_eq!(world.asks(bob, nick("Bob")), ["#4 named Bob"], "the name is permanently bob's");
+    assert_eq!(world.exchange(bob, register("bob")), ["token", "#3 done"]);
+    assert_eq!(world.exchange(bob, nick("Bob")), ["#4 named Bob"], "the name is permanently bob's");
 }
 
 #[test]
@@ -280,14 +289,14 @@ fn second_of_concurrent_claims_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     world.fsync = Fsync::Manual;
-    assert_eq!(world.asks(ann, nick("zoe")), [] as [&str; 0]);
+    assert_eq!(world.exchange(ann, nick("zoe")), [] as [&str; 0]);
     let taken = "#2 Conflict: \"zoe\" is taken; choose another nick";
-    assert_eq!(world.asks(bob, nick("zoe")), [taken]);
+    assert_eq!(world.exchange(bob, nick("zoe")), [taken]);
     world.fsync = Fsync::Immediate;
     world.persist_all();
     world.take(ann);
-    assert_eq!(world.asks(ann, nick("ann")), ["#3 named ann"]);
-    assert_eq!(world.heard(bob), [] as [&str; 0], "bob did not wait for it");
+    assert_eq!(world.exchange(ann, nick("ann")), ["#3 named ann"]);
+    assert_eq!(world.transcript(bob), [] as [&str; 0], "bob did not wait for it");
 }
 
 #[test]
@@ -298,15 +307,15 @@ fn refused_claim_reverts_and_never_takes_effect() {
     world.pass_ms(1100);
     world.fsync = Fsync::Manual;
     // Both claims queue up behind this write.
-    world.say(ann, room("lobby"), 1, "wait");
-    world.asks(bob, nick("zoe"));
+    world.send_message(ann, room("lobby"), 1, "wait");
+    world.exchange(bob, nick("zoe"));
     let claim = Body::Nick(event::Nick { nick: "zoe".into(), before: "eve".into() });
     let earlier = RemoteWriter::new(2).writes((claim.kind(), claim.encode()));
     world.input(Input::Frame(LinkId(2), earlier));
     world.fsync = Fsync::Immediate;
     world.persist_all();
     let taken = "#2 Conflict: \"zoe\" is taken; choose another nick";
-    assert!(world.heard(bob).iter().any(|told| told == taken));
+    assert!(world.transcript(bob).iter().any(|line| line == taken));
     assert_eq!(world.replica.rooms().wanted_nick(of_bob.account), Some("bob"));
 }
 
@@ -335,7 +344,7 @@ fn expiry_of_earlier_guests_starts_when_changes_are_enabled() {
     let ((eve, of_eve), (ann, _)) = (world.guest("eve"), world.guest("ann"));
     world.input(Input::SessionDown(eve));
     days_pass(&mut world, 60);
-    world.asks(ann, register("ann"));
+    world.exchange(ann, register("ann"));
     let named = [1, 29, 2].map(|days| {
         days_pass(&mut world, days);
         world.replica.rooms().account("eve")
@@ -369,7 +378,7 @@ fn next_name_of_released_guest_also_expires() {
     world.guest("eve");
     let again = world.again(&of_eve, Vec::new());
     world.take(again);
-    assert_eq!(world.asks(again, nick("eva")), ["#2 named eva"]);
+    assert_eq!(world.exchange(again, nick("eva")), ["#2 named eva"]);
     world.input(Input::SessionDown(again));
     let named = [29, 2].map(|days| {
         days_pass(&mut world, days);
@@ -421,11 +430,11 @@ fn newcomer(world: &mut World, nick: &str, address: u8) -> String {
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
     world.input(Input::ClientSource(id, ClientSource { from, ..ClientSource::default() }));
-    world.ask(id, Request::Attach(guest(nick)));
+    world.submit(id, Request::Attach(guest(nick)));
     world.welcome(id);
-    assert!(world.asks(id, register(nick)).concat().ends_with("done"));
+    assert!(world.exchange(id, register(nick)).concat().ends_with("done"));
     let open = |n| Open { request: RequestId(n), room: "tea".into(), last: 0, mode: Mode::Join };
-    world.asks(id, |n| Request::from(open(n))).concat()
+    world.exchange(id, |n| Request::from(open(n))).concat()
 }
 
 #[test]
@@ -434,22 +443,22 @@ fn address_ban_applies_regardless_of_registration() {
     let (bob, _) = world.guest("bob");
     world.open(bob, "tea", Mode::Join);
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
+    attach_logged_in(&mut world, &phone);
     let (room, whom) = (RoomId::public("tea"), UserRef::Nick("ann".into()));
-    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
-    world.asks(bob, |n| asked(n, &Ban { room, whom, sentence }));
+    let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    world.exchange(bob, |n| numbered_request(n, &Ban { room, whom, sentence: action }));
     world.pass_ms(1);
-    let told = [("eva", 2), ("cid", 3)].map(|(nick, from)| newcomer(&mut world, nick, from));
-    assert!(told[0].contains("someone at your IP address was banned from tea"), "{told:?}");
-    assert!(told[1].contains("open tea: "), "{told:?}");
+    let received = [("eva", 2), ("cid", 3)].map(|(nick, from)| newcomer(&mut world, nick, from));
+    assert!(received[0].contains("someone at your IP address was banned from tea"), "{received:?}");
+    assert!(received[1].contains("open tea: "), "{received:?}");
 }
 
 #[test]
 fn registering_same_name_again_writes_nothing() {
     let (mut world, ann, _) = registered();
     let written = world.written.len();
-    let told = world.asks(ann, register("ann"));
-    assert!(told.iter().any(|told| told == "#2 done"), "{told:?}");
+    let received = world.exchange(ann, register("ann"));
+    assert!(received.iter().any(|received| received == "#2 done"), "{received:?}");
     assert_eq!(world.written.len(), written);
 }
 
@@ -457,16 +466,16 @@ fn registering_same_name_again_writes_nothing() {
 fn guessing_from_open_session_is_throttled() {
     let (mut world, ann, _) = registered();
     let before = world.passwords_checked;
-    let mut guess = || world.asks(ann, change("wrong horse", "battery staple")).concat();
-    let told: Vec<String> = (0..12).map(|_| guess()).collect();
-    assert!(told[11].contains("too many wrong passwords; try again in "), "{told:?}");
+    let mut guess = || world.exchange(ann, change("wrong horse", "battery staple")).concat();
+    let received: Vec<String> = (0..12).map(|_| guess()).collect();
+    assert!(received[11].contains("too many wrong passwords; try again in "), "{received:?}");
     assert_eq!(world.passwords_checked - before, 10);
 }
 
 #[test]
 fn password_change_keeps_device_name() {
     let (mut world, ann, _) = registered();
-    world.asks(ann, change(PASSWORD, "battery staple"));
+    world.exchange(ann, change(PASSWORD, "battery staple"));
     let listed = devices(&mut world, ann);
     let listed = listed.iter().map(|device| (device.name.as_str(), device.whose));
     assert_eq!(listed.collect::<Vec<_>>(), [("laptop", Whose::This)]);
@@ -477,8 +486,8 @@ fn no_password_is_hashed_before_it_can_be_stored() {
     let mut world = with_disk(Limits::default(), 2);
     world.pass_ms(1600); // past the wait for the other server
     let (ann, _) = world.guest("ann");
-    let why = "#1 Forbidden: s2 has not been seen yet; start it";
-    assert_eq!(world.asks(ann, register("ann")), [why]);
+    let reason = "#1 Forbidden: s2 has not been seen yet; start it";
+    assert_eq!(world.exchange(ann, register("ann")), [reason]);
     assert_eq!(world.passwords_checked, 0);
 }
 
@@ -499,7 +508,7 @@ fn guest_expiry_starts_at_disconnect() {
 fn visits_of_registered_users_are_not_written() {
     let (mut world, ..) = registered();
     let (eve, _) = world.guest("eve");
-    world.asks(eve, register("eve"));
+    world.exchange(eve, register("eve"));
     let written = world.written.len();
     days_pass(&mut world, 20);
     world.input(Input::SessionDown(eve));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::accounts::{PASSWORD, come_in, devices, log_in, registered};
+use super::accounts::{PASSWORD, attach_logged_in, devices, log_in, registered};
 use crate::chat::features::account::api_tokens::{
     ACTIVE_MAX, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
@@ -18,9 +18,11 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Item, Mode, Plain, Requ
 fn query<T: Tell>(world: &mut World, session: SessionId, feature: &impl Feature) -> Option<T> {
     world.pass_ms(100);
     let request = world.request();
-    world.ask(session, asked(request.0, feature));
+    world.submit(session, numbered_request(request.0, feature));
     let items = world.take(session);
-    items.iter().find_map(|item| if let Item::Fact(fact) = &**item { T::read(fact) } else { None })
+    items
+        .iter()
+        .find_map(|item| if let Item::Fact(update) = &**item { T::read(update) } else { None })
 }
 
 fn create(world: &mut World, session: SessionId) -> Option<CreatedApiToken> {
@@ -37,7 +39,7 @@ fn token_only_reads_and_posts_and_leaves_no_trace() {
     let (ann, welcome) = world.guest("ann");
     let token = create(&mut world, ann).unwrap().secret;
     world.open(ann, "tea", Mode::Join);
-    world.asks(ann, |n| Request::Detach(Plain { request: RequestId(n) }));
+    world.exchange(ann, |n| Request::Detach(Plain { request: RequestId(n) }));
     let written = world.written.len();
     let bot = attach(&mut world, token.reveal(), Direct::Take);
     world.pass_ms(2000);
@@ -58,10 +60,10 @@ fn token_only_reads_and_posts_and_leaves_no_trace() {
     };
     for request in all_tries().into_iter().filter(|request| !ends_session(request)) {
         world.pass_ms(100);
-        world.ask(bot, request.clone());
-        if !world.heard(bot).concat().contains("an API token can only read and post") {
+        world.submit(bot, request.clone());
+        if !world.transcript(bot).concat().contains("an API token can only read and post") {
             allowed.insert(match request {
-                Request::Feature(asked) => asked.number.to_string(),
+                Request::Feature(feature_request) => feature_request.number.to_string(),
                 request => {
                     Request::KINDS.iter().find(|it| it.0 == request.kind()).unwrap().1.to_owned()
                 }
@@ -81,7 +83,7 @@ fn altered_token_is_refused() {
         altered.replace_range(at..=at, if &token[at..=at] == "a" { "b" } else { "a" });
         for altered in [&altered[..], &token[..at]] {
             let session = attach(&mut world, altered, Direct::Ignore);
-            assert!(world.heard(session).concat().contains("BadToken"), "{altered}");
+            assert!(world.transcript(session).concat().contains("BadToken"), "{altered}");
         }
     }
 }
@@ -90,17 +92,17 @@ fn altered_token_is_refused() {
 fn token_ends_with_the_device_that_created_it() {
     let (mut world, laptop, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
-    let [kept, lost] = [laptop, phone.0].map(|session| create(&mut world, session).unwrap());
+    attach_logged_in(&mut world, &phone);
+    let [retained, lost] = [laptop, phone.0].map(|session| create(&mut world, session).unwrap());
     let [stays, ends] =
-        [&kept, &lost].map(|it| attach(&mut world, it.secret.reveal(), Direct::Take));
+        [&retained, &lost].map(|it| attach(&mut world, it.secret.reveal(), Direct::Take));
     let device = devices(&mut world, laptop).iter().find(|it| it.name == "phone").unwrap().id;
-    world.asks(laptop, |n| asked(n, &RevokeDevice { device }));
-    assert!(world.heard(ends).concat().contains("BadToken: this API token ended"));
-    assert!(!world.heard(stays).concat().contains("BadToken"));
+    world.exchange(laptop, |n| numbered_request(n, &RevokeDevice { device }));
+    assert!(world.transcript(ends).concat().contains("BadToken: this API token ended"));
+    assert!(!world.transcript(stays).concat().contains("BadToken"));
     assert_eq!(
         query(&mut world, laptop, &ListApiTokens {}),
-        Some(ApiTokenList::new(vec![kept.info]))
+        Some(ApiTokenList::new(vec![retained.info]))
     );
 }
 
@@ -109,6 +111,6 @@ fn number_of_tokens_is_limited_and_revoking_frees_a_place() {
     let (mut world, ann, _) = registered();
     let tokens: Vec<_> = std::iter::from_fn(|| create(&mut world, ann)).take(99).collect();
     assert_eq!(tokens.len(), ACTIVE_MAX);
-    world.asks(ann, |n| asked(n, &RevokeApiToken::new(tokens[0].info.id)));
+    world.exchange(ann, |n| numbered_request(n, &RevokeApiToken::new(tokens[0].info.id)));
     assert!(create(&mut world, ann).is_some());
 }

@@ -23,26 +23,26 @@ fn covered(token: &[u8]) -> Vector {
     Token::open(token, &TokenKey::new([1; 32]), ClusterId::new(1)).unwrap().vector
 }
 
-fn tokens(told: &[std::sync::Arc<Item>]) -> Vec<crate::wire::session::TokenBytes> {
+fn tokens(received: &[std::sync::Arc<Item>]) -> Vec<crate::wire::session::TokenBytes> {
     let token = |item: &std::sync::Arc<Item>| match &**item {
         Item::Token(token) => Some(token.clone()),
         _ => None,
     };
-    told.iter().filter_map(token).collect()
+    received.iter().filter_map(token).collect()
 }
 
-/// One server of three that has everything from the `told` peers, and a client that has seen an
+/// One server of three that has everything from the `announced` peers, and a client that has seen an
 /// event of an unknown server.
-fn seen_elsewhere(told: &[u8], untold: &[u8]) -> (World, SessionId) {
+fn seen_elsewhere(announced: &[u8], unannounced: &[u8]) -> (World, SessionId) {
     let mut world = world_of(Limits::default(), 3, &LoadedState::default());
-    for n in told {
+    for n in announced {
         world.link(*n);
     }
-    for n in untold {
+    for n in unannounced {
         world.input(Input::LinkUp(LinkId(u64::from(*n)), peer(*n)));
     }
     world.pass_ms(1600); // past the wait for unlinked servers
-    for n in told.iter().chain(untold) {
+    for n in announced.iter().chain(unannounced) {
         let alive = Frame::Have(Haves { haves: Vec::new() });
         world.input(Input::Frame(LinkId(u64::from(*n)), alive));
     }
@@ -55,17 +55,17 @@ fn seen_elsewhere(told: &[u8], untold: &[u8]) -> (World, SessionId) {
 #[test]
 fn attach_waits_two_seconds_only_if_a_server_may_have_the_events() {
     let (mut world, ann) = seen_elsewhere(&[2, 3], &[]);
-    assert_eq!(world.heard(ann)[0], "welcome ann", "all servers have said what they hold");
-    for (told, untold) in [(&[2][..], &[][..]), (&[2], &[3])] {
-        let (mut world, ann) = seen_elsewhere(told, untold);
-        assert_eq!(world.heard(ann), NOTHING);
+    assert_eq!(world.transcript(ann)[0], "welcome ann", "all servers have said what they hold");
+    for (announced, unannounced) in [(&[2][..], &[][..]), (&[2], &[3])] {
+        let (mut world, ann) = seen_elsewhere(announced, unannounced);
+        assert_eq!(world.transcript(ann), NOTHING);
         let now = world.now.time;
         let due = world.replica.chat.sessions.next_deadline();
         assert_eq!(due, Some(now + std::time::Duration::from_secs(2)));
         world.pass_ms(1999);
-        assert_eq!(world.heard(ann), NOTHING);
+        assert_eq!(world.transcript(ann), NOTHING);
         world.pass_ms(1);
-        assert_eq!(world.heard(ann)[0], "welcome ann");
+        assert_eq!(world.transcript(ann)[0], "welcome ann");
     }
 }
 
@@ -97,8 +97,8 @@ fn rooms_in_attach_are_bounded() {
     let id = world.attach(Attach { rooms: rooms(256), ..guest("ann") });
     assert_eq!(world.welcome(id).rooms.len(), 256);
     let id = world.attach(Attach { rooms: rooms(257), ..guest("bob") });
-    let why = "Invalid: a session can have at most 256 rooms open";
-    assert_eq!(world.heard(id), [why]);
+    let reason = "Invalid: a session can have at most 256 rooms open";
+    assert_eq!(world.transcript(id), [reason]);
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn token_covers_unreplicated_events_and_sends_delta() {
     assert_eq!(covered(&world.welcome(again).token), Vector::new(), "it is on both disks");
     world.input(Input::SessionDown(again));
     // One of two logs grows.
-    super::super::delivery::fanout::told_by_s2(&mut world, 1, &[(0, 1, "one")]);
+    super::super::delivery::fanout::deliver_from_s2(&mut world, 1, &[(0, 1, "one")]);
     world.pass_ms(2000);
     world.take(ann);
     world.open(ann, "lobby", Mode::Join);
@@ -167,7 +167,7 @@ fn session_with_gap_gets_no_token_until_told() {
     world.pass_ms(2000);
     world.take(ann);
     for n in 0..20 {
-        world.say(bob, room("lobby"), n, &"x".repeat(200));
+        world.send_message(bob, room("lobby"), n, &"x".repeat(200));
         world.take(bob);
     }
     assert!(!world.replica.chat.sessions.all[&ann].pending.gapped.is_empty());
@@ -198,13 +198,13 @@ fn returning_device_does_not_restore_old_nick() {
     let (token, cursor) = (welcome.token, (**world.replica.durable()).clone());
     let sleeping = Attach { token, cursor, ..guest("ann") };
     let nick = "anna".to_string();
-    world.asks(ann, |n| features::Nick { request: RequestId(n), nick }.into());
+    world.exchange(ann, |n| features::Nick { request: RequestId(n), nick }.into());
     let woken = world.attach(sleeping.clone());
-    assert_eq!(world.heard(woken)[..2], ["welcome anna", "named anna"]);
+    assert_eq!(world.transcript(woken)[..2], ["welcome anna", "named anna"]);
     // It knows the new name by then, and wants the old one back.
     let cursor = (**world.replica.durable()).clone();
     let again = world.attach(Attach { cursor, ..sleeping });
-    assert_eq!(world.heard(again)[0], "welcome ann");
+    assert_eq!(world.transcript(again)[0], "welcome ann");
 }
 
 #[test]
@@ -214,7 +214,7 @@ fn nick_changes_through_attach_are_charged() {
     for n in 0..20 {
         let nick = format!("ann{n}");
         let id = world.attach(Attach { token: welcome.token.clone(), ..guest(&nick) });
-        assert!(world.heard(id)[0].starts_with("welcome ann"), "admitted anyway");
+        assert!(world.transcript(id)[0].starts_with("welcome ann"), "admitted anyway");
         world.input(Input::SessionDown(id));
     }
     let names = world.written.iter().filter(|event| event.kind == Nick::KIND).count();
@@ -236,7 +236,7 @@ fn writes_are_ordered_after_timestamp_seen_elsewhere() {
     let register =
         crate::chat::features::account::register::RegisterAccount { name, password, device };
     let request = world.request();
-    world.ask(
+    world.submit(
         id,
         crate::kit::feature_request(request, crate::types::id::Mid::at(WALL_MS, 1), &register),
     );

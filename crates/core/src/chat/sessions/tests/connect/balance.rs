@@ -51,9 +51,9 @@ fn live(world: &mut World, seconds: u64, others: &mut Others) -> Vec<(SessionId,
     went
 }
 
-fn ask_rooms(world: &mut World, id: SessionId) {
+fn request_rooms(world: &mut World, id: SessionId) {
     let request = world.request();
-    world.ask(id, Request::from(ListRooms { request }));
+    world.submit(id, Request::from(ListRooms { request }));
     world.take(id);
 }
 
@@ -66,12 +66,12 @@ fn idle_clients_move_to_emptiest_server_until_balanced() {
     let [reads, waits] = [guests[0].0, guests[1].0];
     let request = world.request();
     let history = History { request, of: room("lobby"), before: None, limit: 1 };
-    world.ask(reads, Request::from(history));
-    world.say(waits, room("lobby"), 1, "on this disk alone");
+    world.submit(reads, Request::from(history));
+    world.send_message(waits, room("lobby"), 1, "on this disk alone");
     assert_eq!(live(&mut world, 119, &mut others), [], "they came only now");
     // Clients that send requests are active.
     let active: Vec<SessionId> = guests[2..12].iter().map(|(id, _)| *id).collect();
-    active.iter().for_each(|id| ask_rooms(&mut world, *id));
+    active.iter().for_each(|id| request_rooms(&mut world, *id));
 
     let went = live(&mut world, 10, &mut others);
     assert_eq!(went.len(), 18, "thirty of thirty-five, and twelve are the mean: {went:?}");
@@ -80,8 +80,8 @@ fn idle_clients_move_to_emptiest_server_until_balanced() {
     assert!(went[..5].iter().all(|(_, server)| server == "s3"), "it has fewest: {went:?}");
     assert_eq!(others, Others::from([(2, 12), (3, 11)]));
     assert_eq!(live(&mut world, 300, &mut others), [], "it is even");
-    let told = |words: &str| world.logged.iter().filter(|line| line.contains(words)).count();
-    assert_eq!((told("far more clients"), told("balanced again: 18 were asked")), (1, 1));
+    let logged = |words: &str| world.logged.iter().filter(|line| line.contains(words)).count();
+    assert_eq!((logged("far more clients"), logged("balanced again: 18 were asked")), (1, 1));
 }
 
 #[test]
@@ -159,11 +159,13 @@ fn detach_token_covers_clients_writes() {
         token.vector.upto(own)
     };
     let before = covers(&welcome.token);
-    world.say(*ann, room("lobby"), 1, "hello");
+    world.send_message(*ann, room("lobby"), 1, "hello");
     let request = world.request();
-    world.ask(*ann, Request::Detach(Plain { request }));
-    let told = world.take(*ann);
-    let Some(Item::Token(last)) = told.last().map(|item| &**item) else { panic!("{told:?}") };
+    world.submit(*ann, Request::Detach(Plain { request }));
+    let received = world.take(*ann);
+    let Some(Item::Token(last)) = received.last().map(|item| &**item) else {
+        panic!("{received:?}")
+    };
     assert!(covers(&last.token) > before);
     assert_eq!(covers(&last.token), world.replica.durable().upto(own));
     assert_eq!(world.closed, [*ann]);

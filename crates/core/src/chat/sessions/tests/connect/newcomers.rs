@@ -3,7 +3,7 @@
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::invite::UseInvitation;
-use crate::chat::sessions::tests::admin::owner::{ask, owned, pass};
+use crate::chat::sessions::tests::admin::owner::{owned, pass, submit};
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::room::invitations::invite;
 use crate::chat::sessions::tests::world::*;
@@ -20,24 +20,28 @@ use crate::wire::session::{Mode, Request};
 const USED_UP: &str = "Forbidden: this invitation has been used up; ask for a new one";
 
 /// The response to a new user on a listener that refuses guests.
-pub(crate) fn at_closed_door(world: &mut World, nick: &str, shows: Option<&Secret>) -> String {
+pub(crate) fn attach_where_guests_are_refused(
+    world: &mut World,
+    nick: &str,
+    shows: Option<&Secret>,
+) -> String {
     let id = world.session();
-    let came = ClientSource { guests: GuestPolicy::Refused, from: None };
-    world.input(Input::ClientSource(id, came));
+    let source = ClientSource { guests: GuestPolicy::Refused, from: None };
+    world.input(Input::ClientSource(id, source));
     if let Some(secret) = shows {
         let shown = UseInvitation { secret: secret.clone() };
-        world.ask(id, shown.before_attach(RequestId(1)));
+        world.submit(id, shown.before_attach(RequestId(1)));
     }
-    world.ask(id, Request::Attach(guest(nick)));
-    world.heard(id).first().cloned().unwrap_or_default()
+    world.submit(id, Request::Attach(guest(nick)));
+    world.transcript(id).first().cloned().unwrap_or_default()
 }
 
 /// A user without an account presents a link on a listener that refuses guests.
 fn shows(world: &mut World, nick: &str, link: &UseInvitation) -> SessionId {
     let id = world.session();
     world.input(Input::ClientSource(id, ClientSource { guests: GuestPolicy::Refused, from: None }));
-    world.ask(id, link.before_attach(RequestId(1)));
-    world.ask(id, Request::Attach(guest(nick)));
+    world.submit(id, link.before_attach(RequestId(1)));
+    world.submit(id, Request::Attach(guest(nick)));
     id
 }
 
@@ -51,27 +55,27 @@ pub(crate) fn newcomer(world: &mut World, link: &UseInvitation) -> SessionId {
 #[test]
 fn invitation_admits_its_limit_where_guests_are_refused() {
     let (mut world, (ann, _), _) = owned();
-    let told = at_closed_door(&mut world, "eve", None);
-    assert!(told.starts_with("Forbidden: guests are not allowed here: log in"), "{told}");
+    let response = attach_where_guests_are_refused(&mut world, "eve", None);
+    assert!(response.starts_with("Forbidden: guests are not allowed here: log in"), "{response}");
     let secret = invite(&mut world, ann, None, 1);
-    assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
-    let told = at_closed_door(&mut world, "dan", Some(&secret));
-    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
+    assert_eq!(attach_where_guests_are_refused(&mut world, "cid", Some(&secret)), "welcome cid");
+    let response = attach_where_guests_are_refused(&mut world, "dan", Some(&secret));
+    assert!(response.starts_with("Forbidden: this invitation has been used up"), "{response}");
     assert_eq!(world.guest("eve").1.nick, "eve", "other doors are open");
 }
 
 #[test]
 fn owner_link_admits_first_owner_where_guests_are_refused() {
     let mut world = with_disk(Limits::default(), 1);
-    assert_eq!(at_closed_door(&mut world, "ann", Some(&pass(0))), "welcome ann");
+    assert_eq!(attach_where_guests_are_refused(&mut world, "ann", Some(&pass(0))), "welcome ann");
     let (bob, _) = world.guest("bob");
-    assert_eq!(ask(&mut world, bob, &ClaimOwnership { secret: pass(0) }), "done");
-    let told = at_closed_door(&mut world, "cid", Some(&pass(0)));
-    assert!(told.starts_with("Forbidden: someone else opened this link first"), "{told}");
+    assert_eq!(submit(&mut world, bob, &ClaimOwnership { secret: pass(0) }), "done");
+    let response = attach_where_guests_are_refused(&mut world, "cid", Some(&pass(0)));
+    assert!(response.starts_with("Forbidden: someone else opened this link first"), "{response}");
     let other = OwnerPass { made_ms: WALL_MS + 5, number: 5 };
     let other = other.seal(&TokenKey::new([9; 32]), ClusterId::new(1));
-    let told = at_closed_door(&mut world, "cid", Some(&other));
-    assert!(told.starts_with("Forbidden: guests are not allowed here"), "{told}");
+    let response = attach_where_guests_are_refused(&mut world, "cid", Some(&other));
+    assert!(response.starts_with("Forbidden: guests are not allowed here"), "{response}");
 }
 
 #[test]
@@ -80,13 +84,13 @@ fn unknown_invitation_refusal_names_unreachable_servers() {
     world.link(2);
     let (bob, _) = world.guest("bob");
     let secret = Secret::of(&[7; 16]);
-    let told = |world: &mut World| {
+    let received = |world: &mut World| {
         let accept = UseInvitation { secret: secret.clone() };
-        [ask(world, bob, &accept), at_closed_door(world, "eve", Some(&secret))]
+        [submit(world, bob, &accept), attach_where_guests_are_refused(world, "eve", Some(&secret))]
     };
-    let linked = told(&mut world);
+    let linked = received(&mut world);
     world.input(Input::LinkDown(LinkId(2)));
-    let alone = told(&mut world);
+    let alone = received(&mut world);
     let unknown = "Forbidden: this server has no record of that invitation";
     let copy = format!("{unknown}; copy the whole link, or ask for a new one");
     let wait = format!("{unknown}, and cannot reach s2 to check: try again later");
@@ -96,14 +100,14 @@ fn unknown_invitation_refusal_names_unreachable_servers() {
 #[test]
 fn room_link_admits_no_newcomers_once_creator_cannot_invite_them() {
     let (mut world, (ann, _), (bob, second)) = owned();
-    let office = |rank| Appoint { room: RoomId::cluster(), account: second, rank };
-    assert_eq!(ask(&mut world, ann, &office(Rank::Op)), "done");
+    let appoint = |rank| Appoint { room: RoomId::cluster(), account: second, rank };
+    assert_eq!(submit(&mut world, ann, &appoint(Rank::Op)), "done");
     world.open(bob, "tea", Mode::Join);
     let secret = invite(&mut world, bob, Some(RoomId::public("tea")), 5);
-    assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
-    assert_eq!(ask(&mut world, ann, &office(Rank::Member)), "done");
+    assert_eq!(attach_where_guests_are_refused(&mut world, "cid", Some(&secret)), "welcome cid");
+    assert_eq!(submit(&mut world, ann, &appoint(Rank::Member)), "done");
     let over = "Forbidden: this invitation is no longer valid; ask for a new one";
-    assert_eq!(at_closed_door(&mut world, "eve", Some(&secret)), over);
+    assert_eq!(attach_where_guests_are_refused(&mut world, "eve", Some(&secret)), over);
 }
 
 #[test]
@@ -113,8 +117,8 @@ fn single_use_link_admits_one_of_two_concurrent_newcomers() {
     world.fsync = Fsync::Manual;
     let ids = ["eve", "dan"].map(|nick| shows(&mut world, nick, &link));
     world.persist_all();
-    let told = ids.map(|id| world.heard(id)[0].clone());
-    assert_eq!(told, ["welcome eve", USED_UP]);
+    let received = ids.map(|id| world.transcript(id)[0].clone());
+    assert_eq!(received, ["welcome eve", USED_UP]);
 }
 
 #[test]
@@ -125,8 +129,8 @@ fn single_use_link_stays_used_if_server_dies_during_welcome() {
     let eve = shows(&mut world, "eve", &link);
     world.persist();
     world.run_until_idle();
-    assert_eq!(world.heard(eve)[0], "welcome eve");
+    assert_eq!(world.transcript(eve)[0], "welcome eve");
     let mut again = with_disk_of(1, &world);
     let dan = shows(&mut again, "dan", &link);
-    assert_eq!(again.heard(dan)[0], USED_UP);
+    assert_eq!(again.transcript(dan)[0], USED_UP);
 }

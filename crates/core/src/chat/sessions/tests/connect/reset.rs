@@ -1,6 +1,6 @@
 //! Password resets, password normalisation, and the name check before an attach.
 
-use super::accounts::{PASSWORD, come_in, log_in, register};
+use super::accounts::{PASSWORD, attach_logged_in, log_in, register};
 use crate::chat::features::Tell;
 use crate::chat::features::account::check_name::{CheckName, NAME_IN_USE};
 use crate::chat::features::account::devices::ListDevices;
@@ -13,7 +13,7 @@ use crate::chat::features::account::reset::{
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend::{Suspend, Term};
-use crate::chat::sessions::tests::admin::owner::{DAY_MS, ask, once, owned, pass};
+use crate::chat::sessions::tests::admin::owner::{DAY_MS, once, owned, pass, submit};
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -28,17 +28,17 @@ use crate::wire::session::{Item, Request};
 
 const NEW: &str = "battery staple";
 
-fn fact<T: Tell>(world: &mut World, id: SessionId) -> Option<T> {
+fn update_of<T: Tell>(world: &mut World, id: SessionId) -> Option<T> {
     world.take(id).iter().find_map(|item| match &**item {
-        Item::Fact(fact) => T::read(fact),
+        Item::Fact(update) => T::read(update),
         _ => None,
     })
 }
 
 fn make_link(world: &mut World, owner: SessionId, account: AccountId) -> Secret {
     let request = world.request();
-    world.ask(owner, asked(request.0, &MakeResetLink { account }));
-    fact::<ResetLink>(world, owner).unwrap().secret
+    world.submit(owner, numbered_request(request.0, &MakeResetLink { account }));
+    update_of::<ResetLink>(world, owner).unwrap().secret
 }
 
 fn request(attempt: u128, secret: &Secret, password: &str) -> Request {
@@ -49,7 +49,7 @@ fn request(attempt: u128, secret: &Secret, password: &str) -> Request {
 
 fn outcome(world: &mut World, id: SessionId) -> Result<(SessionId, LoggedIn), String> {
     match &**world.take(id).last().unwrap() {
-        Item::Fact(fact) => Ok((id, LoggedIn::read(fact).unwrap())),
+        Item::Fact(update) => Ok((id, LoggedIn::read(update).unwrap())),
         Item::Refused(refused) => Err(refused.reason.clone()),
         other => panic!("{other:?}"),
     }
@@ -64,20 +64,20 @@ fn reset(
 ) -> Result<(SessionId, LoggedIn), String> {
     let id = world.session();
     world.input(Input::ClientSource(id, ClientSource { guests: GuestPolicy::Refused, from: None }));
-    world.ask(id, request(attempt, secret, password));
+    world.submit(id, request(attempt, secret, password));
     outcome(world, id)
 }
 
 #[track_caller]
 fn assert_refused(world: &mut World, secret: &Secret, reason: &str) {
-    let why = reset(world, 99, secret, "another horse").unwrap_err();
-    assert!(why.contains(reason), "{why}");
+    let error = reset(world, 99, secret, "another horse").unwrap_err();
+    assert!(error.contains(reason), "{error}");
 }
 
 /// The owner ann, the registered user bob, and a reset link for bob.
 fn with_link() -> (World, (SessionId, AccountId), (SessionId, AccountId), Secret) {
     let (mut world, ann, bob) = owned();
-    world.asks(bob.0, register("bob"));
+    world.exchange(bob.0, register("bob"));
     let secret = make_link(&mut world, ann.0, bob.1);
     (world, ann, bob, secret)
 }
@@ -92,10 +92,10 @@ fn a_link_sets_a_new_password_once_and_logs_other_devices_out_with_who_and_when(
     assert_eq!(ResetTarget::of(&secret).unwrap().name, "bob");
     assert!(log_in(&mut world, 2, "bob", PASSWORD).is_ok(), "making a link changes nothing");
     let tablet = reset(&mut world, 1, &secret, NEW).unwrap();
-    assert_eq!(come_in(&mut world, &tablet).account, account);
+    assert_eq!(attach_logged_in(&mut world, &tablet).account, account);
     let at = utc_minute(WALL_MS);
-    let why = format!("BadToken: Your password was reset on {at} with a link from ann.");
-    assert!(world.heard(bob).last().unwrap().starts_with(&why));
+    let reason = format!("BadToken: Your password was reset on {at} with a link from ann.");
+    assert!(world.transcript(bob).last().unwrap().starts_with(&reason));
     assert!(log_in(&mut world, 2, "bob", PASSWORD).is_err());
     assert!(log_in(&mut world, 2, "bob", NEW).is_ok());
     assert_refused(&mut world, &secret, "already used");
@@ -107,21 +107,24 @@ fn a_link_sets_a_new_password_once_and_logs_other_devices_out_with_who_and_when(
 fn changing_the_password_after_a_reset_hides_nothing() {
     let (mut world, (ann, _), (_, account), secret) = with_link();
     let phone = log_in(&mut world, 2, "bob", PASSWORD).unwrap();
-    let old = come_in(&mut world, &phone);
+    let old = attach_logged_in(&mut world, &phone);
     let tablet = reset(&mut world, 1, &secret, NEW).unwrap();
-    let since_reset = come_in(&mut world, &tablet);
-    assert_eq!(ask(&mut world, tablet.0, &change(NEW, "third password")), "done");
+    let since_reset = attach_logged_in(&mut world, &tablet);
+    assert_eq!(submit(&mut world, tablet.0, &change(NEW, "third password")), "done");
     let returning = world.again(&old, Vec::new());
-    assert!(world.heard(returning)[0].contains("with a link from ann"));
+    assert!(world.transcript(returning)[0].contains("with a link from ann"));
     let returning = world.again(&since_reset, Vec::new());
-    assert!(world.heard(returning)[0].contains("was changed"), "a change is not called a reset");
+    assert!(
+        world.transcript(returning)[0].contains("was changed"),
+        "a change is not called a reset"
+    );
 
     world.pass_ms(60_000);
     let second = make_link(&mut world, ann, account);
     let tablet = reset(&mut world, 2, &second, NEW).unwrap();
-    come_in(&mut world, &tablet);
-    world.ask(tablet.0, asked(50, &ListDevices {}));
-    let resets = fact::<PasswordResets>(&mut world, tablet.0).unwrap().resets;
+    attach_logged_in(&mut world, &tablet);
+    world.submit(tablet.0, numbered_request(50, &ListDevices {}));
+    let resets = update_of::<PasswordResets>(&mut world, tablet.0).unwrap().resets;
     let listed: Vec<_> = resets.iter().map(|it| (it.maker(), it.at_ms / 60_000)).collect();
     assert_eq!(listed, [("ann", WALL_MS / 60_000 + 1), ("ann", WALL_MS / 60_000)]);
 }
@@ -129,12 +132,12 @@ fn changing_the_password_after_a_reset_hides_nothing() {
 #[test]
 fn only_the_owner_makes_links_and_not_for_their_own_account() {
     let (mut world, (ann, of_ann), (bob, _)) = owned();
-    let told = ask(&mut world, bob, &MakeResetLink { account: of_ann });
-    assert!(told.starts_with("Forbidden: only the owner"), "{told}");
-    let told = ask(&mut world, ann, &MakeResetLink { account: of_ann });
-    assert!(told.contains("chatty-server reset-password"), "{told}");
-    let told = ask(&mut world, ann, &MakeResetLink { account: AccountId::new(77) });
-    assert!(told.contains("no such account"), "{told}");
+    let response = submit(&mut world, bob, &MakeResetLink { account: of_ann });
+    assert!(response.starts_with("Forbidden: only the owner"), "{response}");
+    let response = submit(&mut world, ann, &MakeResetLink { account: of_ann });
+    assert!(response.contains("chatty-server reset-password"), "{response}");
+    let response = submit(&mut world, ann, &MakeResetLink { account: AccountId::new(77) });
+    assert!(response.contains("no such account"), "{response}");
 }
 
 #[test]
@@ -142,7 +145,7 @@ fn a_link_ends_after_a_day_with_a_newer_link_and_with_a_password_change() {
     let (mut world, (ann, _), (bob, account), first) = with_link();
     let second = make_link(&mut world, ann, account);
     assert_refused(&mut world, &first, "a newer link has replaced it");
-    assert_eq!(ask(&mut world, bob, &change(PASSWORD, NEW)), "done");
+    assert_eq!(submit(&mut world, bob, &change(PASSWORD, NEW)), "done");
     assert_refused(&mut world, &second, "the password has changed");
     let third = make_link(&mut world, ann, account);
     world.advance(std::time::Duration::from_millis(DAY_MS));
@@ -153,12 +156,12 @@ fn a_link_ends_after_a_day_with_a_newer_link_and_with_a_password_change() {
 fn a_link_stays_dead_when_its_maker_loses_ownership_and_gets_it_back() {
     let (mut world, (ann, of_ann), _, secret) = with_link();
     let (cid, _) = world.guest("cid");
-    assert_eq!(ask(&mut world, cid, &ClaimOwnership { secret: pass(5) }), "done");
+    assert_eq!(submit(&mut world, cid, &ClaimOwnership { secret: pass(5) }), "done");
     assert_refused(&mut world, &secret, "changed owner");
     let back = Appoint { room: RoomId::cluster(), account: of_ann, rank: Rank::Founder };
-    assert_eq!(ask(&mut world, cid, &back), "done");
+    assert_eq!(submit(&mut world, cid, &back), "done");
     assert_eq!(
-        ask(&mut world, ann, &ClaimOwnership { secret: pass(0) }),
+        submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }),
         "done",
         "ann is the owner again"
     );
@@ -169,9 +172,9 @@ fn a_link_stays_dead_when_its_maker_loses_ownership_and_gets_it_back() {
 fn a_suspended_user_gets_no_link_and_cannot_use_one() {
     let (mut world, (ann, _), (_, account), secret) = with_link();
     let suspend = Suspend { account, term: Term::ForGood, reason: String::new() };
-    assert_eq!(ask(&mut world, ann, &suspend), "done");
+    assert_eq!(submit(&mut world, ann, &suspend), "done");
     assert_refused(&mut world, &secret, "suspended");
-    assert!(ask(&mut world, ann, &MakeResetLink { account }).contains("bob is suspended"));
+    assert!(submit(&mut world, ann, &MakeResetLink { account }).contains("bob is suspended"));
 }
 
 #[test]
@@ -179,7 +182,7 @@ fn a_guest_who_lost_their_device_gets_a_password_and_keeps_the_name() {
     let (mut world, (ann, _), (bob, account)) = owned();
     let secret = make_link(&mut world, ann, account);
     assert_eq!(reset(&mut world, 1, &secret, NEW).unwrap().1.account, account);
-    assert!(world.heard(bob).last().unwrap().contains("with a link from ann"));
+    assert!(world.transcript(bob).last().unwrap().contains("with a link from ann"));
     assert!(world.replica.rooms().has_registered(account));
     assert_eq!(log_in(&mut world, 2, "bob", NEW).unwrap().1.account, account);
 }
@@ -201,7 +204,7 @@ fn of_two_simultaneous_uses_only_the_first_sets_a_password() {
     world.fsync = Fsync::Manual;
     let sessions = [(1, NEW), (2, "another horse")].map(|(attempt, password)| {
         let id = world.session();
-        world.ask(id, request(attempt, &secret, password));
+        world.submit(id, request(attempt, &secret, password));
         id
     });
     world.fsync = Fsync::Immediate;
@@ -214,17 +217,20 @@ fn of_two_simultaneous_uses_only_the_first_sets_a_password() {
 fn retries_at_another_server_get_the_same_link_and_a_token_without_a_second_reset() {
     let (mut world, (ann, _), (_, account)) = owned();
     let links = [1, 2].map(|n| {
-        world.ask(
+        world.submit(
             ann,
             kit::feature_request(RequestId(n), Mid::at(WALL_MS, 40), &MakeResetLink { account }),
         );
-        fact::<ResetLink>(&mut world, ann).unwrap().secret
+        update_of::<ResetLink>(&mut world, ann).unwrap().secret
     });
     assert_eq!(links[0], links[1]);
     reset(&mut world, 1, &links[0], NEW).unwrap();
     let mut other = with_disk_of(2, &world);
     let again = reset(&mut other, 1, &links[0], NEW).unwrap();
-    assert_eq!((come_in(&mut other, &again).account, other.passwords_checked), (account, 0));
+    assert_eq!(
+        (attach_logged_in(&mut other, &again).account, other.passwords_checked),
+        (account, 0)
+    );
 
     make_link(&mut world, ann, account);
     let late = once(&mut world, ann, 40, &MakeResetLink { account });
@@ -242,8 +248,11 @@ fn a_server_without_a_majority_accepts_no_link() {
 #[test]
 fn a_link_is_split_as_it_was_built() {
     let secret = Secret::of(b"tea");
-    for place in ["chatty://127.0.0.1:7400/#00ff", "https://chat.example.org/"] {
-        assert_eq!(split_link(link_to(place, &secret).reveal()), Some((place, secret.clone())));
+    for base_url in ["chatty://127.0.0.1:7400/#00ff", "https://chat.example.org/"] {
+        assert_eq!(
+            split_link(link_to(base_url, &secret).reveal()),
+            Some((base_url, secret.clone()))
+        );
     }
     for other in ["https://chat.example.org/reset/ehjp2", "https://a.org/#join/ehjp2", ""] {
         assert_eq!(split_link(other), None, "{other}");
@@ -260,7 +269,7 @@ fn a_new_password_is_hashed_in_normal_form_once_all_servers_can_check_that() {
         let (ann, _) = world.guest("ann");
         let (name, device) = ("ann".into(), "laptop".into());
         let register = RegisterAccount { name, password: Secret::new(decomposed), device };
-        assert_eq!(ask(&mut world, ann, &register), "done");
+        assert_eq!(submit(&mut world, ann, &register), "done");
         // The test's password checker compares bytes, as an older server does.
         assert!(log_in(&mut world, 2, "ann", stored).is_ok(), "beside version {peer_minor}");
     }
@@ -272,8 +281,8 @@ fn a_taken_name_is_reported_only_to_clients_that_could_make_an_account() {
     let mut check = |name: &str, guests| {
         let id = world.session();
         world.input(Input::ClientSource(id, ClientSource { guests, from: None }));
-        world.ask(id, CheckName { name: name.into() }.before_attach(RequestId(1)));
-        world.heard(id).pop().unwrap()
+        world.submit(id, CheckName { name: name.into() }.before_attach(RequestId(1)));
+        world.transcript(id).pop().unwrap()
     };
     assert_eq!(check("BOB", GuestPolicy::Allowed), format!("#1 Conflict: {NAME_IN_USE}"));
     assert_eq!(check("cid", GuestPolicy::Allowed), "#1 done");

@@ -18,12 +18,12 @@ fn opened(room: &str, since: Hlc) -> Opened {
 }
 
 /// When a room was opened.
-fn since(told: &[std::sync::Arc<Item>]) -> Hlc {
-    let opened = told.iter().find_map(|item| match &**item {
+fn since(received: &[std::sync::Arc<Item>]) -> Hlc {
+    let opened = received.iter().find_map(|item| match &**item {
         Item::RoomOpened(opened) => Some(opened.room.since),
         _ => None,
     });
-    opened.unwrap_or_else(|| panic!("{told:?}"))
+    opened.unwrap_or_else(|| panic!("{received:?}"))
 }
 
 fn open_names(rooms: &[OpenedRoom]) -> Vec<&str> {
@@ -40,7 +40,7 @@ fn room_listed_twice_is_entered_once_and_fully_left() {
     assert_eq!(open_names(&world.welcome(two).rooms), ["lobby"]);
     for id in [ann, two] {
         let request = world.request();
-        world.ask(id, Request::Detach(Plain { request }));
+        world.submit(id, Request::Detach(Plain { request }));
         world.input(Input::SessionDown(id));
     }
     assert_eq!(world.replica.chat.presence.entry_count(), 0);
@@ -76,7 +76,7 @@ fn kicked(world: &mut World) -> (SessionId, SessionId, crate::wire::session::Wel
 fn kick(world: &mut World, by: SessionId) {
     let request = world.request();
     let (room, nick, reason) = ("lobby".into(), "bob".into(), "enough".into());
-    world.ask(by, Request::from(Kick { request, room, nick, reason }));
+    world.submit(by, Request::from(Kick { request, room, nick, reason }));
     assert_eq!(refused(&world.take(by)), []);
 }
 
@@ -103,15 +103,18 @@ fn no_claimed_opening_time_bypasses_kick() {
 fn left_room_is_not_reopened_on_next_server() {
     let mut world = world(Limits::default());
     let (bob, welcome) = world.guest("bob");
-    let told = world.open(bob, "lobby", Mode::Join);
-    let before = since(&told);
+    let received = world.open(bob, "lobby", Mode::Join);
+    let before = since(&received);
     let request = world.request();
-    world.ask(bob, Request::from(Close { request, room: "lobby".into(), mode: CloseMode::Leave }));
+    world.submit(
+        bob,
+        Request::from(Close { request, room: "lobby".into(), mode: CloseMode::Leave }),
+    );
     // The server died before confirming the leave, so the client claims that the room is open.
     let two = world.again(&welcome, vec![opened("lobby", before)]);
-    let told = world.welcome(two);
-    assert_eq!(open_names(&told.rooms), [""; 0]);
-    let [closed] = &told.closed[..] else { panic!("{:?}", told.closed) };
+    let received = world.welcome(two);
+    assert_eq!(open_names(&received.rooms), [""; 0]);
+    let [closed] = &received.closed[..] else { panic!("{:?}", received.closed) };
     assert_eq!((closed.name.as_str(), &closed.why), ("lobby", &ClosedWhy::Left));
     // Bob can watch it again, like anyone.
     let watched = since(&world.open(two, "lobby", Mode::Watch));
@@ -128,17 +131,17 @@ fn left_private_room_stays_closed_for_any_claimed_opening_time() {
     let mut world = world(Limits::default());
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
-    let (room, door) = (RoomId::public("den"), Some(Door::Invited));
-    let close = SetRoom { room, door, listing: None, writers: None };
+    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let close = SetRoom { room, door: join_policy, listing: None, writers: None };
     let request = world.request();
-    world.ask(
+    world.submit(
         ann,
         crate::kit::feature_request(request, crate::types::id::Mid::at(WALL_MS, 1), &close),
     );
     let two = world.again(&welcome, vec![opened("den", Hlc::from_bits(u64::MAX))]);
     assert_eq!(open_names(&world.welcome(two).rooms), ["den"]);
     let request = world.request();
-    world.ask(bob, Request::from(Close { request, room: "den".into(), mode: CloseMode::Leave }));
+    world.submit(bob, Request::from(Close { request, room: "den".into(), mode: CloseMode::Leave }));
     assert!(is_closed(&world.take(two)));
 }
 
@@ -149,7 +152,7 @@ fn far_future_leave_does_not_close_later_open() {
     let (bob, welcome) = world.guest("bob");
     let watched = since(&world.open(bob, "lobby", Mode::Watch));
     let leave = crate::types::event::Leave { nick: "bob".into() };
-    world.hears([first_event(WALL_MS + 600_000, welcome.account, leave)]);
+    world.receive_events([first_event(WALL_MS + 600_000, welcome.account, leave)]);
     let two = world.again(&welcome, vec![opened("lobby", watched)]);
     assert_eq!(open_names(&world.welcome(two).rooms), ["lobby"]);
 }
@@ -159,10 +162,13 @@ fn kicked_user_cannot_watch_until_rejoining() {
     let mut world = world(Limits::default());
     let (_, bob, _) = kicked(&mut world);
     world.take(bob);
-    let told = world.open(bob, "lobby", Mode::Watch);
-    assert_eq!(refused(&told).iter().map(|(_, code)| *code).collect::<Vec<_>>(), [Code::Kicked]);
-    let told = world.open(bob, "lobby", Mode::Join);
-    assert!(told.iter().any(|item| matches!(&**item, Item::RoomOpened(_))), "{told:?}");
+    let received = world.open(bob, "lobby", Mode::Watch);
+    assert_eq!(
+        refused(&received).iter().map(|(_, code)| *code).collect::<Vec<_>>(),
+        [Code::Kicked]
+    );
+    let received = world.open(bob, "lobby", Mode::Join);
+    assert!(received.iter().any(|item| matches!(&**item, Item::RoomOpened(_))), "{received:?}");
 }
 
 #[test]
@@ -173,14 +179,14 @@ fn retry_of_message_sent_before_kick_is_acknowledged() {
         world.open(id, "lobby", Mode::Join);
     }
     let at = world.now.wall_ms;
-    world.say(bob, room("lobby"), 1, "hello");
+    world.send_message(bob, room("lobby"), 1, "hello");
     kick(&mut world, ann);
     let two = world.again(&welcome, Vec::new());
     world.take(two);
     assert_eq!(world.now.wall_ms, at, "the same id");
-    let request = world.say(two, room("lobby"), 1, "hello");
+    let request = world.send_message(two, room("lobby"), 1, "hello");
     assert_eq!(acknowledged(&world.take(two)), [request]);
-    let request = world.say(two, room("lobby"), 2, "and more");
+    let request = world.send_message(two, room("lobby"), 2, "and more");
     assert_eq!(refused(&world.take(two)), [(request, Code::Kicked)]);
 }
 
@@ -195,7 +201,7 @@ fn kick_during_read_prevents_open() {
     world.take(two);
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last: 10, mode: Mode::Watch };
-    world.ask(two, Request::from(open));
+    world.submit(two, Request::from(open));
     kick(&mut world, ann);
     world.read_done(Rows::Page(Vec::new(), false));
     assert_eq!(refused(&world.take(two)), [(request, Code::Kicked)]);
@@ -222,7 +228,7 @@ fn unknown_logs_in_cursor_are_not_retained() {
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
     for n in 0..5 {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
     }
     let cursor: Vector = (0..100_000).map(|n| (Log::of(Origin::new(n)), u64::MAX)).collect();
     let rooms = vec![opened("lobby", Hlc::default())];
@@ -252,7 +258,7 @@ fn write_supersedes_current_value_or_is_refused() {
     let set = |world: &mut World, text: &str| {
         let request = world.request();
         let (room, text) = ("lobby".into(), Some(text.into()));
-        world.ask(ann, Request::from(Topic { request, room, text }));
+        world.submit(ann, Request::from(Topic { request, room, text }));
         refused(&world.take(ann)).first().map(|(_, code)| *code)
     };
     assert_eq!(set(&mut world, "too soon"), Some(Code::ClockSkew));
@@ -268,9 +274,9 @@ fn mark_contains_only_what_is_new() {
     let mut world = world(Limits::default());
     let ((ann, me), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     let to = account(me.account);
-    world.say(bob, to, 1, "hello");
-    let told = world.take(ann);
-    let key = told.iter().find_map(|item| match &**item {
+    world.send_message(bob, to, 1, "hello");
+    let received = world.take(ann);
+    let key = received.iter().find_map(|item| match &**item {
         Item::Event(shown) => Some(shown.line.key()),
         _ => None,
     });
@@ -284,9 +290,9 @@ fn mark_contains_only_what_is_new() {
         .rooms
         .write_for_tests(crate::store::register::RegisterKey::Mark(room, me.account), register);
     let request = world.request();
-    world.ask(ann, Request::from(Mark { request, shown: vec![(room, key); 3] }));
-    let told = world.take(ann);
-    assert!(matches!(&*told[0], Item::Done(_)), "{told:?}");
+    world.submit(ann, Request::from(Mark { request, shown: vec![(room, key); 3] }));
+    let received = world.take(ann);
+    assert!(matches!(&*received[0], Item::Done(_)), "{received:?}");
     assert!(world.written.last().unwrap().body.len() < 100);
     assert!(world.replica.chat.rooms.legacy_read_marks(room, me.account).covers(key.event()));
 }
@@ -308,8 +314,8 @@ fn event_that_peers_would_reject_is_not_written() {
         crate::types::event::Body::Msg(crate::types::event::Msg { nick: "ann".into(), text });
     let about = (RoomId::new(1), AccountId::new(1), crate::types::id::Mid::new(1));
     let before = world.replica.broadcast().next_seq();
-    let why = world.replica.node.append(world.now, Hlc::default(), about, &body).unwrap_err();
-    assert!(why.contains("the limit is 17408"), "{why}");
+    let error = world.replica.node.append(world.now, Hlc::default(), about, &body).unwrap_err();
+    assert!(error.contains("the limit is 17408"), "{error}");
     assert!(world.replica.broadcast().next_seq() <= before + 1, "but for the boot");
 }
 
@@ -317,24 +323,24 @@ fn event_that_peers_would_reject_is_not_written() {
 fn status_does_not_reveal_direct_conversations() {
     let mut world = world(Limits::default());
     let names = ["ann", "bob", "cid"];
-    let people: Vec<_> = names.iter().map(|name| world.guest(name)).collect();
+    let users: Vec<_> = names.iter().map(|name| world.guest(name)).collect();
     let mut sums = Vec::new();
-    for (n, (id, _)) in people.iter().enumerate() {
-        let to = people[(n + 1) % 3].1.account;
-        world.say(*id, account(to), 1, "psst");
-        let room = RoomId::direct(people[n].1.account, to);
+    for (n, (id, _)) in users.iter().enumerate() {
+        let to = users[(n + 1) % 3].1.account;
+        world.send_message(*id, account(to), 1, "psst");
+        let room = RoomId::direct(users[n].1.account, to);
         sums.push((room, RoomChecksum { messages: 1, digest: 1 << n }));
     }
-    world.say(people[0].0, room("lobby"), 2, "hello");
+    world.send_message(users[0].0, room("lobby"), 2, "hello");
     sums.push((RoomId::public("lobby"), RoomChecksum { messages: 1, digest: 99 }));
     for (room, sum) in sums {
         world.replica.chat.rooms.set_sum(room, sum);
     }
     let nobody = world.session();
-    let told: Vec<_> =
+    let received: Vec<_> =
         world.status(nobody).rooms.into_iter().map(|r| (r.room, r.messages, r.digest)).collect();
     let expected = [("lobby".to_string(), 1, 99), ("direct messages".to_string(), 3, 7)];
-    assert_eq!(told, expected);
+    assert_eq!(received, expected);
 }
 
 #[test]
@@ -359,10 +365,10 @@ fn long_lists_are_chunked_to_fit_frames() {
             .write_for_tests(crate::store::register::RegisterKey::Topic(room), topic);
     }
     let request = world.request();
-    world.ask(ann, Request::from(ListRooms { request }));
-    let told = world.take(ann);
+    world.submit(ann, Request::from(ListRooms { request }));
+    let received = world.take(ann);
     let mut rooms = 0;
-    for (nth, item) in told.iter().enumerate() {
+    for (nth, item) in received.iter().enumerate() {
         let bytes = postcard::to_allocvec(&match &**item {
             Item::Rooms(RoomList { rooms, .. }) => rooms.clone(),
             other => panic!("{other:?}"),
@@ -370,7 +376,7 @@ fn long_lists_are_chunked_to_fit_frames() {
         assert!(bytes.unwrap().len() < 512 * 1024);
         let Item::Rooms(list) = &**item else { unreachable!() };
         rooms += list.rooms.len();
-        assert_eq!(list.more, nth + 1 < told.len());
+        assert_eq!(list.more, nth + 1 < received.len());
     }
     assert_eq!(rooms, 1500);
 }
@@ -386,7 +392,7 @@ fn all_clients_share_one_list_bucket() {
         .map(|_| {
             let (id, _) = world.guest("x");
             let request = world.request();
-            world.ask(id, Request::from(ListRooms { request }));
+            world.submit(id, Request::from(ListRooms { request }));
             refused(&world.take(id)).len()
         })
         .sum();
@@ -399,12 +405,13 @@ fn room_and_new_account_limits_spare_existing_accounts() {
         Limits { rooms: 3, rooms_founded: 2, guest_burst: 3, guest_rate: 1, ..Limits::default() };
     let mut world = world(limits);
     let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
-    let codes = |told: &[std::sync::Arc<Item>]| refused(told).first().map(|(_, code)| *code);
+    let codes =
+        |received: &[std::sync::Arc<Item>]| refused(received).first().map(|(_, code)| *code);
     assert_eq!(codes(&world.open(ann, "one", Mode::Join)), None);
     assert_eq!(codes(&world.open(ann, "two", Mode::Join)), None);
     assert_eq!(codes(&world.open(ann, "three", Mode::Join)), Some(Code::Forbidden), "two each");
     assert_eq!(codes(&world.open(bob, "three", Mode::Join)), None);
-    world.say(bob, room("four"), 1, "hello");
+    world.send_message(bob, room("four"), 1, "hello");
     assert_eq!(codes(&world.take(bob)), Some(Code::Forbidden), "three in all");
     assert_eq!(codes(&world.open(bob, "one", Mode::Join)), None);
     world.guest("cid");
@@ -440,15 +447,15 @@ fn tokens_are_periodic_and_staggered() {
         all.push(world.guest(&format!("p{n}")).0);
     }
     let tokens = |world: &mut World| {
-        let told = std::mem::take(&mut world.delivered);
-        for (id, _, cost) in &told {
+        let received = std::mem::take(&mut world.delivered);
+        for (id, _, cost) in &received {
             world.input(Input::Drained(*id, *cost));
         }
-        told.iter().filter(|(_, item, _)| matches!(&**item, Item::Token(_))).count()
+        received.iter().filter(|(_, item, _)| matches!(&**item, Item::Token(_))).count()
     };
     world.pass_ms(2000);
     tokens(&mut world);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let mut each = Vec::new();
     for _ in 0..20 {
         world.pass_ms(100);

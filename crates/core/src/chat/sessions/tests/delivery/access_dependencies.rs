@@ -15,9 +15,9 @@ use crate::wire::session::Mode;
 
 /// Sends a message to the room `tea`, and returns the access changes that it names.
 fn named(world: &mut World, id: SessionId, mid: u128) -> Vec<EventId> {
-    world.say(id, room("tea"), mid, "hello");
-    let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    line.besides().access
+    world.send_message(id, room("tea"), mid, "hello");
+    let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    message.besides().access
 }
 
 #[test]
@@ -81,11 +81,11 @@ fn withheld_overflow_is_reported_as_gap() {
     Arc::make_mut(&mut world.replica.node.config).limits.session_queue_bytes = usize::MAX;
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
-    let said = (0..=10_000).map(|_| two.says("he is gone", vec![three.last()]));
-    world.input(Input::Frame(LinkId(2), together(said)));
+    let messages = (0..=10_000).map(|_| two.message("he is gone", vec![three.last()]));
+    world.input(Input::Frame(LinkId(2), together(messages)));
     world.input(Input::Frame(LinkId(3), ban));
-    let heard = world.heard(ann);
-    let end = (heard.len(), heard.last().map(String::as_str));
+    let received = world.transcript(ann);
+    let end = (received.len(), received.last().map(String::as_str));
     assert_eq!(end, (10_001, Some("gap in ?")), "one did not fit");
 }
 
@@ -95,14 +95,14 @@ fn withheld_message_is_not_counted_as_unread() {
     follow(&mut world, ann);
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     // If the room is reloaded, the update comes a tick later.
-    let told = |world: &mut World| [later(world, ann), later(world, ann)].concat().join(" ");
-    let before = told(&mut world);
+    let received = |world: &mut World| [later(world, ann), later(world, ann)].concat().join(" ");
+    let before = received(&mut world);
     assert!(!before.contains("he is gone"), "{before}");
     world.input(Input::Frame(LinkId(3), ban));
-    let told = told(&mut world);
-    assert!(told.contains("tea 1/0 zoe: he is gone"), "{told}");
+    let received = received(&mut world);
+    assert!(received.contains("tea 1/0 zoe: he is gone"), "{received}");
 }
 
 #[test]
@@ -111,10 +111,10 @@ fn message_is_readable_once_its_dependencies_arrive() {
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(3), ban));
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     world.take(ann);
     let (request, of) = (world.request(), room("tea"));
-    world.ask(ann, History { request, of, before: None, limit: 9 }.into());
-    let told = world.heard(ann).concat();
-    assert!(told.contains("page zoe: he is gone"), "{told}");
+    world.submit(ann, History { request, of, before: None, limit: 9 }.into());
+    let received = world.transcript(ann).concat();
+    assert!(received.contains("page zoe: he is gone"), "{received}");
 }

@@ -13,10 +13,10 @@ fn responses_waiting_for_disk_are_bounded_in_bytes() {
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::Manual;
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     for _ in 0..900 {
         let request = world.request();
-        world.ask(ann, Request::Ping(Plain { request }));
+        world.submit(ann, Request::Ping(Plain { request }));
     }
     assert_eq!(world.closed, [ann], "it is cut off");
 }
@@ -26,7 +26,7 @@ fn dropped(world: &mut World, ann: SessionId, bob: SessionId) {
     let mut n = 100;
     while world.replica.chat.sessions.all[&ann].pending.gapped.is_empty() {
         n += 1;
-        world.say(bob, room("lobby"), n, &"x".repeat(400));
+        world.send_message(bob, room("lobby"), n, &"x".repeat(400));
         world.take(bob);
     }
 }
@@ -40,17 +40,18 @@ fn no_response_implies_dropped_entries() {
     }
     world.take(ann);
     dropped(&mut world, ann, bob);
-    let request = world.say(ann, room("elsewhere"), 1, "hello");
-    let unread: Vec<_> = world.delivered.iter().filter(|told| told.0 == ann).cloned().collect();
-    let items: Vec<_> = unread.iter().map(|told| told.1.clone()).collect();
+    let request = world.send_message(ann, room("elsewhere"), 1, "hello");
+    let unread: Vec<_> =
+        world.delivered.iter().filter(|delivery| delivery.0 == ann).cloned().collect();
+    let items: Vec<_> = unread.iter().map(|delivery| delivery.1.clone()).collect();
     assert_eq!(acknowledged(&items), [], "it waits for the gap");
-    world.delivered.retain(|told| told.0 != ann);
-    world.input(Input::Drained(ann, unread.iter().map(|told| told.2).sum()));
-    let told: Vec<_> = world.take(ann);
-    let gap = told.iter().position(|item| matches!(&**item, Item::Gap(_)));
+    world.delivered.retain(|delivery| delivery.0 != ann);
+    world.input(Input::Drained(ann, unread.iter().map(|delivery| delivery.2).sum()));
+    let received: Vec<_> = world.take(ann);
+    let gap = received.iter().position(|item| matches!(&**item, Item::Gap(_)));
     let answer =
-        told.iter().position(|item| matches!(&**item, Item::Sent(s) if s.request == request));
-    assert!(gap.is_some() && gap < answer, "{told:?}");
+        received.iter().position(|item| matches!(&**item, Item::Sent(s) if s.request == request));
+    assert!(gap.is_some() && gap < answer, "{received:?}");
 }
 
 #[test]
@@ -60,7 +61,7 @@ fn responses_fill_exactly_to_byte_limit() {
     let ping = |world: &mut World, id: SessionId, times: usize| {
         for _ in 0..times {
             let request = world.request();
-            world.ask(id, Request::Ping(Plain { request }));
+            world.submit(id, Request::Ping(Plain { request }));
         }
     };
     // Queued, since the client does not read.
@@ -76,7 +77,7 @@ fn responses_fill_exactly_to_byte_limit() {
     let (ann, _) = held.guest("ann");
     held.take(ann);
     held.fsync = Fsync::Manual;
-    held.say(ann, room("lobby"), 1, "hello");
+    held.send_message(ann, room("lobby"), 1, "hello");
     ping(&mut held, ann, 10);
     assert_eq!(held.closed, []);
     ping(&mut held, ann, 1);
@@ -99,8 +100,8 @@ fn page(request: RequestId) -> Request {
 
 /// The unread bytes of all clients that are still connected.
 fn untaken(world: &World) -> usize {
-    let kept = |told: &&Told| !world.closed.contains(&told.0);
-    world.delivered.iter().filter(kept).map(|(.., cost)| cost).sum()
+    let is_open = |delivery: &&Delivery| !world.closed.contains(&delivery.0);
+    world.delivered.iter().filter(is_open).map(|(.., cost)| cost).sum()
 }
 
 #[test]
@@ -108,32 +109,32 @@ fn unread_responses_have_global_limit_and_readers_are_served() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     for n in 0..10 {
-        world.say(ann, room("lobby"), n, &"x".repeat(1000));
+        world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }
     world.take(ann);
-    let mut deaf: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
-    deaf.reverse(); // the last to attach sends the first request
-    for id in &deaf {
-        let asked = world.request();
-        world.ask(*id, page(asked));
+    let mut stalled: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
+    stalled.reverse(); // the last to attach sends the first request
+    for id in &stalled {
+        let requested = world.request();
+        world.submit(*id, page(requested));
         assert!(untaken(&world) <= 100_000, "{} bytes after {id:?}", untaken(&world));
-        let asked = world.request();
-        world.ask(bob, page(asked));
+        let requested = world.request();
+        world.submit(bob, page(requested));
         assert!(world.take(bob).iter().any(|item| matches!(&**item, Item::Page(_))));
     }
     // The longest stalled are disconnected, and no more than necessary.
     let cut = world.closed.len();
-    assert!((20..=25).contains(&cut) && world.closed == deaf[..cut], "{:?}", world.closed);
+    assert!((20..=25).contains(&cut) && world.closed == stalled[..cut], "{:?}", world.closed);
 }
 
 #[test]
 fn stalled_clients_are_disconnected_in_batches() {
     const PONG: usize = 128;
     let mut world = world(Limits { answers_bytes: 80 * PONG, ..Limits::default() });
-    let deaf: Vec<_> = (0..100).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
-    for id in deaf {
+    let stalled: Vec<_> = (0..100).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
+    for id in stalled {
         let request = world.request();
-        world.ask(id, Request::Ping(Plain { request }));
+        world.submit(id, Request::Ping(Plain { request }));
     }
     // The scan runs after each further eighth of the limit.
     let ten = "disconnected 10 clients that are not reading: send queues are full";
@@ -146,10 +147,10 @@ fn held_responses_share_global_limit() {
     let ids: Vec<_> = (0..10).map(|n| world.guest(&format!("p{n}")).0).collect();
     world.fsync = Fsync::Manual;
     for id in ids {
-        world.say(id, room("lobby"), 1, "hello");
+        world.send_message(id, room("lobby"), 1, "hello");
         for _ in 0..20 {
             let request = world.request();
-            world.ask(id, Request::Ping(Plain { request }));
+            world.submit(id, Request::Ping(Plain { request }));
         }
     }
     // 2560 bytes each.
@@ -163,11 +164,12 @@ fn responses_count_per_client_and_entries_once() {
     ids.iter().for_each(|id| drop(world.open(*id, "lobby", Mode::Join)));
     ids.iter().for_each(|id| drop(world.take(*id)));
     assert_eq!(world.replica.chat.sessions.unsent_bytes(), (0, 0));
-    world.say(ids[0], room("lobby"), 1, "hello");
-    let cost = |is: fn(&Item) -> bool| world.delivered.iter().find(|told| is(&told.1)).unwrap().2;
+    world.send_message(ids[0], room("lobby"), 1, "hello");
+    let cost =
+        |is: fn(&Item) -> bool| world.delivered.iter().find(|delivery| is(&delivery.1)).unwrap().2;
     let answer = cost(|item| matches!(item, Item::Sent(_)));
-    let line = cost(|item| matches!(item, Item::Event(_)));
-    assert_eq!(world.replica.chat.sessions.unsent_bytes(), (answer, line as u64));
+    let entry_cost = cost(|item| matches!(item, Item::Event(_)));
+    assert_eq!(world.replica.chat.sessions.unsent_bytes(), (answer, entry_cost as u64));
 }
 
 #[test]
@@ -179,9 +181,9 @@ fn topic_counts_in_full_each_time_sent() {
     let text = Some("x".repeat(TOPIC_BYTES_MAX));
     for text in [text, None] {
         let request = world.request();
-        world.ask(ann, Request::from(Topic { request, room: "lobby".into(), text }));
+        world.submit(ann, Request::from(Topic { request, room: "lobby".into(), text }));
     }
-    let topics = world.delivered.iter().filter(|told| matches!(&*told.1, Item::TopicIs(_)));
+    let topics = world.delivered.iter().filter(|delivery| matches!(&*delivery.1, Item::TopicIs(_)));
     let costs: Vec<usize> = topics.map(|(.., cost)| *cost).collect();
     assert!(costs.len() == 2 && costs.iter().all(|cost| *cost > TOPIC_BYTES_MAX), "{costs:?}");
 }
@@ -191,18 +193,18 @@ fn backlogged_client_gets_no_pages_until_drained() {
     let mut world = with_disk(Limits { session_queue_bytes: 6000, ..Limits::default() }, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     for n in 0..2 {
-        world.say(ann, room("lobby"), n, &"x".repeat(1000));
+        world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }
     for n in 2..4 {
-        let asked: Vec<RequestId> = (0..10).map(|_| world.request()).collect();
-        asked.iter().for_each(|request| world.ask(bob, page(*request)));
-        let said = world.say(bob, room("lobby"), n, "x");
-        let told = world.take(bob);
-        assert_eq!(acknowledged(&told), [said], "the user can still send");
-        let pages = told.iter().filter(|item| matches!(&***item, Item::Page(_))).count();
+        let requested: Vec<RequestId> = (0..10).map(|_| world.request()).collect();
+        requested.iter().for_each(|request| world.submit(bob, page(*request)));
+        let sent = world.send_message(bob, room("lobby"), n, "x");
+        let received = world.take(bob);
+        assert_eq!(acknowledged(&received), [sent], "the user can still send");
+        let pages = received.iter().filter(|item| matches!(&***item, Item::Page(_))).count();
         assert_eq!(pages, 3, "the third goes over 6000 bytes");
-        let busy: Vec<_> = asked[3..].iter().map(|request| (*request, Code::Busy)).collect();
-        assert_eq!(refused(&told), busy);
+        let busy: Vec<_> = requested[3..].iter().map(|request| (*request, Code::Busy)).collect();
+        assert_eq!(refused(&received), busy);
     }
     assert_eq!(world.closed, []);
 }
@@ -213,52 +215,53 @@ fn backlogged_client_can_open_room_without_history() {
     let (ann, _) = world.guest("ann");
     for _ in 0..10 {
         let request = world.request();
-        world.ask(ann, Request::Ping(Plain { request }));
+        world.submit(ann, Request::Ping(Plain { request }));
     }
-    let [with_lines, _] = [9, 0].map(|last| {
+    let [with_entries, _] = [9, 0].map(|last| {
         let (request, room) = (world.request(), "lobby".into());
-        world.ask(ann, Request::from(Open { request, room, last, mode: Mode::Watch }));
+        world.submit(ann, Request::from(Open { request, room, last, mode: Mode::Watch }));
         request
     });
-    let told = world.take(ann);
-    assert_eq!(refused(&told), [(with_lines, Code::Busy)]);
-    assert!(matches!(&**told.last().unwrap(), Item::RoomOpened(_)), "{told:?}");
+    let received = world.take(ann);
+    assert_eq!(refused(&received), [(with_entries, Code::Busy)]);
+    assert!(matches!(&**received.last().unwrap(), Item::RoomOpened(_)), "{received:?}");
 }
 
 #[test]
 fn join_delivers_history_despite_backlog_meanwhile() {
     let mut world = with_disk(Limits { session_queue_bytes: 200, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
-    world.say(ann, room("tea"), 1, "hello");
+    world.send_message(ann, room("tea"), 1, "hello");
     world.take(ann);
     world.fsync = Fsync::Manual;
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last: 9, mode: Mode::Join };
-    world.ask(ann, Request::from(open));
+    world.submit(ann, Request::from(open));
     world.pass_ms(1000);
     assert!(untaken(&world) > 200, "a token came");
     world.persist_all();
-    let told = world.take(ann);
-    assert!(matches!(&**told.last().unwrap(), Item::RoomOpened(_)), "{told:?}");
+    let received = world.take(ann);
+    assert!(matches!(&**received.last().unwrap(), Item::RoomOpened(_)), "{received:?}");
 }
 
-/// Three clients read, one of them always an entry behind, and `deaf` clients read nothing. Sends
+/// Three clients read, one of them always an entry behind, and `stalled` clients read nothing. Sends
 /// 1000-byte messages until one is disconnected, up to a hundred, and returns the count.
-fn said_beside(deaf: usize) -> usize {
+fn messages_until_disconnect(stalled: usize) -> usize {
     let limits = Limits { session_queue_bytes: 3000, lines_bytes: 40_000, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let listeners = ["ann", "bob", "eve"].map(|nick| world.guest(nick).0);
     let [ann, bob, eve] = listeners;
-    let deaf: Vec<_> = (0..deaf).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
-    for id in listeners.iter().chain(&deaf) {
+    let stalled: Vec<_> = (0..stalled).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
+    for id in listeners.iter().chain(&stalled) {
         world.open(*id, "lobby", Mode::Join);
     }
-    listeners.iter().chain(&deaf).for_each(|id| drop(world.take(*id)));
-    for said in 1..=100 {
-        world.say(ann, room("lobby"), said, &"x".repeat(900));
+    listeners.iter().chain(&stalled).for_each(|id| drop(world.take(*id)));
+    for sent_count in 1..=100 {
+        world.send_message(ann, room("lobby"), sent_count, &"x".repeat(900));
         // Eve never drains completely.
-        let (of_eve, others): (Vec<Told>, _) =
-            std::mem::take(&mut world.delivered).into_iter().partition(|told| told.0 == eve);
+        let (of_eve, others): (Vec<Delivery>, _) = std::mem::take(&mut world.delivered)
+            .into_iter()
+            .partition(|delivery| delivery.0 == eve);
         let (last, taken) = of_eve.split_last().unwrap();
         let bytes = taken.iter().map(|(.., cost)| cost).sum();
         world.delivered = others;
@@ -266,8 +269,8 @@ fn said_beside(deaf: usize) -> usize {
         world.input(Input::Drained(eve, bytes));
         [ann, bob].iter().for_each(|id| drop(world.take(*id)));
         if !world.closed.is_empty() {
-            assert_eq!(world.closed, deaf);
-            return said as usize;
+            assert_eq!(world.closed, stalled);
+            return sent_count as usize;
         }
     }
     100
@@ -275,13 +278,13 @@ fn said_beside(deaf: usize) -> usize {
 
 #[test]
 fn clients_pinning_old_entries_are_disconnected() {
-    let said = said_beside(15);
-    assert!((30..=40).contains(&said), "{said} lines");
+    let sent_count = messages_until_disconnect(15);
+    assert!((30..=40).contains(&sent_count), "{sent_count} lines");
 }
 
 #[test]
 fn client_pinning_little_memory_is_never_disconnected() {
-    assert_eq!(said_beside(5), 100);
+    assert_eq!(messages_until_disconnect(5), 100);
 }
 
 #[test]
@@ -289,18 +292,18 @@ fn small_backlog_is_not_disconnected_for_others_excess() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
     let ((ann, _), (slow, _)) = (world.guest("ann"), world.guest("slow"));
     for n in 0..10 {
-        world.say(ann, room("lobby"), n, &"x".repeat(1000));
+        world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }
     world.take(ann);
     for _ in 0..20 {
-        let asked = world.request();
-        world.ask(slow, Request::Ping(Plain { request: asked }));
+        let requested = world.request();
+        world.submit(slow, Request::Ping(Plain { request: requested }));
     }
     // Clients with empty queues do not count toward the shares.
-    let deaf: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
-    for id in &deaf {
-        let asked = world.request();
-        world.ask(*id, page(asked));
+    let stalled: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
+    for id in &stalled {
+        let requested = world.request();
+        world.submit(*id, page(requested));
     }
     assert!(!world.closed.is_empty() && !world.closed.contains(&slow), "{:?}", world.closed);
 }

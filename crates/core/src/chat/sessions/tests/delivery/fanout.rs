@@ -16,12 +16,12 @@ use crate::wire::session::{Attach, Mode, Opened, Plain, Request};
 const NOTHING: [&str; 0] = [];
 
 /// Delivers zoe's messages from server 2, with timestamps in milliseconds after the start.
-pub(crate) fn told_by_s2(world: &mut World, from: u64, said: &[(u64, u128, &str)]) {
-    told_of(world, 2, from, said);
+pub(crate) fn deliver_from_s2(world: &mut World, from: u64, messages: &[(u64, u128, &str)]) {
+    relay_from(world, 2, from, messages);
 }
 
 /// Delivers zoe's messages from another server, relayed by server 2.
-fn told_of(world: &mut World, server: u128, from: u64, said: &[(u64, u128, &str)]) {
+fn relay_from(world: &mut World, server: u128, from: u64, messages: &[(u64, u128, &str)]) {
     let log = Log::of(Origin::at(WALL_MS, server));
     let event = |seq: u64, at: u64, mid: u128, text: &str| {
         let body = crate::types::event::Body::Msg(Msg { nick: "zoe".into(), text: text.into() });
@@ -37,7 +37,7 @@ fn told_of(world: &mut World, server: u128, from: u64, said: &[(u64, u128, &str)
         }
     };
     let events: Vec<Arc<Event>> = (from..)
-        .zip(said)
+        .zip(messages)
         .map(|(seq, (at, mid, text))| Arc::new(event(seq, *at, *mid, text)))
         .collect();
     let held = world.disk.as_ref().unwrap().logs.get(&log).and_then(|log| log.last());
@@ -60,56 +60,56 @@ fn lobby(limits: Limits) -> (World, SessionId, crate::wire::session::Welcome) {
 #[test]
 fn entry_over_a_second_older_than_newest_is_late() {
     let (mut world, ann, _) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(1500, 1, "one")]);
-    world.say(ann, room("lobby"), 9, "mine");
+    deliver_from_s2(&mut world, 1, &[(1500, 1, "one")]);
+    world.send_message(ann, room("lobby"), 9, "mine");
     world.take(ann);
     let (mut other, bob, _) = lobby(Limits::default());
     // Timestamps rise within a log, so older entries must come from another.
     other.now.wall_ms += 1500;
-    other.say(bob, room("lobby"), 1, "now");
+    other.send_message(bob, room("lobby"), 1, "now");
     let now = other.written.last().unwrap().hlc.ms() - WALL_MS;
     other.take(bob);
-    told_by_s2(&mut other, 1, &[(now - 1001, 11, "late"), (now - 1000, 12, "in time")]);
-    assert_eq!(other.heard(bob), ["late zoe: late", "zoe: in time"]);
+    deliver_from_s2(&mut other, 1, &[(now - 1001, 11, "late"), (now - 1000, 12, "in time")]);
+    assert_eq!(other.transcript(bob), ["late zoe: late", "zoe: in time"]);
 }
 
 #[test]
 fn far_future_timestamp_makes_nothing_late() {
     let (mut world, ann, _) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(2001, 1, "ahead")]);
-    assert_eq!(world.heard(ann), ["zoe: ahead"]);
-    world.say(ann, room("lobby"), 1, "now");
-    assert_eq!(world.heard(ann)[0], "ann: now");
+    deliver_from_s2(&mut world, 1, &[(2001, 1, "ahead")]);
+    assert_eq!(world.transcript(ann), ["zoe: ahead"]);
+    world.send_message(ann, room("lobby"), 1, "now");
+    assert_eq!(world.transcript(ann)[0], "ann: now");
     // A timestamp within the allowed skew counts.
     let (mut world, ann, _) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(2000, 1, "ahead")]);
+    deliver_from_s2(&mut world, 1, &[(2000, 1, "ahead")]);
     world.take(ann);
     let log = Log::of(Origin::at(WALL_MS, 2));
     assert_eq!(world.replica.durable().upto(log), 1);
     let newest =
         world.replica.chat.sessions.all[&ann].rooms.get(&RoomId::public("lobby")).unwrap().newest;
     assert_eq!(newest.hlc.ms(), WALL_MS + 2000);
-    told_of(&mut world, 7, 1, &[(998, 7, "one"), (999, 8, "two")]);
-    assert_eq!(world.heard(ann), ["late zoe: one", "late zoe: two"]);
+    relay_from(&mut world, 7, 1, &[(998, 7, "one"), (999, 8, "two")]);
+    assert_eq!(world.transcript(ann), ["late zoe: one", "late zoe: two"]);
 }
 
 #[test]
 fn corrected_clock_makes_nothing_late() {
     let (mut world, ann, _) = lobby(Limits::default());
     world.now.wall_ms += 600_000;
-    told_by_s2(&mut world, 1, &[(600_000, 1, "ahead")]);
+    deliver_from_s2(&mut world, 1, &[(600_000, 1, "ahead")]);
     world.now.wall_ms -= 600_000;
-    told_of(&mut world, 7, 1, &[(5000, 7, "now"), (5000, 8, "and now")]);
-    assert_eq!(world.heard(ann), ["zoe: ahead", "zoe: now", "zoe: and now"]);
+    relay_from(&mut world, 7, 1, &[(5000, 7, "now"), (5000, 8, "and now")]);
+    assert_eq!(world.transcript(ann), ["zoe: ahead", "zoe: now", "zoe: and now"]);
 }
 
 #[test]
 fn earlier_duplicate_moves_message_and_later_ones_are_silent() {
     let (mut world, ann, _) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(500, 1, "one")]);
-    assert_eq!(world.heard(ann), ["zoe: one"]);
-    told_by_s2(&mut world, 2, &[(600, 1, "one")]);
-    assert_eq!(world.heard(ann), NOTHING, "once more, later");
+    deliver_from_s2(&mut world, 1, &[(500, 1, "one")]);
+    assert_eq!(world.transcript(ann), ["zoe: one"]);
+    deliver_from_s2(&mut world, 2, &[(600, 1, "one")]);
+    assert_eq!(world.transcript(ann), NOTHING, "once more, later");
     // Another server accepted it earlier.
     let log = Log::of(Origin::at(WALL_MS, 7));
     let entry = &world.disk.as_ref().unwrap().logs[&Log::of(Origin::at(WALL_MS, 2))][0];
@@ -117,7 +117,7 @@ fn earlier_duplicate_moves_message_and_later_ones_are_silent() {
     let chain = event.chain(CHAIN_START);
     let frame = Events { log, base: 1, hops: 1, events: vec![Arc::new(event)], chain };
     world.input(Input::Frame(LinkId(2), Frame::Events(frame)));
-    assert_eq!(world.heard(ann), ["moved zoe: one"]);
+    assert_eq!(world.transcript(ann), ["moved zoe: one"]);
 }
 
 /// Reattaches with this cursor.
@@ -129,9 +129,9 @@ fn again(
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
     let (token, nick) = (welcome.token.clone(), None);
     let id = world.attach(Attach { token, rooms, nick, cursor, ..guest("x") });
-    let mut said = world.heard(id);
-    said.retain(|line| line != "token");
-    said
+    let mut received = world.transcript(id);
+    received.retain(|line| line != "token");
+    received
 }
 
 #[test]
@@ -140,16 +140,16 @@ fn reattach_delivers_exactly_what_was_missed() {
     for limits in limits {
         let (mut world, ann, welcome) = lobby(limits);
         for n in 1..=4 {
-            world.say(ann, room("lobby"), n, &format!("{n}"));
+            world.send_message(ann, room("lobby"), n, &format!("{n}"));
         }
-        told_by_s2(&mut world, 1, &[(3000, 1, "five")]);
+        deliver_from_s2(&mut world, 1, &[(3000, 1, "five")]);
         let own = Log::of(world.replica.node.config.me.origin);
         let upto = world.replica.durable().upto(own);
         let cursor = |own_upto: u64, s2: u64| -> Vector {
             [(own, own_upto), (Log::of(Origin::at(WALL_MS, 2)), s2)].into_iter().collect()
         };
-        let said = again(&mut world, &welcome, cursor(upto - 2, 0));
-        assert_eq!(said, ["welcome ann", "ann: 3", "ann: 4", "zoe: five"]);
+        let received = again(&mut world, &welcome, cursor(upto - 2, 0));
+        assert_eq!(received, ["welcome ann", "ann: 3", "ann: 4", "zoe: five"]);
         assert_eq!(again(&mut world, &welcome, cursor(upto, 1)), ["welcome ann"]);
         assert_eq!(again(&mut world, &welcome, cursor(upto - 1, 1)), ["welcome ann", "ann: 4"]);
         // A client with an empty cursor gets no catch-up, and reads the room instead.
@@ -164,9 +164,9 @@ fn moved_message_is_not_replayed_to_client_that_has_its_earlier_copy() {
         let own = Log::of(world.replica.node.config.me.origin);
         let own_upto = world.replica.durable().upto(own);
         // Server 2 resumed after a pause and accepted a message that server 7 already had.
-        told_by_s2(&mut world, 1, &[(500, 1, "one")]);
-        told_of(&mut world, 7, 1, &[(100, 1, "one"), (600, 2, "two")]);
-        assert_eq!(world.heard(ann), ["zoe: one", "moved zoe: one", "zoe: two"]);
+        deliver_from_s2(&mut world, 1, &[(500, 1, "one")]);
+        relay_from(&mut world, 7, 1, &[(100, 1, "one"), (600, 2, "two")]);
+        assert_eq!(world.transcript(ann), ["zoe: one", "moved zoe: one", "zoe: two"]);
         let cursor = Vector::from_iter([(own, own_upto), (Log::of(Origin::at(WALL_MS, 7)), 1)]);
         assert_eq!(again(&mut world, &welcome, cursor), ["welcome ann", "zoe: two"]);
     }
@@ -177,7 +177,7 @@ fn missing_more_than_scan_limit_reports_gap() {
     let limits = Limits { recent_lines: 1, since_scan: 3, ..Limits::default() };
     let (mut world, ann, welcome) = lobby(limits);
     for n in 1..=6 {
-        world.say(ann, room("lobby"), n, &format!("{n}"));
+        world.send_message(ann, room("lobby"), n, &format!("{n}"));
     }
     let own = Log::of(world.replica.node.config.me.origin);
     let upto = world.replica.durable().upto(own);
@@ -190,7 +190,7 @@ fn direct_messages_wait_for_session_that_accepts_them() {
     let (mut world, ann, _) = lobby(Limits::default());
     let (bob, welcome) = world.guest("bob");
     world.input(Input::SessionDown(bob));
-    world.say(ann, crate::wire::session::Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, crate::wire::session::Target::Nick("bob".into()), 1, "psst");
     assert_eq!(again(&mut world, &welcome, Vector::new()), ["welcome bob", "ann to bob: psst"]);
     let ignores = Attach {
         token: welcome.token.clone(),
@@ -199,10 +199,10 @@ fn direct_messages_wait_for_session_that_accepts_them() {
         ..guest("x")
     };
     let id = world.attach(ignores);
-    world.say(ann, crate::wire::session::Target::Nick("bob".into()), 2, "again");
-    let mut said = world.heard(id);
-    said.retain(|line| line != "token");
-    assert_eq!(said, ["welcome bob"]);
+    world.send_message(ann, crate::wire::session::Target::Nick("bob".into()), 2, "again");
+    let mut received = world.transcript(id);
+    received.retain(|line| line != "token");
+    assert_eq!(received, ["welcome bob"]);
 }
 
 #[test]
@@ -217,18 +217,18 @@ fn attach_waits_two_seconds_for_events_seen_elsewhere() {
     let (token, nick) = (welcome.token.clone(), None);
     let attach = Attach { token, rooms, nick, cursor, ..guest("x") };
     let two = world.attach(attach.clone());
-    assert_eq!(world.heard(two), NOTHING);
+    assert_eq!(world.transcript(two), NOTHING);
     // A ping is answered meanwhile, and nothing else.
     let ping =
-        world.asks(two, |n| Request::Ping(Plain { request: crate::types::id::RequestId(n) }));
+        world.exchange(two, |n| Request::Ping(Plain { request: crate::types::id::RequestId(n) }));
     assert_eq!(ping.len(), 1, "{ping:?}");
     world.pass_ms(1999);
-    assert_eq!(world.heard(two), NOTHING);
+    assert_eq!(world.transcript(two), NOTHING);
     world.pass_ms(1);
-    let told = world.take(two);
-    let Some(crate::wire::session::Item::Welcome(welcome)) = told.first().map(|item| &**item)
+    let received = world.take(two);
+    let Some(crate::wire::session::Item::Welcome(welcome)) = received.first().map(|item| &**item)
     else {
-        panic!("{told:?}")
+        panic!("{received:?}")
     };
     assert_eq!(welcome.stale, [(s2.origin, 1)]);
     // Events that no server claims are not waited for.
@@ -236,13 +236,13 @@ fn attach_waits_two_seconds_for_events_seen_elsewhere() {
     world.input(Input::LinkDown(LinkId(2)));
     world.link(2);
     let three = world.attach(Attach { cursor: nowhere, ..attach });
-    assert!(world.heard(three).contains(&"welcome ann".to_string()));
+    assert!(world.transcript(three).contains(&"welcome ann".to_string()));
 }
 
 #[test]
 fn cursor_into_forked_log_is_reported_stale() {
     let (mut world, _, welcome) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(1, 7, "of the one")]);
+    deliver_from_s2(&mut world, 1, &[(1, 7, "of the one")]);
     let log = Log::of(Origin::at(WALL_MS, 2));
     let cursor: Vector = [(log, 1)].into_iter().collect();
     let attach = Attach { token: welcome.token, nick: None, cursor, ..guest("x") };
@@ -262,7 +262,7 @@ fn slow() -> (World, SessionId, SessionId) {
     world.open(bob, "lobby", Mode::Watch);
     world.take(ann);
     for n in 0..20 {
-        world.say(bob, room("lobby"), n, &"x".repeat(200));
+        world.send_message(bob, room("lobby"), n, &"x".repeat(200));
         world.take(bob);
     }
     (world, ann, bob)
@@ -271,15 +271,15 @@ fn slow() -> (World, SessionId, SessionId) {
 #[test]
 fn slow_client_loses_entries_but_not_connection() {
     let (mut world, ann, bob) = slow();
-    let told = world.delivered.iter().filter(|(id, ..)| *id == ann);
-    let costs: Vec<usize> = told.map(|(.., cost)| *cost).collect();
+    let received = world.delivered.iter().filter(|(id, ..)| *id == ann);
+    let costs: Vec<usize> = received.map(|(.., cost)| *cost).collect();
     let (items, cost) = (costs.len(), costs.iter().sum::<usize>());
     assert!(cost <= 2000 && items == 2000 / (cost / items), "{items} items, {cost} bytes");
-    let said = world.heard(ann);
-    assert_eq!(said.iter().filter(|line| *line != "token").count(), items);
-    assert_eq!(world.heard(ann), ["gap in lobby"]);
-    world.say(bob, room("lobby"), 99, "again");
-    assert_eq!(world.heard(ann), ["bob: again"]);
+    let responses = world.transcript(ann);
+    assert_eq!(responses.iter().filter(|line| *line != "token").count(), items);
+    assert_eq!(world.transcript(ann), ["gap in lobby"]);
+    world.send_message(bob, room("lobby"), 99, "again");
+    assert_eq!(world.transcript(ann), ["bob: again"]);
 }
 
 #[test]
@@ -287,8 +287,9 @@ fn gap_is_reported_when_queue_is_half_empty() {
     let (mut world, ann, _) = slow();
     let queued = world.replica.chat.sessions.all[&ann].pending.queue.bytes();
     let gaps = |world: &mut World| {
-        let told = std::mem::take(&mut world.delivered);
-        told.iter()
+        let received = std::mem::take(&mut world.delivered);
+        received
+            .iter()
             .filter(|(_, item, _)| matches!(**item, crate::wire::session::Item::Gap(_)))
             .count()
     };
@@ -302,49 +303,49 @@ fn gap_is_reported_when_queue_is_half_empty() {
 #[test]
 fn ack_is_sent_after_gap_that_it_could_hide() {
     let (mut world, ann, _) = slow();
-    world.say(ann, room("lobby"), 50, "mine");
+    world.send_message(ann, room("lobby"), 50, "mine");
     let queued = world.replica.chat.sessions.all[&ann].pending.queue.bytes();
-    let lines: Vec<String> = world.heard(ann);
+    let lines: Vec<String> = world.transcript(ann);
     assert!(!lines.iter().any(|line| line.contains("stored")), "{lines:?}");
-    let said = world.heard(ann);
-    assert_eq!(said[0], "gap in lobby");
-    assert!(said[1].contains("stored on 1"), "{said:?} after {queued}");
+    let received = world.transcript(ann);
+    assert_eq!(received[0], "gap in lobby");
+    assert!(received[1].contains("stored on 1"), "{received:?} after {queued}");
 }
 
 #[test]
 fn verification_proceeds_in_chunks_and_reports_completion() {
     let (mut world, ann, _) = lobby(Limits::default());
     for n in 1..=3 {
-        world.say(ann, room("lobby"), n, "x");
+        world.send_message(ann, room("lobby"), n, "x");
     }
     world.take(ann);
     let disk = world.disk.take().unwrap();
     let verify = |n| Request::Verify(Plain { request: crate::types::id::RequestId(n) });
-    assert_eq!(world.asks(ann, verify), NOTHING);
-    let busy = world.asks(ann, verify);
+    assert_eq!(world.exchange(ann, verify), NOTHING);
+    let busy = world.exchange(ann, verify);
     assert!(busy[0].contains("is already being verified"), "{busy:?}");
     let events: u64 = disk.logs.values().map(|log| log.len() as u64).sum();
-    let mut said = Vec::new();
+    let mut received = Vec::new();
     world.now.time = world.now.time + std::time::Duration::from_secs(1);
     while let Some((_, query)) = world.reads.front() {
         let rows = disk.read(query);
         world.read_done(rows);
-        said.extend(world.heard(ann));
+        received.extend(world.transcript(ann));
     }
-    said.retain(|line| line != "token");
+    received.retain(|line| line != "token");
     let first = format!("#5 verified {events} events");
-    assert_eq!(said, [first.clone(), format!("{first}, done")]);
+    assert_eq!(received, [first.clone(), format!("{first}, done")]);
     // It can run again afterwards, and a read failure is reported.
-    world.asks(ann, verify);
+    world.exchange(ann, verify);
     world.read_done(crate::store::Rows::Failed("bad sector".into()));
-    assert_eq!(world.heard(ann), ["#7 verified 0 events, done: bad sector"]);
+    assert_eq!(world.transcript(ann), ["#7 verified 0 events, done: bad sector"]);
 }
 
 /// What bob receives on opening the lobby during a slow disk read, with a token in between, and
 /// what a later user receives.
 fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Vec<String>; 2] {
     let (mut world, ann, _) = lobby(Limits::default());
-    told_by_s2(&mut world, 1, &[(100, 1, "one"), (200, 2, "two"), (300, 3, "three")]);
+    deliver_from_s2(&mut world, 1, &[(100, 1, "one"), (200, 2, "two"), (300, 3, "three")]);
     let ((bob, _), (eve, _)) = (world.guest("bob"), world.guest("eve"));
     world.pass_ms(1000);
     for id in [ann, bob, eve] {
@@ -353,38 +354,39 @@ fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Ve
     let disk = world.disk.take().unwrap();
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last, mode: Mode::Watch };
-    world.ask(bob, Request::from(open));
+    world.submit(bob, Request::from(open));
     let (token, query) = world.reads.pop_front().unwrap();
     let rows = disk.read(&query);
     world.disk = Some(disk);
     meanwhile(&mut world, ann);
     world.pass_ms(1000);
-    assert_eq!(world.heard(bob), ["token"], "it covers what bob was not shown");
+    assert_eq!(world.transcript(bob), ["token"], "it covers what bob was not shown");
     world.input(Input::ReadDone(token, rows));
-    let while_read = world.heard(bob);
+    let while_read = world.transcript(bob);
     world.take(eve);
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last, mode: Mode::Watch };
-    world.ask(eve, Request::from(open));
-    let lines = |said: Vec<String>| -> Vec<String> {
-        said.into_iter()
+    world.submit(eve, Request::from(open));
+    let lines = |received: Vec<String>| -> Vec<String> {
+        received
+            .into_iter()
             .map(|line| line.split_once(' ').unwrap().1.replace(", not complete", ""))
             .collect()
     };
-    [lines(while_read), lines(world.heard(eve))]
+    [lines(while_read), lines(world.transcript(eve))]
 }
 
 #[test]
 fn entries_during_open_are_merged_into_initial_history() {
     let [bob, eve] = opened_while(5, |world, ann| {
-        world.say(ann, room("lobby"), 11, "meanwhile");
-        world.say(ann, room("tea"), 12, "elsewhere");
+        world.send_message(ann, room("lobby"), 11, "meanwhile");
+        world.send_message(ann, room("tea"), 12, "elsewhere");
     });
     assert_eq!(bob, ["open lobby: zoe: one | zoe: two | zoe: three | ann: meanwhile"]);
     assert_eq!(bob, eve);
     let [bob, eve] = opened_while(1, |world, ann| {
-        world.say(ann, room("lobby"), 11, "four");
-        world.say(ann, room("lobby"), 12, "five");
+        world.send_message(ann, room("lobby"), 11, "four");
+        world.send_message(ann, room("lobby"), 12, "five");
     });
     assert_eq!(bob, ["open lobby: ann: five"], "the last one");
     assert_eq!(bob, eve);
@@ -392,23 +394,23 @@ fn entries_during_open_are_merged_into_initial_history() {
     for (last, lines) in
         [(3, "one | zoe: two | zoe: three"), (4, "late | zoe: one | zoe: two | zoe: three")]
     {
-        let [bob, eve] = opened_while(last, |world, _| told_of(world, 7, 1, &[(50, 7, "late")]));
+        let [bob, eve] = opened_while(last, |world, _| relay_from(world, 7, 1, &[(50, 7, "late")]));
         assert_eq!(bob, [format!("open lobby: zoe: {lines}")]);
         assert_eq!(bob, eve);
     }
-    let [bob, eve] = opened_while(5, |world, _| told_of(world, 7, 1, &[(150, 3, "three")]));
+    let [bob, eve] = opened_while(5, |world, _| relay_from(world, 7, 1, &[(150, 3, "three")]));
     assert_eq!(bob, ["open lobby: zoe: one | zoe: three | zoe: two"], "it has moved");
     assert_eq!(bob, eve);
     // An entry moves out of the range read, so the room is read again.
-    let [bob, eve] = opened_while(1, |world, _| told_of(world, 7, 1, &[(50, 3, "three")]));
+    let [bob, eve] = opened_while(1, |world, _| relay_from(world, 7, 1, &[(50, 3, "three")]));
     assert_eq!(bob, ["open lobby: zoe: two"]);
     assert_eq!(bob, eve);
     // A retention cutoff covers all of it.
     let [bob, eve] = opened_while(5, |world, _| {
         let nobody = (RoomId::public("lobby"), AccountId::new(0), Mid::new(0));
-        let floor =
+        let cutoff =
             crate::types::event::Body::Floor(crate::types::event::Floor { ms: WALL_MS + 1 });
-        world.replica.node.append(world.now, Hlc::default(), nobody, &floor).unwrap();
+        world.replica.node.append(world.now, Hlc::default(), nobody, &cutoff).unwrap();
         world.run_until_idle();
     });
     assert_eq!(bob, ["open lobby: "]);
@@ -427,8 +429,8 @@ fn queue_fills_to_limit_and_overflow_is_logged() {
     let (mut world, ann, _) = lobby(Limits::default());
     let (bob, _) = world.guest("bob");
     world.open(bob, "lobby", Mode::Watch);
-    world.say(bob, room("lobby"), 1, "hello");
-    world.delivered.retain(|told| told.0 == ann);
+    world.send_message(bob, room("lobby"), 1, "hello");
+    world.delivered.retain(|delivery| delivery.0 == ann);
     let [(.., cost)] = world.delivered[..] else { panic!("{:?}", world.delivered) };
     for (limit, shown) in [(3 * cost, 3), (3 * cost - 1, 2)] {
         let (mut world, ann, _) = lobby(Limits { session_queue_bytes: limit, ..Limits::default() });
@@ -436,13 +438,13 @@ fn queue_fills_to_limit_and_overflow_is_logged() {
         world.open(bob, "lobby", Mode::Watch);
         world.take(ann);
         for n in 0..5 {
-            world.say(bob, room("lobby"), n, "hello");
+            world.send_message(bob, room("lobby"), n, "hello");
             world.take(bob);
         }
-        let events = world.heard(ann).iter().filter(|line| *line == "bob: hello").count();
+        let events = world.transcript(ann).iter().filter(|line| *line == "bob: hello").count();
         assert_eq!(events, shown);
-        let told = world.logged.iter().filter(|line| line.starts_with("slow client"));
-        assert_eq!(told.count(), 1);
+        let logged = world.logged.iter().filter(|line| line.starts_with("slow client"));
+        assert_eq!(logged.count(), 1);
     }
 }
 
@@ -453,7 +455,7 @@ fn catch_up_excludes_other_users_direct_messages() {
     world.input(Input::SessionDown(bob));
     let own = Log::of(world.replica.node.config.me.origin);
     let before: Vector = [(own, world.replica.durable().upto(own))].into_iter().collect();
-    world.say(ann, crate::wire::session::Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, crate::wire::session::Target::Nick("bob".into()), 1, "psst");
     assert_eq!(again(&mut world, &of_eve, before.clone()), ["welcome eve"]);
     let ignores = Attach {
         token: of_bob.token.clone(),
@@ -463,9 +465,9 @@ fn catch_up_excludes_other_users_direct_messages() {
         ..guest("x")
     };
     let id = world.attach(ignores);
-    let mut said = world.heard(id);
-    said.retain(|line| line != "token");
-    assert_eq!(said, ["welcome bob"]);
+    let mut received = world.transcript(id);
+    received.retain(|line| line != "token");
+    assert_eq!(received, ["welcome bob"]);
     assert_eq!(again(&mut world, &of_bob, before), ["welcome bob", "ann to bob: psst"]);
 }
 
@@ -476,14 +478,17 @@ fn earlier_claim_takes_nick_and_session_is_told() {
     // Someone claimed it earlier on another server.
     let name = crate::types::event::Nick { nick: "ann".into(), before: "x".into() };
     let (hlc, room) = (Hlc::at_ms(WALL_MS - 5000), RoomId::new(0));
-    world.hears([Event { hlc, room, ..first_event(WALL_MS, AccountId::new(5), name) }]);
-    let said = world.heard(ann);
-    let [told] = &said[..] else { panic!("{said:?}") };
-    assert!(told.starts_with("named ann~") && told.ends_with(", for ann is taken"), "{told}");
-    assert_eq!(world.heard(bob), NOTHING);
+    world.receive_events([Event { hlc, room, ..first_event(WALL_MS, AccountId::new(5), name) }]);
+    let received = world.transcript(ann);
+    let [responses] = &received[..] else { panic!("{received:?}") };
+    assert!(
+        responses.starts_with("named ann~") && responses.ends_with(", for ann is taken"),
+        "{responses}"
+    );
+    assert_eq!(world.transcript(bob), NOTHING);
     // The session is told only once.
-    told_by_s2(&mut world, 2, &[(10, 2, "hello")]);
-    assert_eq!(world.heard(ann), ["zoe: hello"]);
+    deliver_from_s2(&mut world, 2, &[(10, 2, "hello")]);
+    assert_eq!(world.transcript(ann), ["zoe: hello"]);
 }
 
 #[test]
@@ -495,8 +500,8 @@ fn attaching_session_learns_nick_only_from_welcome() {
     let cursor = [(s2, 1)].into_iter().collect();
     let two = world.attach(Attach { token: welcome.token, nick: None, cursor, ..guest("x") });
     let (request, nick) = (world.request(), "anna".into());
-    world.ask(ann, Request::from(crate::chat::features::Nick { request, nick }));
-    assert_eq!(world.heard(two), NOTHING);
+    world.submit(ann, Request::from(crate::chat::features::Nick { request, nick }));
+    assert_eq!(world.transcript(two), NOTHING);
     world.pass_ms(2000);
-    assert_eq!(world.heard(two)[0], "welcome anna");
+    assert_eq!(world.transcript(two)[0], "welcome anna");
 }

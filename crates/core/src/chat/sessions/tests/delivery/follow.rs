@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::fanout::told_by_s2;
+use super::fanout::deliver_from_s2;
 use super::withheld::RemoteWriter;
 use crate::chat::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate, FollowAccount, ReadUpto,
@@ -27,60 +27,60 @@ const NOTHING: [&str; 0] = [];
 const TICK_MS: u64 = 250;
 
 /// A conversation as text: its name, unread and mention counts, and last message.
-fn words(conversation: &Conversation) -> String {
+fn describe_conversation(conversation: &Conversation) -> String {
     let Conversation { with, unread, mentions, newest, .. } = conversation;
     let name = match with {
         ConversationKind::Room { name, .. } => name.clone(),
         ConversationKind::Person { nick, .. } => format!("@{nick}"),
     };
     let newest =
-        newest.as_ref().map_or(String::new(), |line| format!("{}: {}", line.nick, line.text));
+        newest.as_ref().map_or(String::new(), |entry| format!("{}: {}", entry.nick, entry.text));
     format!("{name} {unread}/{mentions} {newest}")
 }
 
 /// The conversation updates that a session has received since the last call, including those
 /// announced for later.
-fn told(world: &mut World, id: SessionId) -> Vec<String> {
-    let mut told = Vec::new();
+fn conversation_updates(world: &mut World, id: SessionId) -> Vec<String> {
+    let mut received = Vec::new();
     for item in world.take(id) {
         match &*item {
-            Item::Fact(fact) => {
-                let Some(mine) = ConversationsUpdate::read(fact) else { continue };
-                told.extend(mine.conversations.iter().map(words));
-                told.extend(mine.gone.iter().map(|room| format!("gone {room}")));
-                told.extend(mine.later.iter().map(|room| format!("later {room}")));
+            Item::Fact(update) => {
+                let Some(mine) = ConversationsUpdate::read(update) else { continue };
+                received.extend(mine.conversations.iter().map(describe_conversation));
+                received.extend(mine.gone.iter().map(|room| format!("gone {room}")));
+                received.extend(mine.later.iter().map(|room| format!("later {room}")));
             }
-            Item::Done(_) => told.push("~done".into()),
+            Item::Done(_) => received.push("~done".into()),
             _ => {}
         }
     }
-    told.sort();
-    told
+    received.sort();
+    received
 }
 
 pub(crate) fn follow(world: &mut World, id: SessionId) -> Vec<String> {
     world.take(id);
     let request = world.request();
-    world.ask(id, feature_request(request, Mid::new(0), &FollowAccount {}));
-    told(world, id)
+    world.submit(id, feature_request(request, Mid::new(0), &FollowAccount {}));
+    conversation_updates(world, id)
 }
 
 /// The updates that a session has received after the next tick.
 pub(crate) fn later(world: &mut World, id: SessionId) -> Vec<String> {
     world.pass_ms(TICK_MS);
-    told(world, id)
+    conversation_updates(world, id)
 }
 
 /// The key of the newest message that this server accepted.
 pub(crate) fn last(world: &World) -> Key {
-    let is_line = |event: &&Arc<Event>| event.identity().is_some();
-    let line = world.written.iter().rfind(is_line).unwrap();
-    line.key(world.replica.node.config.me.origin)
+    let is_message = |event: &&Arc<Event>| event.identity().is_some();
+    let message = world.written.iter().rfind(is_message).unwrap();
+    message.key(world.replica.node.config.me.origin)
 }
 
 pub(crate) fn mark(world: &mut World, id: SessionId, key: Key) {
     let (request, shown) = (world.request(), vec![(RoomId::public("lobby"), key)]);
-    world.ask(id, Request::from(Mark { request, shown }));
+    world.submit(id, Request::from(Mark { request, shown }));
     world.take(id);
 }
 
@@ -91,14 +91,14 @@ fn marks(world: &World) -> usize {
 }
 
 /// The first read markers sent to the other server.
-fn words_sent(world: &World) -> EphemeralBatch {
-    let words = world.sent.iter().find_map(|(_, frame)| match &**frame {
+fn markers_sent(world: &World) -> EphemeralBatch {
+    let events = world.sent.iter().find_map(|(_, frame)| match &**frame {
         Frame::Words(batch) if batch.words.iter().any(|it| it.number == READ_EVENT) => {
             Some(batch.clone())
         }
         _ => None,
     });
-    words.unwrap()
+    events.unwrap()
 }
 
 /// Ann founded the lobby and bob joined it, on one of two servers.
@@ -129,9 +129,9 @@ pub(crate) fn with_disk_of(me: u8, world: &World) -> World {
 #[test]
 fn new_device_gets_unread_counts_after_restart_without_opening_rooms() {
     let (mut world, ann, (_, bob)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
-    world.say(ann, room("lobby"), 2, "@bob: tea?");
-    world.say(ann, Target::Nick("bob".into()), 3, "psst");
+    world.send_message(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 2, "@bob: tea?");
+    world.send_message(ann, Target::Nick("bob".into()), 3, "psst");
     let mut world = with_disk_of(1, &world);
     let id = world.again(&bob, Vec::new());
     let all = ["@ann 1/1 ann: psst", "lobby 2/1 ann: @bob: tea?", "~done"];
@@ -143,7 +143,7 @@ fn reading_on_one_device_updates_others_at_next_tick() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, two), ["lobby 0/0 ", "~done"]);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     assert_eq!(later(&mut world, two), ["lobby 1/0 ann: hello"]);
     let key = last(&world);
     mark(&mut world, bob, key);
@@ -155,13 +155,13 @@ fn reading_on_one_device_updates_others_at_next_tick() {
 #[test]
 fn read_marker_is_broadcast_to_other_servers() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let mut other = with_disk_of(2, &world);
     let id = other.again(&welcome, Vec::new());
     assert_eq!(follow(&mut other, id), ["lobby 1/0 ann: hello", "~done"]);
     let key = last(&world);
     mark(&mut world, bob, key);
-    other.input(Input::Frame(LinkId(1), Frame::Words(words_sent(&world))));
+    other.input(Input::Frame(LinkId(1), Frame::Words(markers_sent(&world))));
     assert_eq!(later(&mut other, id), ["lobby 0/0 ann: hello"]);
     assert_eq!((marks(&world), marks(&other)), (0, 0), "nothing is written");
 }
@@ -170,22 +170,22 @@ fn read_marker_is_broadcast_to_other_servers() {
 fn late_message_is_unread_despite_later_read_marker() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let key = last(&world);
     mark(&mut world, bob, key);
-    told_by_s2(&mut world, 1, &[(500, 1, "late")]);
+    deliver_from_s2(&mut world, 1, &[(500, 1, "late")]);
     assert_eq!(later(&mut world, bob), ["lobby 1/0 ann: hello"]);
 }
 
 #[test]
 fn own_and_pre_join_messages_are_not_unread() {
     let (mut world, ann, (bob, _)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Join);
     assert_eq!(follow(&mut world, eve), ["lobby 0/0 ann: hello", "~done"]);
-    world.say(bob, room("lobby"), 2, "@eve hi");
-    world.say(eve, room("lobby"), 3, "@eve me");
+    world.send_message(bob, room("lobby"), 2, "@eve hi");
+    world.send_message(eve, room("lobby"), 3, "@eve me");
     assert_eq!(later(&mut world, eve), ["lobby 1/1 eve: @eve me"]);
 }
 
@@ -195,9 +195,9 @@ fn kicked_user_sees_room_removed_and_restored() {
     follow(&mut world, bob);
     let (request, reason) = (world.request(), String::new());
     let kick = Kick { request, room: "lobby".into(), nick: "bob".into(), reason };
-    world.ask(ann, Request::from(kick));
+    world.submit(ann, Request::from(kick));
     assert_eq!(later(&mut world, bob), [format!("gone {}", RoomId::public("lobby"))]);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     assert_eq!(later(&mut world, bob), NOTHING);
     world.open(bob, "lobby", Mode::Join);
     assert_eq!(later(&mut world, bob), ["lobby 0/0 ann: hello"]);
@@ -207,20 +207,20 @@ fn kicked_user_sees_room_removed_and_restored() {
 fn room_left_on_one_device_is_removed_on_other() {
     let (mut world, _, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
-    world.say(bob, room("lobby"), 1, "bye");
+    world.send_message(bob, room("lobby"), 1, "bye");
     follow(&mut world, two);
     let (request, mode) = (world.request(), CloseMode::Leave);
-    world.ask(bob, Request::from(Close { request, room: "lobby".into(), mode }));
+    world.submit(bob, Request::from(Close { request, room: "lobby".into(), mode }));
     assert_eq!(later(&mut world, two), [format!("gone {}", RoomId::public("lobby"))]);
 }
 
 #[test]
 fn mention_survives_nickname_changes() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    world.say(ann, room("lobby"), 1, "bob: tea?");
+    world.send_message(ann, room("lobby"), 1, "bob: tea?");
     for (id, nick) in [(bob, "rob"), (ann, "bob")] {
         let request = world.request();
-        world.ask(id, Request::from(Nick { request, nick: nick.into() }));
+        world.submit(id, Request::from(Nick { request, nick: nick.into() }));
     }
     let two = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, two), ["lobby 1/1 ann: bob: tea?", "~done"]);
@@ -231,21 +231,21 @@ fn mention_survives_nickname_changes() {
 fn first_direct_message_adds_conversation_named_after_other_user() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    world.say(ann, Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     assert_eq!(later(&mut world, bob), ["@ann 1/1 ann: psst"]);
     let request = world.request();
-    world.ask(ann, Request::from(Nick { request, nick: "anna".into() }));
+    world.submit(ann, Request::from(Nick { request, nick: "anna".into() }));
     assert_eq!(later(&mut world, bob), ["@anna 1/1 ann: psst"]);
 }
 
 #[test]
 fn read_marker_survives_disconnect_and_server_crash() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let mut other = with_disk_of(2, &world);
     let key = last(&world);
     mark(&mut world, bob, key);
-    other.input(Input::Frame(LinkId(1), Frame::Words(words_sent(&world))));
+    other.input(Input::Frame(LinkId(1), Frame::Words(markers_sent(&world))));
     world.input(Input::SessionDown(bob));
     assert_eq!(marks(&world), 0);
 
@@ -253,7 +253,7 @@ fn read_marker_survives_disconnect_and_server_crash() {
     other.input(Input::LinkDown(LinkId(1)));
     other.sent.clear();
     other.link(1);
-    world.input(Input::Frame(LinkId(2), Frame::Words(words_sent(&other))));
+    world.input(Input::Frame(LinkId(2), Frame::Words(markers_sent(&other))));
     let id = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, id), ["lobby 0/0 ann: hello", "~done"]);
 }
@@ -263,7 +263,7 @@ fn read_markers_are_written_periodically_and_at_shutdown() {
     let (mut world, ann, (bob, _)) = lobby();
     world.writes_marks_after(60_000);
     let read = |world: &mut World, n: u128| {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
         let key = last(world);
         mark(world, bob, key);
         marks(world)
@@ -281,22 +281,22 @@ fn read_markers_are_written_periodically_and_at_shutdown() {
 #[test]
 fn new_link_receives_unwritten_read_markers() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let key = last(&world);
     mark(&mut world, bob, key);
     world.input(Input::LinkDown(LinkId(2)));
     world.sent.clear();
     world.link(2);
-    let words = words_sent(&world).words;
-    let [word] = &words[..] else { panic!("{words:?}") };
-    assert_eq!((word.account, word.room), (welcome.account, RoomId::public("lobby")));
+    let events = markers_sent(&world).words;
+    let [event] = &events[..] else { panic!("{events:?}") };
+    assert_eq!((event.account, event.room), (welcome.account, RoomId::public("lobby")));
 }
 
 #[test]
 fn marker_resent_after_failover_is_broadcast_and_written() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let [before, key] = [1, 2].map(|n| {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
         last(&world)
     });
     let mut other = with_disk_of(2, &world);
@@ -305,10 +305,10 @@ fn marker_resent_after_failover_is_broadcast_and_written() {
     mark(&mut other, id, before);
     other.sent.clear();
     mark(&mut world, bob, key);
-    let words = words_sent(&world);
-    other.input(Input::Frame(LinkId(1), Frame::Words(words.clone())));
+    let events = markers_sent(&world);
+    other.input(Input::Frame(LinkId(1), Frame::Words(events.clone())));
     mark(&mut other, id, key);
-    assert_eq!(words_sent(&other), words);
+    assert_eq!(markers_sent(&other), events);
     other.input(Input::Drain);
     assert_eq!(marks(&other), 1);
 }
@@ -316,16 +316,16 @@ fn marker_resent_after_failover_is_broadcast_and_written() {
 #[test]
 fn initial_response_waits_two_seconds_for_disk() {
     let (mut world, ann, (_, bob)) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let mut world = with_disk_of(1, &world);
     let id = world.again(&bob, Vec::new());
     let disk = world.disk.take().unwrap();
     assert_eq!(follow(&mut world, id), NOTHING);
     world.pass_ms(1999);
-    assert_eq!(told(&mut world, id), NOTHING);
+    assert_eq!(conversation_updates(&mut world, id), NOTHING);
     world.pass_ms(1);
     let not_yet = format!("later {}", RoomId::public("lobby"));
-    assert_eq!(told(&mut world, id), [not_yet.as_str(), "~done"]);
+    assert_eq!(conversation_updates(&mut world, id), [not_yet.as_str(), "~done"]);
     let (_, query) = world.reads.front().unwrap();
     let rows = disk.read(query);
     world.read_done(rows);
@@ -338,21 +338,21 @@ fn backlogged_follower_gets_current_state_after_draining() {
         lobby_with(Limits { session_queue_bytes: 2000, ..Limits::default() });
     follow(&mut world, bob);
     for n in 1..=20 {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
         world.take(ann);
         world.pass_ms(TICK_MS);
     }
     let untaken = world.delivered.iter().filter(|(id, ..)| *id == bob).map(|(.., cost)| cost);
     assert!(untaken.sum::<usize>() < 3000, "no fact for each line");
-    told(&mut world, bob);
+    conversation_updates(&mut world, bob);
     assert_eq!(later(&mut world, bob), ["lobby 20/0 ann: hello"]);
 }
 
 #[test]
 fn marker_covers_earlier_remote_messages_in_uncached_room() {
     let (mut world, ann, (bob, _)) = lobby();
-    told_by_s2(&mut world, 1, &[(500, 1, "one")]);
-    world.say(ann, room("lobby"), 1, "two");
+    deliver_from_s2(&mut world, 1, &[(500, 1, "one")]);
+    world.send_message(ann, room("lobby"), 1, "two");
     let key = last(&world);
     mark(&mut world, bob, key);
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ann: two", "~done"]);
@@ -361,28 +361,28 @@ fn marker_covers_earlier_remote_messages_in_uncached_room() {
 /// Zoe sends this many messages on the other server, starting at sequence number `from`. Returns
 /// the read positions that a session receives.
 fn read_upto(world: &mut World, id: SessionId, from: u64, count: u64) -> Vec<ReadUpto> {
-    let said = (from..from + count).map(|nth| (1500 + nth, 100 + u128::from(nth), "new"));
-    told_by_s2(world, from, &said.collect::<Vec<_>>());
+    let messages = (from..from + count).map(|nth| (1500 + nth, 100 + u128::from(nth), "new"));
+    deliver_from_s2(world, from, &messages.collect::<Vec<_>>());
     world.pass_ms(TICK_MS);
     let items = world.take(id);
-    let mut told = items.iter().filter_map(|item| match &**item {
-        Item::Fact(fact) => ConversationsUpdate::read(fact),
+    let mut received = items.iter().filter_map(|item| match &**item {
+        Item::Fact(update) => ConversationsUpdate::read(update),
         _ => None,
     });
-    told.next_back().unwrap().read_upto
+    received.next_back().unwrap().read_upto
 }
 
 #[test]
 fn saturated_unread_count_comes_with_read_position() {
     let (mut world, ann, (bob, _)) = lobby();
-    world.say(ann, room("lobby"), 1, "read");
+    world.send_message(ann, room("lobby"), 1, "read");
     let read = last(&world);
     mark(&mut world, bob, read);
     follow(&mut world, bob);
     assert_eq!(read_upto(&mut world, bob, 1, 99), [], "what is read is among the last lines");
     let below = read_upto(&mut world, bob, 100, 100);
     let first = Key { hlc: Hlc::at_ms(WALL_MS + 1501), origin: Origin::at(WALL_MS, 2), seq: 1 };
-    assert_eq!([read, first].map(|line| below[0].covers(line)), [true, false]);
+    assert_eq!([read, first].map(|key| below[0].covers(key)), [true, false]);
 }
 
 #[test]
@@ -399,11 +399,11 @@ fn direct_message_read_on_one_device_is_read_on_other() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
-    world.say(ann, Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     assert_eq!(later(&mut world, two), ["@ann 1/1 ann: psst"]);
     let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
     let (request, shown) = (world.request(), vec![(direct, last(&world))]);
-    world.ask(bob, Request::from(Mark { request, shown }));
+    world.submit(bob, Request::from(Mark { request, shown }));
     assert_eq!(later(&mut world, two), ["@ann 0/0 ann: psst"]);
 }
 
@@ -411,11 +411,11 @@ fn direct_message_read_on_one_device_is_read_on_other() {
 fn expired_messages_are_no_longer_unread() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    world.say(ann, room("lobby"), 1, "old");
+    world.send_message(ann, room("lobby"), 1, "old");
     assert_eq!(later(&mut world, bob), ["lobby 1/0 ann: old"]);
     let nobody = (RoomId::public("lobby"), AccountId::new(0), Mid::new(0));
-    let floor = Body::Floor(Floor { ms: world.now.wall_ms });
-    world.replica.node.append(world.now, Hlc::default(), nobody, &floor).unwrap();
+    let cutoff = Body::Floor(Floor { ms: world.now.wall_ms });
+    world.replica.node.append(world.now, Hlc::default(), nobody, &cutoff).unwrap();
     world.run_until_idle();
     assert_eq!(later(&mut world, bob), ["lobby 0/0 "]);
 }
@@ -423,7 +423,7 @@ fn expired_messages_are_no_longer_unread() {
 #[test]
 fn conversation_without_retained_messages_is_not_listed() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    world.say(ann, Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
     world.replica.chat.rooms.set_sum(direct, RoomChecksum::default());
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ", "~done"]);
@@ -455,7 +455,7 @@ fn nameless_room_is_not_announced_for_later() {
     world.disk = None;
     assert_eq!(follow(&mut world, bob), NOTHING);
     world.pass_ms(2000);
-    assert_eq!(told(&mut world, bob), ["lobby 0/0 ", "~done"]);
+    assert_eq!(conversation_updates(&mut world, bob), ["lobby 0/0 ", "~done"]);
 }
 
 #[test]
@@ -470,14 +470,14 @@ fn many_rooms_are_sent_in_chunks_and_batches() {
     }
     // A batch has just been sent.
     follow(&mut world, ann);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     world.pass_ms(0);
     world.take(bob);
     let request = world.request();
-    world.ask(bob, feature_request(request, Mid::new(0), &FollowAccount {}));
+    world.submit(bob, feature_request(request, Mid::new(0), &FollowAccount {}));
     let pieces = |world: &mut World| -> Vec<usize> {
         let mine = |item: &Arc<Item>| match &**item {
-            Item::Fact(fact) => ConversationsUpdate::read(fact),
+            Item::Fact(update) => ConversationsUpdate::read(update),
             _ => None,
         };
         world.take(bob).iter().filter_map(mine).map(|mine| mine.conversations.len()).collect()
@@ -490,9 +490,9 @@ fn many_rooms_are_sent_in_chunks_and_batches() {
 #[test]
 fn unread_search_stops_at_a_hundred_own_messages() {
     let (mut world, ann, (bob, _)) = lobby();
-    world.say(ann, room("lobby"), 1, "tea?");
+    world.send_message(ann, room("lobby"), 1, "tea?");
     for n in 2..=101 {
-        world.say(bob, room("lobby"), n, "me");
+        world.send_message(bob, room("lobby"), n, "me");
     }
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 bob: me", "~done"]);
 }
@@ -501,7 +501,7 @@ fn unread_search_stops_at_a_hundred_own_messages() {
 fn changes_are_sent_after_server_stall() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     world.now.time = world.now.time + Duration::from_secs(1);
     world.now.wall_ms += 1000;
     assert_eq!(later(&mut world, bob), ["lobby 1/0 ann: hello"]);
@@ -509,17 +509,17 @@ fn changes_are_sent_after_server_stall() {
 
 #[test]
 fn pending_batch_is_sent_at_its_tick_despite_new_follower() {
-    let says: fn(&mut World, [SessionId; 2]) = |world, [ann, _]| {
-        world.say(ann, room("lobby"), 2, "tea?");
+    let post: fn(&mut World, [SessionId; 2]) = |world, [ann, _]| {
+        world.send_message(ann, room("lobby"), 2, "tea?");
     };
     let reads: fn(&mut World, [SessionId; 2]) = |world, [_, bob]| {
         let key = last(world);
         mark(world, bob, key);
     };
-    for (does, expected) in [(says, "lobby 2/0 ann: tea?"), (reads, "lobby 0/0 ann: hello")] {
+    for (does, expected) in [(post, "lobby 2/0 ann: tea?"), (reads, "lobby 0/0 ann: hello")] {
         let (mut world, ann, (bob, _)) = lobby();
         follow(&mut world, bob);
-        world.say(ann, room("lobby"), 1, "hello");
+        world.send_message(ann, room("lobby"), 1, "hello");
         assert_eq!(later(&mut world, bob), ["lobby 1/0 ann: hello"]);
         does(&mut world, [ann, bob]);
         follow(&mut world, ann);

@@ -12,10 +12,10 @@ use crate::types::time::{Hlc, Key};
 use crate::wire::session::{Code, Item, LinkState, Mode, Plain, Request};
 
 /// How many requests are accepted at once before the server responds as busy.
-fn taken(world: &mut World, id: SessionId, ask: fn(RequestId) -> Request) -> usize {
+fn taken(world: &mut World, id: SessionId, make_request: fn(RequestId) -> Request) -> usize {
     for times in 0.. {
         let request = world.request();
-        world.ask(id, ask(request));
+        world.submit(id, make_request(request));
         if refused(&world.take(id)).contains(&(request, Code::Busy)) {
             return times;
         }
@@ -52,7 +52,7 @@ fn member_subscription_costs_as_much_as_a_list() {
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
     let (request, watch) = (world.request(), WatchMembers { room: RoomId::public("lobby") });
-    world.ask(ann, crate::kit::feature_request(request, Mid::default(), &watch));
+    world.submit(ann, crate::kit::feature_request(request, Mid::default(), &watch));
     world.take(ann);
     let who = |request| Request::from(Who { request, room: "lobby".into() });
     assert_eq!(taken(&mut world, ann, who), 4, "five, if she had not watched");
@@ -98,9 +98,9 @@ fn status_with_many_rooms_is_chunked() {
     let mut world = world_of(Limits::default(), 1, &loaded);
     let (ann, _) = world.guest("ann");
     let request = world.request();
-    world.ask(ann, Request::Status(Plain { request }));
-    let told = world.take(ann);
-    let pieces: Vec<(usize, bool)> = told
+    world.submit(ann, Request::Status(Plain { request }));
+    let received = world.take(ann);
+    let pieces: Vec<(usize, bool)> = received
         .iter()
         .filter_map(|item| match &**item {
             Item::Status(status) => Some((status.rooms.len(), status.more)),
@@ -117,15 +117,15 @@ fn who_resolves_nick_and_account_both_ways() {
     let ((ann, _), (_, bob)) = (world.guest("ann"), world.guest("bob"));
     for room in ["@BOB".to_string(), format!("@{}", bob.account)] {
         let request = world.request();
-        world.ask(ann, Request::from(Who { request, room }));
-        let told = world.take(ann);
-        let Some(Item::Participants(told)) = told.first().map(|item| &**item) else {
-            panic!("{told:?}")
+        world.submit(ann, Request::from(Who { request, room }));
+        let received = world.take(ann);
+        let Some(Item::Participants(received)) = received.first().map(|item| &**item) else {
+            panic!("{received:?}")
         };
-        let person = &told.people[0];
-        assert_eq!((person.account, person.nick.as_str()), (bob.account, "bob"));
+        let user = &received.people[0];
+        assert_eq!((user.account, user.nick.as_str()), (bob.account, "bob"));
     }
     let request = world.request();
-    world.ask(ann, Request::from(Who { request, room: "@nobody".into() }));
+    world.submit(ann, Request::from(Who { request, room: "@nobody".into() }));
     assert_eq!(refused(&world.take(ann)), [(request, Code::Unknown)]);
 }

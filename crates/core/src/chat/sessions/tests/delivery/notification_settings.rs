@@ -1,6 +1,6 @@
 //! How ignored users and highlight words affect unread counts.
 
-use super::fanout::told_by_s2;
+use super::fanout::deliver_from_s2;
 use super::follow::{follow, later, lobby, with_disk_of};
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::sessions::tests::world::*;
@@ -8,16 +8,16 @@ use crate::types::id::{AccountId, SessionId};
 use crate::wire::session::Target;
 
 /// Enables or disables a setting.
-fn set(world: &mut World, id: SessionId, what: Setting, to: Switch) {
-    world.asks(id, |n| asked(n, &ChangeSetting { what, to }));
+fn set(world: &mut World, id: SessionId, setting: Setting, to: Switch) {
+    world.exchange(id, |n| numbered_request(n, &ChangeSetting { what: setting, to }));
 }
 
 /// The updates that a device receives at the next tick, with recounted rooms shown as "no news".
 fn recounted(world: &mut World, id: SessionId) -> Vec<String> {
-    let word = |told: String| if told.starts_with("later ") { "no news".into() } else { told };
-    let mut told: Vec<String> = later(world, id).into_iter().map(word).collect();
-    told.sort();
-    told
+    let word = |line: String| if line.starts_with("later ") { "no news".into() } else { line };
+    let mut lines: Vec<String> = later(world, id).into_iter().map(word).collect();
+    lines.sort();
+    lines
 }
 
 #[test]
@@ -25,15 +25,15 @@ fn ignored_users_messages_are_not_unread_on_any_device() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
-    world.say(ann, room("lobby"), 1, "@bob: tea?");
-    world.say(ann, Target::Nick("bob".into()), 2, "psst");
+    world.send_message(ann, room("lobby"), 1, "@bob: tea?");
+    world.send_message(ann, Target::Nick("bob".into()), 2, "psst");
     let all = ["@ann 1/1 ann: psst", "lobby 1/1 ann: @bob: tea?"];
     assert_eq!(later(&mut world, two), all);
     let ignored = Setting::Ignored(world.replica.rooms().account("ann").unwrap());
     set(&mut world, bob, ignored.clone(), Switch::On);
     let none = ["@ann 0/0 ann: psst", "lobby 0/0 ann: @bob: tea?", "no news", "no news"];
     assert_eq!(recounted(&mut world, two), none);
-    world.say(ann, room("lobby"), 3, "bob?");
+    world.send_message(ann, room("lobby"), 3, "bob?");
     assert_eq!(later(&mut world, two), ["lobby 0/0 ann: bob?"]);
     set(&mut world, bob, ignored, Switch::Off);
     let again = ["@ann 1/1 ann: psst", "lobby 2/2 ann: bob?", "no news", "no news"];
@@ -45,9 +45,9 @@ fn message_stays_unread_behind_many_ignored_ones() {
     let (mut world, ann, (bob, _)) = lobby();
     set(&mut world, bob, Setting::Ignored(AccountId::new(5)), Switch::On);
     follow(&mut world, bob);
-    world.say(ann, room("lobby"), 1, "tea?");
-    let said = (1..=101).map(|nth: u64| (1500 + nth, 100 + u128::from(nth), "spam"));
-    told_by_s2(&mut world, 1, &said.collect::<Vec<_>>());
+    world.send_message(ann, room("lobby"), 1, "tea?");
+    let messages = (1..=101).map(|nth: u64| (1500 + nth, 100 + u128::from(nth), "spam"));
+    deliver_from_s2(&mut world, 1, &messages.collect::<Vec<_>>());
     assert_eq!(later(&mut world, bob), ["lobby 1/0 zoe: spam"]);
 }
 
@@ -56,7 +56,7 @@ fn ignore_list_applies_after_reattach() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let ignored = Setting::Ignored(world.replica.rooms().account("ann").unwrap());
     set(&mut world, bob, ignored, Switch::On);
-    world.say(ann, room("lobby"), 1, "@bob: tea?");
+    world.send_message(ann, room("lobby"), 1, "@bob: tea?");
     let two = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, two), ["lobby 0/0 ann: @bob: tea?", "~done"]);
 }
@@ -66,12 +66,12 @@ fn new_highlight_word_applies_to_earlier_messages_on_all_devices() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
-    world.say(ann, room("lobby"), 1, "Tea?");
+    world.send_message(ann, room("lobby"), 1, "Tea?");
     assert_eq!(later(&mut world, two), ["lobby 1/0 ann: Tea?"]);
     let tea = Setting::Word("tea".into());
     set(&mut world, bob, tea.clone(), Switch::On);
     assert_eq!(recounted(&mut world, two), ["lobby 1/1 ann: Tea?", "no news"]);
-    world.say(ann, room("lobby"), 2, "/me has tea");
+    world.send_message(ann, room("lobby"), 2, "/me has tea");
     assert_eq!(later(&mut world, two), ["lobby 2/2 ann: /me has tea"]);
     set(&mut world, bob, tea, Switch::Off);
     assert_eq!(recounted(&mut world, two), ["lobby 2/0 ann: /me has tea", "no news"]);
@@ -81,7 +81,7 @@ fn new_highlight_word_applies_to_earlier_messages_on_all_devices() {
 fn highlight_words_are_loaded_at_startup() {
     let (mut world, ann, (bob, welcome)) = lobby();
     set(&mut world, bob, Setting::Word("tea".into()), Switch::On);
-    world.say(ann, room("lobby"), 1, "Tea?");
+    world.send_message(ann, room("lobby"), 1, "Tea?");
     let mut world = with_disk_of(1, &world);
     let id = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, id), ["lobby 1/1 ann: Tea?", "~done"]);
@@ -91,7 +91,7 @@ fn highlight_words_are_loaded_at_startup() {
 fn new_highlight_word_does_not_update_fully_read_room() {
     let (mut world, ann, _) = lobby();
     follow(&mut world, ann);
-    world.say(ann, room("lobby"), 1, "Tea?");
+    world.send_message(ann, room("lobby"), 1, "Tea?");
     later(&mut world, ann);
     set(&mut world, ann, Setting::Word("tea".into()), Switch::On);
     assert_eq!(recounted(&mut world, ann), [] as [&str; 0]);
@@ -101,7 +101,7 @@ fn new_highlight_word_does_not_update_fully_read_room() {
 fn highlight_applies_at_next_tick_despite_new_follower() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    world.say(ann, room("lobby"), 1, "Tea?");
+    world.send_message(ann, room("lobby"), 1, "Tea?");
     later(&mut world, bob);
     set(&mut world, bob, Setting::Word("tea".into()), Switch::On);
     follow(&mut world, ann);

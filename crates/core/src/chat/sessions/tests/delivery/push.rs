@@ -40,7 +40,7 @@ fn request(world: &mut World, session: SessionId, feature: &impl Feature) -> Vec
     world.pass_ms(1000);
     world.take(session);
     let id = world.request();
-    world.ask(session, asked(id.0, feature));
+    world.submit(session, numbered_request(id.0, feature));
     world.take(session)
 }
 
@@ -125,16 +125,16 @@ fn nothing_is_scheduled_without_a_subscription_and_sending_is_bounded() {
     let mut world = enabled();
     let [(ann, _), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
     let before = world.replica.chat.pushes.clone();
-    world.say(ann, Target::Nick("bob".into()), 1, "hello");
+    world.send_message(ann, Target::Nick("bob".into()), 1, "hello");
     assert_eq!(world.replica.chat.pushes, before);
 
     (0..SUBSCRIPTIONS_MAX).for_each(|n| _ = request(&mut world, bob, &subscribe(n)));
     for n in 0..=ACCOUNT_TASKS_MAX / SUBSCRIPTIONS_MAX {
-        world.say(ann, Target::Nick("bob".into()), 100 + n as u128, "hello");
+        world.send_message(ann, Target::Nick("bob".into()), 100 + n as u128, "hello");
     }
     // The last message exceeds Bob's limit, which doesn't affect Ann.
     request(&mut world, ann, &subscribe(0));
-    world.say(bob, Target::Nick("ann".into()), 1, "enough");
+    world.send_message(bob, Target::Nick("ann".into()), 1, "enough");
     for expected in std::iter::repeat_n(IN_FLIGHT_MAX, ACCOUNT_TASKS_MAX / IN_FLIGHT_MAX).chain([1])
     {
         (0..2).for_each(|_| world.advance(FIRST_DELAY));

@@ -36,40 +36,41 @@ fn lobby() -> RoomId {
 }
 
 /// Sends a request, and returns what the requester receives.
-fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> Vec<Arc<Item>> {
+fn submit<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> Vec<Arc<Item>> {
     let request = world.request();
-    world.ask(id, asked(request.0, feature));
+    world.submit(id, numbered_request(request.0, feature));
     world.take(id)
 }
 
 /// The updates of one type among these items.
-fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
-    let fact = |item: &Arc<Item>| match &**item {
-        Item::Fact(fact) => T::read(fact),
+fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+    let update = |item: &Arc<Item>| match &**item {
+        Item::Fact(update) => T::read(update),
         _ => None,
     };
-    items.iter().filter_map(fact).collect()
+    items.iter().filter_map(update).collect()
 }
 
-fn name(person: &Person) -> String {
-    match &person.state {
-        State::Here => person.nick.clone(),
-        State::Away { why, .. } => format!("{} away ({why})", person.nick),
-        State::Gone { .. } => format!("{} gone", person.nick),
+fn name(user: &Person) -> String {
+    match &user.state {
+        State::Here => user.nick.clone(),
+        State::Away { why: reason, .. } => format!("{} away ({reason})", user.nick),
+        State::Gone { .. } => format!("{} gone", user.nick),
     }
 }
 
 /// The member lists received, one per line.
-fn people(items: &[Arc<Item>]) -> Vec<String> {
-    let names = |told: &MembersUpdate| told.people.iter().map(name).collect::<Vec<_>>().join(", ");
-    facts::<MembersUpdate>(items).iter().map(names).collect()
+fn member_lists(items: &[Arc<Item>]) -> Vec<String> {
+    let names =
+        |update: &MembersUpdate| update.people.iter().map(name).collect::<Vec<_>>().join(", ");
+    updates_of::<MembersUpdate>(items).iter().map(names).collect()
 }
 
 /// Founds the lobby, and subscribes to its member list.
 fn watch(world: &mut World, nick: &str) -> SessionId {
     let (id, _) = world.guest(nick);
     world.open(id, LOBBY, Mode::Join);
-    assert_eq!(people(&ask(world, id, &WatchMembers { room: lobby() })), [nick]);
+    assert_eq!(member_lists(&submit(world, id, &WatchMembers { room: lobby() })), [nick]);
     id
 }
 
@@ -83,7 +84,7 @@ fn three_arrivals_in_one_second_cause_one_update() {
         world.pass_ms(300);
     }
     world.pass_ms(2000);
-    assert_eq!(people(&world.take(ann)), ["ann, bob, cid, dan"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, bob, cid, dan"]);
 }
 
 #[test]
@@ -103,10 +104,10 @@ fn new_subscriber_gets_snapshot_and_then_own_arrival() {
     let ann = watch(&mut world, "ann");
     let (bob, _) = world.guest("bob");
     world.open(bob, LOBBY, Mode::Watch);
-    assert_eq!(people(&ask(&mut world, bob, &WatchMembers { room: lobby() })), ["ann"]);
+    assert_eq!(member_lists(&submit(&mut world, bob, &WatchMembers { room: lobby() })), ["ann"]);
     world.pass_ms(1000);
-    assert_eq!(people(&world.take(bob)), ["ann, bob"]);
-    assert_eq!(people(&world.take(ann)), ["ann, bob"]);
+    assert_eq!(member_lists(&world.take(bob)), ["ann, bob"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, bob"]);
 }
 
 #[test]
@@ -116,12 +117,12 @@ fn subscription_requires_open_room() {
     let codes = |items: Vec<Arc<Item>>| -> Vec<Code> {
         refused(&items).into_iter().map(|(_, code)| code).collect()
     };
-    assert_eq!(codes(ask(&mut world, bob, &WatchMembers { room: lobby() })), [Code::Forbidden]);
+    assert_eq!(codes(submit(&mut world, bob, &WatchMembers { room: lobby() })), [Code::Forbidden]);
     let (request, room) = (world.request(), LOBBY.into());
-    world.ask(ann, Request::from(Close { request, room, mode: CloseMode::Keep }));
+    world.submit(ann, Request::from(Close { request, room, mode: CloseMode::Keep }));
     world.open(bob, LOBBY, Mode::Watch);
     world.pass_ms(2000);
-    assert_eq!(people(&world.take(ann)), NOTHING);
+    assert_eq!(member_lists(&world.take(ann)), NOTHING);
 }
 
 #[test]
@@ -133,10 +134,10 @@ fn unreplicated_room_keeps_name_known_to_clients() {
     let ann = world.again(&welcome, vec![opened]);
     world.take(ann);
     let names = |items: Vec<Arc<Item>>| -> Vec<String> {
-        facts::<RoomDetails>(&items).into_iter().map(|is| is.name).collect()
+        updates_of::<RoomDetails>(&items).into_iter().map(|is| is.name).collect()
     };
-    assert_eq!(names(ask(&mut world, ann, &WatchMembers { room: lobby() })), NOTHING);
-    world.say(ann, room(LOBBY), 1, "hello");
+    assert_eq!(names(submit(&mut world, ann, &WatchMembers { room: lobby() })), NOTHING);
+    world.send_message(ann, room(LOBBY), 1, "hello");
     world.pass_ms(1000);
     assert_eq!(names(world.take(ann)), [LOBBY], "she made it here, too");
 }
@@ -148,14 +149,14 @@ fn backlogged_subscriber_is_updated_after_draining() {
     let ann = watch(&mut world, "ann");
     for _ in 0..10 {
         let request = world.request();
-        world.ask(ann, Request::Ping(Plain { request }));
+        world.submit(ann, Request::Ping(Plain { request }));
     }
     let (bob, _) = world.guest("bob");
     world.open(bob, LOBBY, Mode::Watch);
     world.pass_ms(1500);
-    assert_eq!(people(&world.take(ann)), NOTHING);
+    assert_eq!(member_lists(&world.take(ann)), NOTHING);
     world.pass_ms(1000);
-    assert_eq!(people(&world.take(ann)), ["ann, bob"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, bob"]);
 }
 
 /// Two linked servers, each with its own disk and TCP port.
@@ -186,15 +187,15 @@ fn away_status_shows_on_other_server_until_return() {
     one.guest("cyn");
     let (bob, _) = one.guest("bob");
     one.open(bob, LOBBY, Mode::Watch);
-    let mut say = |why: Option<&str>| {
-        ask(&mut one, bob, &SetAway { why: why.map(str::to_string) });
+    let mut set_away = |reason: Option<&str>| {
+        submit(&mut one, bob, &SetAway { why: reason.map(str::to_string) });
         pass_on(&mut one, &mut two, LinkId(1));
         two.pass_ms(1000);
-        people(&two.take(ann))
+        member_lists(&two.take(ann))
     };
     // Bob's name is in the log, which is not replicated here.
-    assert_eq!(say(Some("tea")), ["ann, guest away (tea)"]);
-    assert_eq!(say(None), ["ann, guest"]);
+    assert_eq!(set_away(Some("tea")), ["ann, guest away (tea)"]);
+    assert_eq!(set_away(None), ["ann, guest"]);
 }
 
 #[test]
@@ -203,45 +204,50 @@ fn server_failure_changes_no_presence_within_grace() {
     world.link(2);
     let ann = watch(&mut world, "ann");
     let here = vec![(NOBODY, None), (NOBODY, Some(lobby()))];
-    let told = PresenceUpdate { full: true, here, gone: Vec::new() };
-    world.input(Input::Frame(LinkId(2), Frame::Presence(told)));
+    let update = PresenceUpdate { full: true, here, gone: Vec::new() };
+    world.input(Input::Frame(LinkId(2), Frame::Presence(update)));
     world.pass_ms(1000);
-    assert_eq!(people(&world.take(ann)), ["ann, guest"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, guest"]);
     world.input(Input::LinkDown(LinkId(2)));
     world.pass_ms(29_000);
-    assert_eq!(people(&world.take(ann)), NOTHING);
+    assert_eq!(member_lists(&world.take(ann)), NOTHING);
     world.pass_ms(3000);
-    assert_eq!(people(&world.take(ann)), ["ann"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann"]);
 }
 
 /// Puts this many users in the lobby on the other server.
-fn come_elsewhere(world: &mut World, count: u128) {
+fn join_remotely(world: &mut World, count: u128) {
     let accounts = (1..=count).map(AccountId::new);
     let here = accounts.flat_map(|account| [(account, None), (account, Some(lobby()))]).collect();
-    let told = PresenceUpdate { full: true, here, gone: Vec::new() };
-    world.input(Input::Frame(LinkId(2), Frame::Presence(told)));
+    let update = PresenceUpdate { full: true, here, gone: Vec::new() };
+    world.input(Input::Frame(LinkId(2), Frame::Presence(update)));
 }
 
 /// The number of seconds until a subscriber learns of these arrivals.
-fn told_after(world: &mut World, watcher: SessionId, come: impl FnOnce(&mut World)) -> u64 {
-    come(world);
-    let is_told = |_: &u64| {
+fn seconds_until_notified(
+    world: &mut World,
+    watcher: SessionId,
+    arrive: impl FnOnce(&mut World),
+) -> u64 {
+    arrive(world);
+    let is_notified = |_: &u64| {
         world.pass_ms(1000);
-        !people(&world.take(watcher)).is_empty()
+        !member_lists(&world.take(watcher)).is_empty()
     };
-    (1..20).find(is_told).unwrap()
+    (1..20).find(is_notified).unwrap()
 }
 
 #[test]
 fn large_room_updates_at_most_every_five_seconds() {
-    let told = [200, 201].map(|count| {
+    let received = [200, 201].map(|count| {
         let mut world = with_disk(Limits::default(), 2);
         world.link(2);
         let ann = watch(&mut world, "ann");
-        [count - 1, count]
-            .map(|others| told_after(&mut world, ann, |world| come_elsewhere(world, others)))
+        [count - 1, count].map(|others| {
+            seconds_until_notified(&mut world, ann, |world| join_remotely(world, others))
+        })
     });
-    assert_eq!(told, [[1, 1], [1, 5]]);
+    assert_eq!(received, [[1, 1], [1, 5]]);
 }
 
 #[test]
@@ -251,10 +257,11 @@ fn absent_members_count_toward_large_room() {
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
     world.open(bob, LOBBY, Mode::Join);
     let (request, room) = (world.request(), LOBBY.into());
-    world.ask(bob, Request::from(Close { request, room, mode: CloseMode::Keep }));
-    let told =
-        [199, 200].map(|others| told_after(&mut world, ann, |world| come_elsewhere(world, others)));
-    assert_eq!(told, [1, 5]);
+    world.submit(bob, Request::from(Close { request, room, mode: CloseMode::Keep }));
+    let received = [199, 200].map(|others| {
+        seconds_until_notified(&mut world, ann, |world| join_remotely(world, others))
+    });
+    assert_eq!(received, [1, 5]);
 }
 
 #[test]
@@ -262,52 +269,52 @@ fn unrelated_attach_does_not_delay_large_room_update() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ann = watch(&mut world, "ann");
-    told_after(&mut world, ann, |world| come_elsewhere(world, 300));
+    seconds_until_notified(&mut world, ann, |world| join_remotely(world, 300));
     world.pass_ms(5000);
     let (bob, _) = world.guest("bob");
     world.pass_ms(1000);
-    let told = told_after(&mut world, ann, |world| {
+    let received = seconds_until_notified(&mut world, ann, |world| {
         world.open(bob, LOBBY, Mode::Watch);
     });
-    assert_eq!(told, 1);
+    assert_eq!(received, 1);
 }
 
 #[test]
 fn room_with_many_subscribers_updates_at_most_every_five_seconds() {
-    let told = [200, 201].map(|watchers| {
+    let received = [200, 201].map(|watchers| {
         let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
         let (ann, welcome) = world.guest("ann");
         let others = (1..watchers).map(|_| world.again(&welcome, Vec::new()));
         let ids: Vec<SessionId> = others.collect();
         for id in ids.into_iter().chain([ann]) {
             world.open(id, LOBBY, Mode::Watch);
-            ask(&mut world, id, &WatchMembers { room: lobby() });
+            submit(&mut world, id, &WatchMembers { room: lobby() });
         }
         ["bob", "cid"].map(|nick| {
-            told_after(&mut world, ann, |world| {
+            seconds_until_notified(&mut world, ann, |world| {
                 let (id, _) = world.guest(nick);
                 world.open(id, LOBBY, Mode::Watch);
             })
         })
     });
-    assert_eq!(told, [[1, 1], [1, 5]]);
+    assert_eq!(received, [[1, 1], [1, 5]]);
 }
 
 #[test]
 fn subscribers_receive_only_what_changed() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
-    let told = |world: &mut World| {
+    let received = |world: &mut World| {
         world.pass_ms(1000);
         let items = world.take(ann);
-        let (pinned, is) = (facts::<PinCount>(&items), facts::<RoomDetails>(&items));
-        [people(&items).len(), pinned.len(), is.len()]
+        let (pinned, is) = (updates_of::<PinCount>(&items), updates_of::<RoomDetails>(&items));
+        [member_lists(&items).len(), pinned.len(), is.len()]
     };
     world.open(bob, LOBBY, Mode::Join);
-    assert_eq!(told(&mut world), [1, 0, 0]);
+    assert_eq!(received(&mut world), [1, 0, 0]);
     let writers = Some(Writers::Members);
-    ask(&mut world, ann, &SetRoom { room: lobby(), door: None, listing: None, writers });
-    assert_eq!(told(&mut world), [0, 0, 1]);
+    submit(&mut world, ann, &SetRoom { room: lobby(), door: None, listing: None, writers });
+    assert_eq!(received(&mut world), [0, 0, 1]);
 }
 
 #[test]
@@ -319,11 +326,11 @@ fn subscribers_see_new_moderator() {
         world.open(id, LOBBY, Mode::Join);
     }
     world.pass_ms(1000);
-    assert_eq!(people(&world.take(ann)), ["ann, bob, cid"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, bob, cid"]);
     let (request, room, nick) = (world.request(), LOBBY.into(), "cid".into());
-    world.ask(ann, Request::from(Role { request, room, nick, rank: Rank::Op }));
+    world.submit(ann, Request::from(Role { request, room, nick, rank: Rank::Op }));
     world.pass_ms(1000);
-    assert_eq!(people(&world.take(ann)), ["ann, cid, bob"]);
+    assert_eq!(member_lists(&world.take(ann)), ["ann, cid, bob"]);
 }
 
 /// Ann on two devices, and bob, all following their accounts and up to date.
@@ -332,7 +339,7 @@ fn followers(world: &mut World) -> [SessionId; 3] {
     let ids = [ann, world.again(&welcome, Vec::new()), world.guest("bob").0];
     for id in ids {
         world.take(id);
-        ask(world, id, &FollowAccount {});
+        submit(world, id, &FollowAccount {});
     }
     world.pass_ms(2000);
     for id in ids {
@@ -346,10 +353,10 @@ fn mute_applies_to_all_devices_of_one_account() {
     let mut world = with_disk(Limits::default(), 1);
     let [ann, other, bob] = followers(&mut world);
     let mut set = |to: Switch| {
-        ask(&mut world, ann, &ChangeSetting { what: Setting::Muted(lobby()), to });
+        submit(&mut world, ann, &ChangeSetting { what: Setting::Muted(lobby()), to });
         world.pass_ms(1000);
-        assert_eq!(facts::<Settings>(&world.take(bob)), []);
-        facts::<Settings>(&world.take(other))
+        assert_eq!(updates_of::<Settings>(&world.take(bob)), []);
+        updates_of::<Settings>(&world.take(other))
     };
     assert_eq!(set(Switch::On), [Settings { settings: vec![Setting::Muted(lobby())] }]);
     assert_eq!(set(Switch::On), [], "no news");
@@ -361,13 +368,13 @@ fn settings_are_bounded_and_words_are_validated() {
     let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     let mut set = |word: String| {
-        let told =
-            ask(&mut world, ann, &ChangeSetting { what: Setting::Word(word), to: Switch::On });
+        let response =
+            submit(&mut world, ann, &ChangeSetting { what: Setting::Word(word), to: Switch::On });
         let refused = |item: &Arc<Item>| match &**item {
             Item::Refused(Refused { reason, .. }) => Some(reason.clone()),
             _ => None,
         };
-        told.iter().find_map(refused)
+        response.iter().find_map(refused)
     };
     let unseen = "a highlight word can't be empty or contain control characters";
     assert_eq!(["", "a\nb"].map(|word| set(word.into()).unwrap()), [unseen; 2]);
@@ -384,24 +391,25 @@ fn subscriber_is_notified_of_pin() {
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
     world.open(bob, LOBBY, Mode::Watch);
     let pinned = |items: &[Arc<Item>]| -> Vec<u16> {
-        facts::<PinCount>(items).iter().map(|told| told.lines).collect()
+        updates_of::<PinCount>(items).iter().map(|update| update.lines).collect()
     };
-    assert_eq!(pinned(&ask(&mut world, bob, &WatchMembers { room: lobby() })), [0]);
-    world.say(ann, room(LOBBY), 1, "tea is at four");
-    let line = Mid::at(world.now.wall_ms, 1);
+    assert_eq!(pinned(&submit(&mut world, bob, &WatchMembers { room: lobby() })), [0]);
+    world.send_message(ann, room(LOBBY), 1, "tea is at four");
+    let mid = Mid::at(world.now.wall_ms, 1);
     let author = world.replica.rooms().account("ann").unwrap();
     // Bob's arrival has been sent by then, so only the pin triggers the next update.
     world.pass_ms(1000);
-    ask(&mut world, ann, &Pin { room: lobby(), author, line, place: Place::Up });
+    submit(&mut world, ann, &Pin { room: lobby(), author, line: mid, place: Place::Up });
     world.pass_ms(1000);
     assert_eq!(pinned(&world.take(bob)), [1]);
 }
 
 /// Which servers are up, in each update received.
 fn up(items: &[Arc<Item>]) -> Vec<Vec<bool>> {
-    let all =
-        |told: &ServersUpdate| told.servers.iter().map(|server| server.is_up).collect::<Vec<_>>();
-    facts::<ServersUpdate>(items).iter().map(all).collect()
+    let all = |update: &ServersUpdate| {
+        update.servers.iter().map(|server| server.is_up).collect::<Vec<_>>()
+    };
+    updates_of::<ServersUpdate>(items).iter().map(all).collect()
 }
 
 #[test]
@@ -409,7 +417,7 @@ fn follower_receives_server_list() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
-    assert_eq!(up(&ask(&mut world, ann, &FollowAccount {})), [[true, true]]);
+    assert_eq!(up(&submit(&mut world, ann, &FollowAccount {})), [[true, true]]);
 }
 
 #[test]
@@ -426,11 +434,11 @@ fn follower_is_notified_of_server_failure() {
 fn attach_sends_tcp_addresses_to_capable_clients() {
     let [mut one, mut two] = linked();
     pass_on(&mut one, &mut two, LinkId(1));
-    let mut told = |minor| {
+    let mut received = |minor| {
         let id = two.attach(Attach { minor, ..guest("ann") });
-        facts::<TcpAddresses>(&two.take(id))
+        updates_of::<TcpAddresses>(&two.take(id))
     };
     let servers = ["s1", "s2"].map(|name| (format!("{name}:1"), vec![format!("{name}:8443")]));
-    assert_eq!(told(FEATURES_SINCE), [TcpAddresses { servers: servers.into() }]);
-    assert_eq!(told(FEATURES_SINCE - 1), []);
+    assert_eq!(received(FEATURES_SINCE), [TcpAddresses { servers: servers.into() }]);
+    assert_eq!(received(FEATURES_SINCE - 1), []);
 }

@@ -44,15 +44,16 @@ impl RemoteWriter {
         Have { log: self.log, upto: self.seq, chain: self.chain }
     }
 
-    pub(crate) fn writes(&mut self, what: (u16, Vec<u8>)) -> Frame {
-        self.writes_in(tea(), what)
+    pub(crate) fn writes(&mut self, payload: (u16, Vec<u8>)) -> Frame {
+        self.writes_in(tea(), payload)
     }
 
-    fn writes_in(&mut self, room: RoomId, what: (u16, Vec<u8>)) -> Frame {
-        self.writes_as(AccountId::new(5), room, what)
+    fn writes_in(&mut self, room: RoomId, payload: (u16, Vec<u8>)) -> Frame {
+        let (kind, body) = payload;
+        self.writes_as(AccountId::new(5), room, kind, body)
     }
 
-    fn writes_as(&mut self, actor: AccountId, room: RoomId, (kind, body): (u16, Vec<u8>)) -> Frame {
+    fn writes_as(&mut self, actor: AccountId, room: RoomId, kind: u16, body: Vec<u8>) -> Frame {
         self.seq += 1;
         let ms = WALL_MS + 1000 + self.seq;
         let (hlc, mid) = (Hlc::at_ms(ms), Mid::at(ms, 1));
@@ -62,12 +63,7 @@ impl RemoteWriter {
         Frame::Events(Events { log, base, hops: 0, events: vec![Arc::new(event)], chain })
     }
 
-    fn changes(
-        &mut self,
-        (feature, room): (u16, RoomId),
-        account: AccountId,
-        value: Vec<u8>,
-    ) -> Frame {
+    fn changes(&mut self, feature: u16, room: RoomId, account: AccountId, value: Vec<u8>) -> Frame {
         let (nick, about) = ("cid".into(), account.bits());
         let change = Change { nick, feature, about, merge: Merge::Last, value };
         self.writes_in(room, (Change::KIND, change.encode()))
@@ -75,19 +71,19 @@ impl RemoteWriter {
 
     pub(crate) fn bans(&mut self, account: AccountId) -> Frame {
         let value = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
-        self.changes((ban::FEATURE_ID, tea()), account, value)
+        self.changes(ban::FEATURE_ID, tea(), account, value)
     }
 
     pub(crate) fn suspends(&mut self, account: AccountId) -> Frame {
         let value = postcard::to_allocvec(&(suspend::Term::ForGood, "spam")).unwrap();
-        self.changes((suspend::FEATURE_ID, RoomId::cluster()), account, value)
+        self.changes(suspend::FEATURE_ID, RoomId::cluster(), account, value)
     }
 
     fn lets_in(&mut self, account: AccountId) -> Frame {
-        self.changes((admit::FEATURE_ID, tea()), account, Vec::new())
+        self.changes(admit::FEATURE_ID, tea(), account, Vec::new())
     }
 
-    pub(crate) fn says(&mut self, text: &str, access: Vec<EventId>) -> Frame {
+    pub(crate) fn message(&mut self, text: &str, access: Vec<EventId>) -> Frame {
         let body = Body::Msg(Msg { nick: "zoe".into(), text: text.into() });
         let besides = Besides { access, ..Besides::default() };
         self.writes((body.kind(), [body.encode(), besides.encode()].concat()))
@@ -98,12 +94,12 @@ impl RemoteWriter {
 pub(crate) fn closed() -> (World, [(SessionId, Welcome); 2]) {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
-    let people = ["ann", "bob"].map(|nick| world.guest(nick));
-    people.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
+    let users = ["ann", "bob"].map(|nick| world.guest(nick));
+    users.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
     let set = SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None };
-    world.asks(people[0].0, |n| asked(n, &set));
-    people.iter().for_each(|(id, _)| drop(world.take(*id)));
-    (world, people)
+    world.exchange(users[0].0, |n| numbered_request(n, &set));
+    users.iter().for_each(|(id, _)| drop(world.take(*id)));
+    (world, users)
 }
 
 #[test]
@@ -111,12 +107,12 @@ fn message_sent_after_ban_is_shown_after_it() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
-    world.input(Input::Frame(LinkId(2), two.says("at last", Vec::new())));
-    assert_eq!([ann, bob].map(|id| world.heard(id)), [NOTHING; 2]);
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.message("at last", Vec::new())));
+    assert_eq!([ann, bob].map(|id| world.transcript(id)), [NOTHING; 2]);
     world.input(Input::Frame(LinkId(3), ban));
-    assert_eq!(world.heard(bob), ["out of tea: cid, spam"]);
-    assert_eq!(world.heard(ann), ["zoe: he is gone", "zoe: at last"]);
+    assert_eq!(world.transcript(bob), ["out of tea: cid, spam"]);
+    assert_eq!(world.transcript(ann), ["zoe: he is gone", "zoe: at last"]);
 }
 
 #[test]
@@ -124,11 +120,11 @@ fn suspension_applies_before_later_message_is_shown() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let suspension = three.suspends(of_bob.account);
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
-    assert_eq!([ann, bob].map(|id| world.heard(id)), [NOTHING; 2]);
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
+    assert_eq!([ann, bob].map(|id| world.transcript(id)), [NOTHING; 2]);
     world.input(Input::Frame(LinkId(3), suspension));
-    assert_eq!(world.heard(bob), ["Forbidden: your account is suspended: spam"]);
-    assert_eq!(world.heard(ann), ["zoe: he is gone"]);
+    assert_eq!(world.transcript(bob), ["Forbidden: your account is suspended: spam"]);
+    assert_eq!(world.transcript(ann), ["zoe: he is gone"]);
 }
 
 #[test]
@@ -137,7 +133,7 @@ fn join_on_server_unaware_of_privacy_is_applied_and_announced() {
     let join = Body::Join(Join { nick: "eve".into() });
     let joins = RemoteWriter::new(2).writes((join.kind(), join.encode()));
     world.input(Input::Frame(LinkId(2), joins));
-    assert_eq!(world.heard(ann), ["eve joins"]);
+    assert_eq!(world.transcript(ann), ["eve joins"]);
     assert!(world.replica.rooms().is_member(tea(), AccountId::new(5)));
 }
 
@@ -148,12 +144,12 @@ fn ban_and_message_in_one_batch_apply_in_that_order() {
     let ban = three.bans(of_bob.account);
     world.fsync = Fsync::Manual;
     // The others queue up behind this write.
-    world.say(ann, room("lobby"), 1, "wait");
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.send_message(ann, room("lobby"), 1, "wait");
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     world.input(Input::Frame(LinkId(3), ban));
     world.persist_all();
-    assert_eq!(world.heard(bob), ["out of tea: cid, spam"]);
-    assert_eq!(world.heard(ann).last().map(String::as_str), Some("zoe: he is gone"));
+    assert_eq!(world.transcript(bob), ["out of tea: cid, spam"]);
+    assert_eq!(world.transcript(ann).last().map(String::as_str), Some("zoe: he is gone"));
 }
 
 #[test]
@@ -161,30 +157,30 @@ fn user_removed_during_read_gets_no_page() {
     let (mut world, [_, (bob, of_bob)]) = closed();
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     let disk = world.disk.take().unwrap();
     let (request, of) = (world.request(), room("tea"));
-    world.ask(bob, Request::from(History { request, of, before: None, limit: 9 }));
+    world.submit(bob, Request::from(History { request, of, before: None, limit: 9 }));
     world.input(Input::Frame(LinkId(3), ban));
     let rows = disk.read(&world.reads[0].1);
     world.read_done(rows);
     let refused =
         format!("#{} Kicked: a moderator banned you from the room permanently (spam)", request.0);
-    assert_eq!(world.heard(bob), ["out of tea: cid, spam".to_string(), refused]);
+    assert_eq!(world.transcript(bob), ["out of tea: cid, spam".to_string(), refused]);
 }
 
 #[test]
 fn stale_admission_reveals_nothing_to_banned_user() {
     let (mut world, [_, (bob, of_bob)]) = closed();
-    world.asks(bob, |n| asked(n, &FollowAccount {}));
+    world.exchange(bob, |n| numbered_request(n, &FollowAccount {}));
     let mut three = RemoteWriter::new(3);
-    let mut is_told_of_the_room = |news: Frame| {
+    let mut learns_of_room = |news: Frame| {
         world.input(Input::Frame(LinkId(3), news));
-        world.heard(bob).iter().any(|told| told == "fact 9")
+        world.transcript(bob).iter().any(|line| line == "fact 9")
     };
-    assert!(is_told_of_the_room(three.lets_in(of_bob.account)));
-    assert!(!is_told_of_the_room(three.bans(of_bob.account)));
-    assert!(!is_told_of_the_room(three.lets_in(of_bob.account)));
+    assert!(learns_of_room(three.lets_in(of_bob.account)));
+    assert!(!learns_of_room(three.bans(of_bob.account)));
+    assert!(!learns_of_room(three.lets_in(of_bob.account)));
 }
 
 #[test]
@@ -192,37 +188,37 @@ fn message_read_from_disk_after_restart_is_still_withheld() {
     let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
-    world.input(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
+    world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     let mut again = restarted(&world);
     let ids = [of_ann, of_bob].map(|welcome| again.again(&welcome, Vec::new()));
     for id in ids {
         again.take(id);
         let open =
             |n| Open { request: RequestId(n), room: "tea".into(), last: 9, mode: Mode::Watch };
-        let told = again.asks(id, |n| Request::from(open(n))).concat();
-        assert!(told.contains("open tea: , not complete"), "{told}");
+        let received = again.exchange(id, |n| Request::from(open(n))).concat();
+        assert!(received.contains("open tea: , not complete"), "{received}");
     }
     again.input(Input::Frame(LinkId(3), ban));
-    let heard = ids.map(|id| again.heard(id).concat());
-    assert!(heard[0].contains("zoe: he is gone"), "{heard:?}");
-    assert!(!heard[1].contains("zoe: he is gone"), "{heard:?}");
+    let transcripts = ids.map(|id| again.transcript(id).concat());
+    assert!(transcripts[0].contains("zoe: he is gone"), "{transcripts:?}");
+    assert!(!transcripts[1].contains("zoe: he is gone"), "{transcripts:?}");
 }
 
 #[test]
 fn message_with_lost_dependency_is_eventually_shown() {
     let (mut world, [(ann, _), _]) = closed();
     let lost = RemoteWriter { seq: 7, ..RemoteWriter::new(9) };
-    world.input(Input::Frame(LinkId(2), RemoteWriter::new(2).says("hello", vec![lost.last()])));
-    let mut heard = Vec::new();
+    world.input(Input::Frame(LinkId(2), RemoteWriter::new(2).message("hello", vec![lost.last()])));
+    let mut received = Vec::new();
     for _ in 0..15 {
         world.pass_ms(1000);
         for n in [2, 3] {
             world.input(Input::Frame(LinkId(n), Frame::Have(Haves { haves: Vec::new() })));
         }
-        heard.push(world.heard(ann).iter().any(|told| told.ends_with("zoe: hello")));
+        received.push(world.transcript(ann).iter().any(|line| line.ends_with("zoe: hello")));
     }
-    assert!(!heard[..9].contains(&true), "{heard:?}");
-    assert!(heard.contains(&true), "{heard:?}");
+    assert!(!received[..9].contains(&true), "{received:?}");
+    assert!(received.contains(&true), "{received:?}");
 }
 
 #[test]
@@ -234,28 +230,28 @@ fn private_message_names_last_removal_and_replicates_with_it() {
     world.take(ann);
     let (request, to, mid) = (world.request(), room("tea"), Mid::at(world.now.wall_ms, 1));
     let (text, level) = ("he is gone".into(), Level::Replicated);
-    world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
-    let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    assert_eq!(line.besides().access, [three.last()]);
+    world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
+    let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    assert_eq!(message.besides().access, [three.last()]);
     world.has(2, 0);
-    assert!(!world.heard(ann).concat().contains("replicated"), "the ban is on one disk");
+    assert!(!world.transcript(ann).concat().contains("replicated"), "the ban is on one disk");
     let have = Have { log: three.log, upto: 1, chain: three.chain };
     world.input(Input::Frame(LinkId(3), Frame::Have(Haves { haves: vec![have] })));
-    assert!(world.heard(ann).concat().contains("replicated on 2"));
+    assert!(world.transcript(ann).concat().contains("replicated on 2"));
 }
 
 #[test]
 fn withheld_moved_message_is_shown_as_moved() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
-    world.input(Input::Frame(LinkId(3), three.says("hello", Vec::new())));
-    assert_eq!(world.heard(ann), ["zoe: hello"]);
+    world.input(Input::Frame(LinkId(3), three.message("hello", Vec::new())));
+    assert_eq!(world.transcript(ann), ["zoe: hello"]);
     let ban = three.bans(of_bob.account);
     // The same message, which server 2 accepted earlier.
-    world.input(Input::Frame(LinkId(2), two.says("hello", vec![three.last()])));
-    assert_eq!(world.heard(ann), NOTHING);
+    world.input(Input::Frame(LinkId(2), two.message("hello", vec![three.last()])));
+    assert_eq!(world.transcript(ann), NOTHING);
     world.input(Input::Frame(LinkId(3), ban));
-    assert_eq!(world.heard(ann), ["moved zoe: hello"]);
+    assert_eq!(world.transcript(ann), ["moved zoe: hello"]);
 }
 
 /// An account's password is set on another server.
@@ -263,7 +259,7 @@ fn sets_password(three: &mut RemoteWriter, account: AccountId) -> Frame {
     let value = postcard::to_allocvec(&(Mid::new(9), "hash")).unwrap();
     let (nick, feature) = ("ann".into(), accounts::ACCOUNT);
     let change = Change { nick, feature, about: accounts::PASSWORD, merge: Merge::Last, value };
-    three.writes_as(account, RoomId::own(account), (Change::KIND, change.encode()))
+    three.writes_as(account, RoomId::own(account), Change::KIND, change.encode())
 }
 
 /// A direct message from an account on another server.
@@ -295,12 +291,12 @@ fn a_revoked_token_is_not_shown_a_later_direct_message_even_after_a_restart() {
             world = restarted(&world);
             [ann, bob] = [&of_ann, &of_bob].map(|welcome| world.again(welcome, Vec::new()));
         }
-        let early = [ann, bob].map(|id| world.heard(id).concat());
+        let early = [ann, bob].map(|id| world.transcript(id).concat());
         assert!(!early.concat().contains("secret"), "{early:?}");
         world.input(Input::Frame(LinkId(3), password));
-        let revoked = world.heard(ann).concat();
+        let revoked = world.transcript(ann).concat();
         assert!(revoked.starts_with("BadToken") && !revoked.contains("secret"), "{revoked}");
-        assert_eq!(world.heard(bob), ["zoe to you: secret"], "it was only delayed");
+        assert_eq!(world.transcript(bob), ["zoe to you: secret"], "it was only delayed");
     }
 }
 
@@ -313,7 +309,7 @@ fn private_messages_name_a_revocation_until_every_server_has_it() {
         let bob = world.again(&of_bob, Vec::new());
         let named = |world: &mut World, mid: u128| {
             [room("tea"), account(of_ann.account), room("lobby")].map(|to| {
-                world.say(bob, to, mid, "hello");
+                world.send_message(bob, to, mid, "hello");
                 let sent = world.written.iter().rfind(|event| event.identity().is_some());
                 sent.unwrap().besides().access.contains(&three.last())
             })

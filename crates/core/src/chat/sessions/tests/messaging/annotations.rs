@@ -9,12 +9,13 @@ use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::{Feature, History, Tell};
 use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::store::register::FeatureKey;
 use crate::types::event::{Identity, Merge, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageUpdate, Reply};
-use crate::types::time::Hlc;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, Item, Level, Line, Mode, Request, Send};
 
 #[derive(Clone, Copy)]
@@ -41,18 +42,18 @@ fn lobby() -> Lobby {
     Lobby { world, ann, bob }
 }
 
-fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
     let read = |item: &Arc<Item>| match &**item {
-        Item::Fact(fact) => T::read(fact),
+        Item::Fact(update) => T::read(update),
         _ => None,
     };
     items.iter().filter_map(read).collect()
 }
 
 /// A message's text, followed by its reactions and its number of replies.
-fn describe(line: &Line) -> String {
-    let mut text = line.event.text().unwrap().to_owned();
-    let annotations = line.event.details().annotations.unwrap_or_default();
+fn describe(entry: &Line) -> String {
+    let mut text = entry.event.text().unwrap().to_owned();
+    let annotations = entry.event.details().annotations.unwrap_or_default();
     for reaction in annotations.reactions {
         text += &format!(" {}{}", reaction.emoji, reaction.count());
     }
@@ -63,11 +64,11 @@ fn describe(line: &Line) -> String {
 }
 
 fn page(items: &[Arc<Item>]) -> Vec<String> {
-    let lines = items.iter().find_map(|item| match &**item {
+    let entries = items.iter().find_map(|item| match &**item {
         Item::Page(page) => Some(&page.lines),
         _ => None,
     });
-    lines.unwrap().iter().map(describe).collect()
+    entries.unwrap().iter().map(describe).collect()
 }
 
 impl Lobby {
@@ -76,19 +77,19 @@ impl Lobby {
         let send =
             Send { request, to: room("lobby"), mid, text: text.into(), level: Level::Stored };
         let request = reply.map_or(Request::Send(send.clone()), |to| SendReply::request(send, to));
-        self.world.ask(by.session, request);
+        self.world.submit(by.session, request);
         Identity { room: RoomId::public("lobby"), account: by.account, mid }
     }
 
-    fn ask(&mut self, by: User, feature: &impl Feature) -> Vec<Arc<Item>> {
+    fn submit(&mut self, by: User, feature: &impl Feature) -> Vec<Arc<Item>> {
         self.world.take(by.session);
         let request = self.world.request();
-        self.world.ask(by.session, asked(request.0, feature));
+        self.world.submit(by.session, numbered_request(request.0, feature));
         self.world.take(by.session)
     }
 
     fn refusal(&mut self, by: User, feature: &impl Feature) -> Option<Code> {
-        let items = self.ask(by, feature);
+        let items = self.submit(by, feature);
         let code = refused(&items).pop().map(|(_, code)| code);
         assert_eq!(code.is_none(), items.iter().any(|item| matches!(**item, Item::Done(_))));
         code
@@ -98,12 +99,12 @@ impl Lobby {
         let request = self.world.request();
         let history = History { request, of: room("lobby"), before: None, limit: 50 };
         self.world.take(self.bob.session);
-        self.world.ask(self.bob.session, history.into());
+        self.world.submit(self.bob.session, history.into());
         page(&self.world.take(self.bob.session))
     }
 
     fn select(&mut self, selection: Selection) -> Vec<String> {
-        page(&self.ask(self.bob, &ReadMessages::new(RoomId::public("lobby"), selection)))
+        page(&self.submit(self.bob, &ReadMessages::new(RoomId::public("lobby"), selection)))
     }
 
     fn is_on_disk(&self, text: &str) -> bool {
@@ -119,7 +120,7 @@ fn only_the_author_edits_and_everyone_sees_the_new_text() {
     let edit = EditMessage::new(message, "t".repeat(TEXT_BYTES_MAX));
     assert_eq!(lobby.refusal(lobby.ann, &edit), Some(Code::Forbidden));
     assert_eq!(lobby.refusal(lobby.bob, &edit), None);
-    let updates = facts::<MessageUpdate>(&lobby.world.take(lobby.ann.session));
+    let updates = updates_of::<MessageUpdate>(&lobby.world.take(lobby.ann.session));
     let texts = Vec::from_iter(updates.iter().map(|u| &u.annotations.edit.as_ref().unwrap().text));
     assert_eq!(texts, [&edit.text]);
     assert_eq!(lobby.history(), [edit.text]);
@@ -131,8 +132,8 @@ fn released_client_gets_current_history_and_no_updates() {
     let (old, _) = lobby.world.guest("old");
     let message = lobby.send(lobby.ann, 1, "tee", None);
     lobby.world.open(old, "lobby", Mode::Join);
-    lobby.ask(lobby.ann, &EditMessage::new(message, "tea".into()));
-    lobby.ask(lobby.ann, &StartTyping::new(message.room));
+    lobby.submit(lobby.ann, &EditMessage::new(message, "tea".into()));
+    lobby.submit(lobby.ann, &StartTyping::new(message.room));
     assert!(lobby.world.take(old).iter().all(|item| matches!(**item, Item::Token(_))));
     lobby.bob.session = old;
     assert_eq!(lobby.history(), ["tea"]);
@@ -143,8 +144,8 @@ fn deletion_hides_at_once_and_erases_the_message_with_its_annotations() {
     let mut lobby = lobby();
     let message = lobby.send(lobby.bob, 1, "hunter2", None);
     let other = lobby.send(lobby.ann, 2, "stays", None);
-    lobby.ask(lobby.bob, &EditMessage::new(message, "hunter3".into()));
-    lobby.ask(lobby.ann, &React::new(message, "🙈".into(), true));
+    lobby.submit(lobby.bob, &EditMessage::new(message, "hunter3".into()));
+    lobby.submit(lobby.ann, &React::new(message, "🙈".into(), true));
     assert_eq!(lobby.refusal(lobby.bob, &DeleteMessage::new(other)), Some(Code::Forbidden));
     assert_eq!(lobby.refusal(lobby.ann, &DeleteMessage::new(message)), None);
     assert_eq!(lobby.history(), ["stays"]);
@@ -159,12 +160,12 @@ fn deletion_hides_at_once_and_erases_the_message_with_its_annotations() {
 fn resent_deleted_message_is_acknowledged_and_not_stored() {
     let mut lobby = lobby();
     let message = lobby.send(lobby.bob, 1, "hunter2", None);
-    lobby.ask(lobby.bob, &DeleteMessage::new(message));
+    lobby.submit(lobby.bob, &DeleteMessage::new(message));
     lobby.world.pass_ms(2000);
     lobby.send(lobby.bob, 1, "hunter2", None);
     let items = lobby.world.take(lobby.bob.session);
     assert_eq!(acknowledged(&items).len(), 1);
-    assert!(facts::<MessageUpdate>(&items)[0].annotations.is_deleted);
+    assert!(updates_of::<MessageUpdate>(&items)[0].annotations.is_deleted);
     assert!(!lobby.is_on_disk("hunter2"));
 }
 
@@ -172,10 +173,10 @@ fn resent_deleted_message_is_acknowledged_and_not_stored() {
 fn deleting_a_pinned_message_unpins_it() {
     let mut lobby = lobby();
     let message = lobby.send(lobby.bob, 1, "rules", None);
-    let (room, author, line) = (message.room, message.account, message.mid);
-    lobby.ask(lobby.ann, &Pin { room, author, line, place: Place::Up });
+    let (room, author, mid) = (message.room, message.account, message.mid);
+    lobby.submit(lobby.ann, &Pin { room, author, line: mid, place: Place::Up });
     assert_eq!(PinCount::of(&lobby.world.replica.chat.rooms, room).lines, 1);
-    lobby.ask(lobby.bob, &DeleteMessage::new(message));
+    lobby.submit(lobby.bob, &DeleteMessage::new(message));
     assert_eq!(PinCount::of(&lobby.world.replica.chat.rooms, room).lines, 0);
 }
 
@@ -187,7 +188,7 @@ fn reactions_are_counted_once_per_user_and_limited() {
         assert_eq!(lobby.refusal(by, &React::new(message, "👍".into(), add)), None);
     }
     assert_eq!(lobby.history(), ["tea 👍2"]);
-    lobby.ask(lobby.ann, &React::new(message, "👍".into(), false));
+    lobby.submit(lobby.ann, &React::new(message, "👍".into(), false));
     assert_eq!(lobby.history(), ["tea 👍1"]);
     assert_eq!(
         lobby.refusal(lobby.ann, &React::new(message, "x".into(), true)),
@@ -207,7 +208,7 @@ fn reaction_that_arrives_after_its_removal_does_not_count() {
     for (id, add) in [(3, false), (2, true)] {
         let (request, react) = (lobby.world.request(), React::new(message, "👍".into(), add));
         let request = crate::kit::feature_request(request, Mid::at(WALL_MS, id), &react);
-        lobby.world.ask(lobby.bob.session, request);
+        lobby.world.submit(lobby.bob.session, request);
         assert_eq!(refused(&lobby.world.take(lobby.bob.session)), []);
     }
     assert_eq!(lobby.history(), ["tea"]);
@@ -224,7 +225,7 @@ fn replies_stay_in_the_timeline_and_form_a_thread() {
     assert_eq!(lobby.history(), ["tea? +2", "yes", "other", "good"]);
     let thread = Selection::Thread { root: root.into(), before: None, limit: 50 };
     assert_eq!(lobby.select(thread.clone()), ["yes", "good"]);
-    let updates = facts::<MessageUpdate>(&lobby.ask(lobby.bob, &DeleteMessage::new(yes)));
+    let updates = updates_of::<MessageUpdate>(&lobby.submit(lobby.bob, &DeleteMessage::new(yes)));
     let updates = Vec::from_iter(updates.iter().map(|u| (u.message, u.annotations.replies)));
     assert_eq!(updates, [(root, 1), (yes, 0)]);
     assert_eq!(lobby.select(thread), ["good"]);
@@ -246,8 +247,8 @@ fn messages_are_selected_by_id_and_forwards() {
 fn typing_reaches_the_others_only() {
     let mut lobby = lobby();
     let room = RoomId::public("lobby");
-    assert_eq!(facts::<Typing>(&lobby.ask(lobby.ann, &StartTyping::new(room))), []);
-    let seen = facts::<Typing>(&lobby.world.take(lobby.bob.session));
+    assert_eq!(updates_of::<Typing>(&lobby.submit(lobby.ann, &StartTyping::new(room))), []);
+    let seen = updates_of::<Typing>(&lobby.world.take(lobby.bob.session));
     assert_eq!(seen, [Typing::new(room, lobby.ann.account, "ann".into())]);
 }
 
@@ -256,13 +257,13 @@ fn erased_account_loses_its_messages_reactions_and_replies() {
     let mut lobby = lobby();
     let root = lobby.send(lobby.bob, 1, "stays", None);
     let reply = lobby.send(lobby.ann, 2, "hunter2", Some(Reply::to(root.into(), None)));
-    lobby.ask(lobby.ann, &EditMessage::new(reply, "hunter3".into()));
-    lobby.ask(lobby.ann, &React::new(root, "🙈".into(), true));
+    lobby.submit(lobby.ann, &EditMessage::new(reply, "hunter3".into()));
+    lobby.submit(lobby.ann, &React::new(root, "🙈".into(), true));
     assert_eq!(lobby.history(), ["stays 🙈1 +1", "hunter3"]);
     let (account, now) = (lobby.ann.account, lobby.world.now);
     let crate::replica::Replica { node, chat } = &mut lobby.world.replica;
-    let register = (ERASED_ACCOUNT, RoomId::cluster(), account.bits());
-    let by = (account, None, Hlc::default());
+    let register = FeatureKey::new(ERASED_ACCOUNT, RoomId::cluster(), account.bits());
+    let by = Author::without_session(account);
     chat.write_change(node, now, by, register, Merge::First, &()).unwrap();
     lobby.world.run_until_idle();
     assert_eq!(lobby.history(), ["stays"]);

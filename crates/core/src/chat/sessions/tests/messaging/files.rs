@@ -12,9 +12,9 @@ use crate::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTi
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, History, Kick, Tell as _};
-use crate::chat::sessions::tests::admin::owner::{DAY_MS, ask, owned};
+use crate::chat::sessions::tests::admin::owner::{DAY_MS, owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
-    PASSWORD, come_in, devices, log_in, register,
+    PASSWORD, attach_logged_in, devices, log_in, register,
 };
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -61,20 +61,21 @@ impl Setup {
 
     #[track_caller]
     fn succeeds(&mut self, by: User, request: &impl Feature) {
-        assert_eq!(ask(&mut self.world, by.0, request), "done");
+        assert_eq!(submit(&mut self.world, by.0, request), "done");
     }
 
     /// Sends a file's message with this ID. An error is the reason for its refusal.
     fn send_as(
         &mut self,
         by: User,
-        (to, id): (Target, u64),
+        to: Target,
+        id: u64,
         text: String,
         file: Attachment,
     ) -> Result<Identity, String> {
         let (request, mid) = (self.world.request(), Mid::at(WALL_MS, id.into()));
         let send = Send { request, to, mid, text, level: Level::Stored };
-        self.world.ask(by.0, SendFile::request(send, None, file));
+        self.world.submit(by.0, SendFile::request(send, None, file));
         match &**self.world.take(by.0).iter().find(|item| item.request() == request).unwrap() {
             Item::Sent(sent) => Ok(Identity { room: sent.room, account: by.1, mid }),
             Item::Refused(refused) => Err(refused.reason.clone()),
@@ -84,27 +85,27 @@ impl Setup {
 
     fn send(&mut self, by: User, size: u64) -> Result<Identity, String> {
         let (id, file) = (self.world.request().0, file(size));
-        self.send_as(by, (room("tea"), id), file.text_with("at dawn"), file)
+        self.send_as(by, room("tea"), id, file.text_with("at dawn"), file)
     }
 
     fn ticket(&mut self, session: SessionId, message: Identity) -> Option<FileTicket> {
         let request = self.world.request();
         let get = GetFileTickets::new(message.room, vec![message.into()]);
-        self.world.ask(session, asked(request.0, &get));
+        self.world.submit(session, numbered_request(request.0, &get));
         let tickets = self.world.take(session).iter().find_map(|item| match &**item {
-            Item::Fact(fact) => FileTickets::read(fact),
+            Item::Fact(update) => FileTickets::read(update),
             _ => None,
         })?;
         FileTicket::open(&tickets.files[0].ticket, &self.world.replica.node.config.token_key)
     }
 
     fn transfer(&self, ticket: &FileTicket) -> Result<(), RefusalCode> {
-        let Ok(FileLookup::Live(line, _)) =
+        let Ok(FileLookup::Live(entry, _)) =
             look_up(self.world.disk.as_ref().unwrap(), &ticket.message)
         else {
             panic!("the message is gone")
         };
-        let allowed = self.world.replica.authorize_transfer(self.world.now, ticket, Some(&line));
+        let allowed = self.world.replica.authorize_transfer(self.world.now, ticket, Some(&entry));
         allowed.map_err(|refusal| refusal.code)
     }
 
@@ -123,8 +124,10 @@ impl Setup {
 
     fn newest(&mut self) -> Line {
         let request = self.world.request();
-        self.world
-            .ask(self.ann.0, History { request, of: room("tea"), before: None, limit: 1 }.into());
+        self.world.submit(
+            self.ann.0,
+            History { request, of: room("tea"), before: None, limit: 1 }.into(),
+        );
         let page = self.world.take(self.ann.0).into_iter().find_map(|item| match &*item {
             Item::Page(page) => page.lines.last().cloned(),
             _ => None,
@@ -148,7 +151,7 @@ fn each_limit_refuses_early_and_when_sending_and_says_what_to_do() {
         restrict(&mut setup);
         let reason = setup.send(setup.bob, 2001).unwrap_err();
         assert!(reason.starts_with(&format!("the file is 2 kB, but {expected}")), "{reason}");
-        let early = ask(&mut setup.world, setup.bob.0, &CheckUpload::new(2001));
+        let early = submit(&mut setup.world, setup.bob.0, &CheckUpload::new(2001));
         assert!(early.ends_with(&reason), "{early}");
         setup.succeeds(setup.bob, &CheckUpload::new(2000));
         setup.send(setup.bob, 2000).unwrap();
@@ -167,7 +170,7 @@ fn usage_counts_a_resent_file_once_survives_a_restart_and_ends_with_deletion() {
     let mut setup = Setup::new();
     setup.limits().account_file_bytes = 1000;
     let [message, again] = [(); 2].map(|()| {
-        setup.send_as(setup.bob, (room("tea"), 999), file(1000).text_with(""), file(1000)).unwrap()
+        setup.send_as(setup.bob, room("tea"), 999, file(1000).text_with(""), file(1000)).unwrap()
     });
     assert_eq!(message, again);
     let disk = setup.world.disk.as_ref().unwrap();
@@ -187,7 +190,7 @@ fn false_label_and_unsafe_name_are_refused() {
         (file(2).text_with(""), file(1), "the text must start with the file's label"),
         (hostile.text_with(""), hostile, "the file's name contains a path"),
     ] {
-        let reason = setup.send_as(setup.bob, (room("tea"), 999), text, file).unwrap_err();
+        let reason = setup.send_as(setup.bob, room("tea"), 999, text, file).unwrap_err();
         assert!(reason.starts_with(expected), "{reason}");
     }
 }
@@ -201,16 +204,16 @@ fn kick_and_ban_end_a_ticket_in_public_and_private_rooms() {
         }
         let ticket = setup.bobs_ticket();
         if is_ban {
-            let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+            let action = BanAction::Banned { for_ms: 0, reason: String::new() };
             setup.succeeds(
                 setup.ann,
-                &Ban { room: tea(), whom: UserRef::Account(setup.bob.1), sentence },
+                &Ban { room: tea(), whom: UserRef::Account(setup.bob.1), sentence: action },
             );
         } else {
             let (request, room, nick) = (setup.world.request(), "tea".into(), "bob".into());
             setup
                 .world
-                .ask(setup.ann.0, Kick { request, room, nick, reason: String::new() }.into());
+                .submit(setup.ann.0, Kick { request, room, nick, reason: String::new() }.into());
         }
         assert_eq!(setup.transfer(&ticket), FORBIDDEN);
         assert_eq!(setup.ticket(setup.bob.0, ticket.message), None);
@@ -223,7 +226,7 @@ fn leaving_ends_a_ticket_only_once_the_room_is_private() {
     let (ticket, request) = (setup.bobs_ticket(), setup.world.request());
     setup
         .world
-        .ask(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
+        .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
     assert_eq!(setup.transfer(&ticket), Ok(()));
     setup.make_private();
     assert_eq!(setup.transfer(&ticket), FORBIDDEN);
@@ -247,10 +250,10 @@ fn suspension_and_account_deletion_end_a_ticket() {
 fn ticket_ends_with_the_login_that_asked_for_it() {
     let mut setup = Setup::new();
     let as_guest = setup.bobs_ticket();
-    setup.world.asks(setup.bob.0, register("bob"));
+    setup.world.exchange(setup.bob.0, register("bob"));
     assert_eq!(setup.transfer(&as_guest), FORBIDDEN);
     let phone = log_in(&mut setup.world, 2, "bob", PASSWORD).unwrap();
-    come_in(&mut setup.world, &phone);
+    attach_logged_in(&mut setup.world, &phone);
     let tickets = [setup.bob.0, phone.0].map(|it| setup.ticket(it, as_guest.message).unwrap());
     assert_eq!(tickets.map(|it| setup.transfer(&it)), [Ok(()); 2]);
     let devices = devices(&mut setup.world, setup.bob.0);
@@ -273,8 +276,8 @@ fn ticket_lasts_between_half_a_day_and_a_day() {
 fn only_its_two_users_get_tickets_for_a_direct_message() {
     let mut setup = Setup::new();
     let (session, welcome) = setup.world.guest("cid");
-    let to = (account(welcome.account), 999);
-    let message = setup.send_as(setup.bob, to, file(1).text_with(""), file(1)).unwrap();
+    let to = account(welcome.account);
+    let message = setup.send_as(setup.bob, to, 999, file(1).text_with(""), file(1)).unwrap();
     for user in [setup.bob.0, session] {
         let ticket = setup.ticket(user, message).unwrap();
         assert_eq!(setup.transfer(&ticket), Ok(()));
@@ -288,7 +291,7 @@ fn too_many_tickets_at_once_are_refused() {
     let message = setup.send(setup.ann, 1).unwrap();
     let get = |count| GetFileTickets::new(tea(), vec![message.into(); count]);
     setup.succeeds(setup.bob, &get(SELECTED_MAX));
-    assert!(ask(&mut setup.world, setup.bob.0, &get(SELECTED_MAX + 1)).contains("at most"));
+    assert!(submit(&mut setup.world, setup.bob.0, &get(SELECTED_MAX + 1)).contains("at most"));
 }
 
 #[test]
@@ -315,10 +318,10 @@ fn edit_changes_or_removes_only_the_caption() {
         assert_eq!(event.details().annotations.unwrap().edit.unwrap().text, caption);
     }
     let too_long = EditMessage::new(message, "x".repeat(TEXT_BYTES_MAX));
-    assert!(ask(&mut setup.world, setup.bob.0, &too_long).contains("the limit is"));
+    assert!(submit(&mut setup.world, setup.bob.0, &too_long).contains("the limit is"));
 
-    setup.world.say(setup.bob.0, room("tea"), 999, "no file");
+    setup.world.send_message(setup.bob.0, room("tea"), 999, "no file");
     let plain = setup.newest().identity().unwrap();
-    let empty = ask(&mut setup.world, setup.bob.0, &EditMessage::new(plain, String::new()));
+    let empty = submit(&mut setup.world, setup.bob.0, &EditMessage::new(plain, String::new()));
     assert!(empty.ends_with("the text is empty"), "{empty}");
 }

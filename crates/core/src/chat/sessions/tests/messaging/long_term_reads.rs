@@ -2,7 +2,7 @@
 
 use crate::chat::Chat;
 use crate::chat::features::timeline::read_state::{self, ReadState};
-use crate::chat::sessions::tests::delivery::fanout::told_by_s2;
+use crate::chat::sessions::tests::delivery::fanout::deliver_from_s2;
 use crate::chat::sessions::tests::delivery::follow::{follow, last, later, mark};
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
@@ -21,13 +21,13 @@ const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 fn lobby() -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let people = ["ann", "bob"].map(|nick| {
+    let users = ["ann", "bob"].map(|nick| {
         let (id, welcome) = world.guest(nick);
         world.open(id, "lobby", Mode::Join);
         world.input(Input::SessionDown(id));
         welcome
     });
-    (world, people)
+    (world, users)
 }
 
 /// Uses a feature, so that first-release servers cannot rejoin.
@@ -55,7 +55,7 @@ fn started_again(mut world: World, week: u64) -> World {
 fn reads(world: &mut World, [ann, bob]: &[Welcome; 2], nth: u128) -> usize {
     let [from, to] = [ann, bob].map(|who| world.again(who, Vec::new()));
     world.open(from, "lobby", Mode::Join);
-    world.say(from, room("lobby"), nth, "hello");
+    world.send_message(from, room("lobby"), nth, "hello");
     let key = last(world);
     mark(world, to, key);
     [Input::Drain, Input::Resume].into_iter().for_each(|input| world.input(input));
@@ -65,21 +65,21 @@ fn reads(world: &mut World, [ann, bob]: &[Welcome; 2], nth: u128) -> usize {
 /// Bob reads the lobby once a week. Returns the final world and the number of logs tracked each
 /// week.
 fn after(weeks: u64) -> (World, [Welcome; 2], Vec<usize>) {
-    let (mut world, people) = lobby();
+    let (mut world, users) = lobby();
     use_a_feature(&mut world);
-    let mut kept = Vec::new();
+    let mut stored = Vec::new();
     for week in 1..=weeks {
         world = started_again(world, week);
-        kept.push(reads(&mut world, &people, week.into()));
+        stored.push(reads(&mut world, &users, week.into()));
     }
-    (world, people, kept)
+    (world, users, stored)
 }
 
 #[test]
 fn read_state_does_not_grow_over_years() {
-    let (.., kept) = after(104);
-    assert_eq!(kept[..6], [1, 2, 3, 4, 5, 5]);
-    assert_eq!(kept.iter().max(), Some(&5), "the runs of a month");
+    let (.., stored) = after(104);
+    assert_eq!(stored[..6], [1, 2, 3, 4, 5, 5]);
+    assert_eq!(stored.iter().max(), Some(&5), "the runs of a month");
 }
 
 #[test]
@@ -87,64 +87,64 @@ fn message_two_weeks_late_is_unread_and_five_weeks_late_is_not() {
     let (mut world, [_, bob], _) = after(10);
     let id = world.again(&bob, Vec::new());
     assert_eq!(follow(&mut world, id), ["lobby 0/0 ann: hello", "~done"]);
-    told_by_s2(&mut world, 1, &[(5 * WEEK_MS, 1, "too late"), (8 * WEEK_MS, 2, "late")]);
+    deliver_from_s2(&mut world, 1, &[(5 * WEEK_MS, 1, "too late"), (8 * WEEK_MS, 2, "late")]);
     assert_eq!(later(&mut world, id), ["lobby 1/0 ann: hello"]);
 }
 
 #[test]
 fn message_is_unread_after_clocks_were_months_ahead() {
-    let (world, people, _) = after(10);
+    let (world, users, _) = after(10);
     let mut world = started_again(world, 40);
-    reads(&mut world, &people, 40);
+    reads(&mut world, &users, 40);
     let mut world = started_again(world, 11);
-    let [ann, bob] = [0, 1].map(|nth| world.again(&people[nth], Vec::new()));
+    let [ann, bob] = [0, 1].map(|nth| world.again(&users[nth], Vec::new()));
     world.open(ann, "lobby", Mode::Join);
-    world.say(ann, room("lobby"), 11, "hello");
+    world.send_message(ann, room("lobby"), 11, "hello");
     assert_eq!(follow(&mut world, bob), ["lobby 1/0 ann: hello", "~done"]);
 }
 
 #[test]
 fn far_future_message_stays_read() {
-    let (mut world, people, _) = after(1);
-    told_by_s2(&mut world, 1, &[(20 * WEEK_MS, 1, "ahead")]);
-    let id = world.again(&people[1], Vec::new());
+    let (mut world, users, _) = after(1);
+    deliver_from_s2(&mut world, 1, &[(20 * WEEK_MS, 1, "ahead")]);
+    let id = world.again(&users[1], Vec::new());
     let hlc = Hlc::at_ms(WALL_MS + 20 * WEEK_MS);
     mark(&mut world, id, Key { hlc, origin: Origin::at(WALL_MS, 2), seq: 1 });
     for week in 2..10 {
         world.input(Input::Drain);
         world = started_again(world, week);
-        reads(&mut world, &people, week.into());
+        reads(&mut world, &users, week.into());
     }
-    let id = world.again(&people[1], Vec::new());
+    let id = world.again(&users[1], Vec::new());
     assert_eq!(follow(&mut world, id), ["lobby 0/0 zoe: ahead", "~done"]);
 }
 
 #[test]
 fn legacy_marks_are_used_until_older_servers_cannot_return() {
-    let (mut world, people) = lobby();
-    let (lobby, bob) = (RoomId::public("lobby"), people[1].account);
-    let kept = |world: &World| {
+    let (mut world, users) = lobby();
+    let (lobby, bob) = (RoomId::public("lobby"), users[1].account);
+    let stored = |world: &World| {
         let registers = &world.disk.as_ref().unwrap().registers;
         let changed = RegisterKey::Feature(read_state::FEATURE_ID, lobby, bob.bits());
         [RegisterKey::Mark(lobby, bob), changed].map(|name| registers.contains_key(&name))
     };
-    reads(&mut world, &people, 1);
-    assert_eq!(kept(&world), [true, false]);
+    reads(&mut world, &users, 1);
+    assert_eq!(stored(&world), [true, false]);
     use_a_feature(&mut world);
-    reads(&mut world, &people, 2);
-    assert_eq!(kept(&world), [true, true]);
+    reads(&mut world, &users, 2);
+    assert_eq!(stored(&world), [true, true]);
 }
 
 #[test]
 fn marker_ids_are_not_indexed_on_disk() {
-    let (mut world, people) = lobby();
+    let (mut world, users) = lobby();
     use_a_feature(&mut world);
     let names = |world: &World| {
         let keys = world.disk.as_ref().unwrap().keys.keys();
         keys.filter(|identity| identity.is_of_change()).count()
     };
     let before = names(&world);
-    reads(&mut world, &people, 1);
+    reads(&mut world, &users, 1);
     assert_eq!(names(&world), before);
 }
 
@@ -155,20 +155,20 @@ fn written_at_once(ms: u64) -> [usize; 3] {
     use_a_feature(&mut world);
     world.pass_ms(ms);
     let (tea, bob) = (RoomId::public("tea"), bob.account);
-    let says = |log| {
+    let marker_change = |log| {
         let mut read = ReadState::default();
         read.add(Key { hlc: Hlc::at_ms(WALL_MS), origin: Origin::new(log), seq: 7 });
         read.to_change(bob)
     };
     let (about, now) = ((tea, bob, Mid::new(1)), world.now);
-    world.replica.append_change(now, Hlc::default(), about, &says(8)).unwrap();
+    world.replica.append_change(now, Hlc::default(), about, &marker_change(8)).unwrap();
     world.run_until_idle();
-    let other = RemoteWriter::new(2).writes((Change::KIND, says(9).encode()));
+    let other = RemoteWriter::new(2).writes((Change::KIND, marker_change(9).encode()));
     world.input(Input::Frame(LinkId(2), other));
     let Chat { rooms, marks, .. } = &world.replica.chat;
-    let [kept, counts] = [ReadState::of(rooms, tea, bob), marks.read_state(rooms, (bob, tea))];
+    let [stored, counts] = [ReadState::of(rooms, tea, bob), marks.read_state(rooms, (bob, tea))];
     world.pass_ms(60_000);
-    [kept.len(), counts.len(), ReadState::of(&world.replica.chat.rooms, tea, bob).len()]
+    [stored.len(), counts.len(), ReadState::of(&world.replica.chat.rooms, tea, bob).len()]
 }
 
 #[test]

@@ -23,13 +23,13 @@ fn linked() -> (World, SessionId, SessionId) {
     (world, ann, bob)
 }
 
-fn ask_page(world: &mut World, reader: SessionId) {
+fn request_page(world: &mut World, reader: SessionId) {
     let request = world.request();
     let history = History { request, of: room("lobby"), before: None, limit: 10 };
-    world.ask(reader, Request::from(history));
+    world.submit(reader, Request::from(history));
 }
 
-fn told_page(world: &mut World, reader: SessionId) -> Page {
+fn received_page(world: &mut World, reader: SessionId) -> Page {
     let items = world.take(reader);
     let page = items.iter().find_map(|item| match &**item {
         Item::Page(page) => Some(page.clone()),
@@ -41,13 +41,13 @@ fn told_page(world: &mut World, reader: SessionId) -> Page {
 /// Whether a page is reported complete while all servers are linked.
 #[track_caller]
 fn is_complete(world: &mut World, reader: SessionId) -> bool {
-    ask_page(world, reader);
-    let page = told_page(world, reader);
+    request_page(world, reader);
+    let page = received_page(world, reader);
     assert_eq!(page.unreachable, []);
     page.complete
 }
 
-fn says_it_holds(world: &mut World, n: u8, haves: Vec<Have>) {
+fn announce_holdings(world: &mut World, n: u8, haves: Vec<Have>) {
     world.input(Input::Frame(LinkId(n.into()), Frame::Vector(Haves { haves })));
 }
 
@@ -63,7 +63,7 @@ fn page_is_incomplete_until_every_link_reports_its_state() {
     world.input(Input::LinkUp(LinkId(3), peer(3)));
     assert!(!is_complete(&mut world, bob), "what s3 holds is not known");
     let log = Log::of(Origin::new(77));
-    says_it_holds(&mut world, 3, vec![Have { log, upto: 5, chain: 1 }]);
+    announce_holdings(&mut world, 3, vec![Have { log, upto: 5, chain: 1 }]);
     assert!(!is_complete(&mut world, bob), "it holds more");
     world.input(Input::LinkDown(LinkId(3)));
     world.link(3);
@@ -97,7 +97,7 @@ fn page_is_incomplete_while_round_trip_is_slow() {
 fn page_is_incomplete_while_disk_is_failing_or_slow() {
     let (mut world, ann, bob) = linked();
     world.fsync = Fsync::Manual;
-    world.say(ann, room("lobby"), 1, "one");
+    world.send_message(ann, room("lobby"), 1, "one");
     assert!(is_complete(&mut world, bob), "a write takes its moment");
     world.pass_ms(999);
     assert!(is_complete(&mut world, bob));
@@ -106,7 +106,7 @@ fn page_is_incomplete_while_disk_is_failing_or_slow() {
     world.persist_all();
     assert!(is_complete(&mut world, bob));
 
-    world.say(ann, room("lobby"), 2, "two");
+    world.send_message(ann, room("lobby"), 2, "two");
     let (token, _) = world.writes[0];
     world.input(Input::PersistFailed(token, "no space left".into()));
     assert!(!is_complete(&mut world, bob), "it is in memory alone, and may stay there");
@@ -134,36 +134,36 @@ fn page_completeness_reflects_time_of_request() {
     }
     let (bob, _) = world.guest("bob");
     world.input(Input::LinkDown(LinkId(3)));
-    ask_page(&mut world, bob);
+    request_page(&mut world, bob);
     world.link(3);
     world.read_done(Rows::Page(Vec::new(), false));
-    let page = told_page(&mut world, bob);
+    let page = received_page(&mut world, bob);
     assert_eq!((page.complete, page.unreachable), (false, vec![]));
 
-    ask_page(&mut world, bob);
+    request_page(&mut world, bob);
     world.read_done(Rows::Page(Vec::new(), false));
-    assert!(told_page(&mut world, bob).complete);
+    assert!(received_page(&mut world, bob).complete);
 }
 
 #[test]
 fn reading_uncovered_entries_sends_token_first() {
     let (mut world, ann, bob) = linked();
     world.take(bob);
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     world.take(ann);
     let read = |world: &mut World| {
-        ask_page(world, bob);
+        request_page(world, bob);
         let items = world.take(bob);
-        let told = items.iter().map(|item| match &**item {
+        let received = items.iter().map(|item| match &**item {
             Item::Token(token) => format!("{} logs", token.vector.iter().count()),
             Item::Page(page) => format!("{} lines", page.lines.len()),
             other => panic!("{other:?}"),
         });
-        told.collect::<Vec<_>>()
+        received.collect::<Vec<_>>()
     };
     assert_eq!(read(&mut world), ["1 logs", "1 lines"], "s1 may die the moment after");
     assert_eq!(read(&mut world), ["1 lines"]);
-    world.say(ann, room("elsewhere"), 2, "hello");
+    world.send_message(ann, room("elsewhere"), 2, "hello");
     assert_eq!(read(&mut world), ["1 lines"], "nothing of it was read");
 }
 
@@ -173,6 +173,6 @@ fn page_is_incomplete_while_log_is_forked() {
     assert!(is_complete(&mut world, bob));
     let log = Log::of(world.replica.node.config.me.origin);
     let upto = world.replica.durable().upto(log);
-    says_it_holds(&mut world, 3, vec![Have { log, upto, chain: 5 }]);
+    announce_holdings(&mut world, 3, vec![Have { log, upto, chain: 5 }]);
     assert!(!is_complete(&mut world, bob), "s3 holds something else");
 }

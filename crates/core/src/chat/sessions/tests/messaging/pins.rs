@@ -14,35 +14,40 @@ use crate::wire::session::{Asked, Level, Mode, Request, Send};
 
 const LOBBY: &str = "lobby";
 /// The time of the messages, by their sender's clock.
-const SAID_MS: u64 = WALL_MS;
+const SENT_MS: u64 = WALL_MS;
 
-fn pin(author: AccountId, line: u128, place: Place) -> impl FnOnce(u64) -> Request {
-    let pin = Pin { room: RoomId::public(LOBBY), author, line: Mid::at(SAID_MS, line), place };
-    move |n| asked(n, &pin)
+fn pin(author: AccountId, message: u128, pin_state: Place) -> impl FnOnce(u64) -> Request {
+    let pin = Pin {
+        room: RoomId::public(LOBBY),
+        author,
+        line: Mid::at(SENT_MS, message),
+        place: pin_state,
+    };
+    move |n| numbered_request(n, &pin)
 }
 
 fn pins() -> impl FnOnce(u64) -> Request {
-    |n| asked(n, &ListPins { room: RoomId::public(LOBBY) })
+    |n| numbered_request(n, &ListPins { room: RoomId::public(LOBBY) })
 }
 
 /// The first item received other than a token.
-fn answer(told: &[String]) -> Option<&str> {
-    told.iter().map(String::as_str).find(|line| *line != "token")
+fn answer(received: &[String]) -> Option<&str> {
+    received.iter().map(String::as_str).find(|line| *line != "token")
 }
 
 /// Ann founded the lobby and sent some messages, and bob joined it.
-fn lobby(lines: u128) -> (World, (SessionId, AccountId), SessionId) {
-    lobby_with(Limits::default(), lines)
+fn lobby(count: u128) -> (World, (SessionId, AccountId), SessionId) {
+    lobby_with(Limits::default(), count)
 }
 
-fn lobby_with(limits: Limits, lines: u128) -> (World, (SessionId, AccountId), SessionId) {
+fn lobby_with(limits: Limits, count: u128) -> (World, (SessionId, AccountId), SessionId) {
     let mut world = with_disk(limits, 1);
     let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     world.open(ann, LOBBY, Mode::Join);
-    for n in 1..=lines {
-        let (request, mid) = (world.request(), Mid::at(SAID_MS, n));
+    for n in 1..=count {
+        let (request, mid) = (world.request(), Mid::at(SENT_MS, n));
         let (to, text, level) = (room(LOBBY), format!("line {n}"), Level::Stored);
-        world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
+        world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
     }
     world.open(bob, LOBBY, Mode::Join);
     world.take(ann);
@@ -52,20 +57,20 @@ fn lobby_with(limits: Limits, lines: u128) -> (World, (SessionId, AccountId), Se
 #[test]
 fn pinned_message_is_listed_until_unpinned() {
     let (mut world, (ann, author), bob) = lobby(3);
-    assert_eq!(answer(&world.asks(ann, pin(author, 2, Place::Up))), Some("#6 done"));
-    assert_eq!(answer(&world.asks(bob, pins())), Some("#7 page ann: line 2"));
-    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Up))), Some("#8 done"));
-    assert_eq!(answer(&world.asks(bob, pins())), Some("#9 page ann: line 1 | ann: line 2"));
-    assert_eq!(answer(&world.asks(ann, pin(author, 2, Place::Down))), Some("#10 done"));
-    assert_eq!(answer(&world.asks(bob, pins())), Some("#11 page ann: line 1"));
+    assert_eq!(answer(&world.exchange(ann, pin(author, 2, Place::Up))), Some("#6 done"));
+    assert_eq!(answer(&world.exchange(bob, pins())), Some("#7 page ann: line 2"));
+    assert_eq!(answer(&world.exchange(ann, pin(author, 1, Place::Up))), Some("#8 done"));
+    assert_eq!(answer(&world.exchange(bob, pins())), Some("#9 page ann: line 1 | ann: line 2"));
+    assert_eq!(answer(&world.exchange(ann, pin(author, 2, Place::Down))), Some("#10 done"));
+    assert_eq!(answer(&world.exchange(bob, pins())), Some("#11 page ann: line 1"));
 }
 
 #[test]
 fn pinning_again_writes_nothing() {
     let (mut world, (ann, author), _) = lobby(1);
-    world.asks(ann, pin(author, 1, Place::Up));
+    world.exchange(ann, pin(author, 1, Place::Up));
     let written = world.written.len();
-    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Up))), Some("#5 done"));
+    assert_eq!(answer(&world.exchange(ann, pin(author, 1, Place::Up))), Some("#5 done"));
     assert_eq!(world.written.len(), written);
 }
 
@@ -73,23 +78,23 @@ fn pinning_again_writes_nothing() {
 fn missing_message_cannot_be_pinned() {
     let (mut world, (ann, author), _) = lobby(1);
     let written = world.written.len();
-    let why = "Unknown: that message is not in lobby, or has expired; pin one from its history";
+    let reason = "Unknown: that message is not in lobby, or has expired; pin one from its history";
     let refused = [(author, 2), (AccountId::new(77), 1)]
-        .map(|(author, line)| world.asks(ann, pin(author, line, Place::Up)).join(""));
-    assert_eq!(refused, [format!("#4 {why}"), format!("#5 {why}")]);
+        .map(|(author, message)| world.exchange(ann, pin(author, message, Place::Up)).join(""));
+    assert_eq!(refused, [format!("#4 {reason}"), format!("#5 {reason}")]);
     assert_eq!(world.written.len(), written);
 }
 
 #[test]
 fn pin_with_wrong_author_can_be_unpinned() {
     let (mut world, (ann, author), _) = lobby(1);
-    let (room, line) = (RoomId::public(LOBBY), Mid::at(SAID_MS, 1).bits());
+    let (room, mid) = (RoomId::public(LOBBY), Mid::at(SENT_MS, 1).bits());
     // As written by an older server, which does not look up the message.
     let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
     let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
-    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(FEATURE_ID, room, line), up);
-    assert_eq!(answer(&world.asks(ann, pin(author, 1, Place::Down))), Some("#4 done"));
-    let (value, _) = world.replica.rooms().feature(FEATURE_ID, room, line).unwrap();
+    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(FEATURE_ID, room, mid), up);
+    assert_eq!(answer(&world.exchange(ann, pin(author, 1, Place::Down))), Some("#4 done"));
+    let (value, _) = world.replica.rooms().feature(FEATURE_ID, room, mid).unwrap();
     let down: (AccountId, Place) = postcard::from_bytes(value).unwrap();
     assert_eq!(down, (author, Place::Down));
 }
@@ -99,19 +104,20 @@ fn same_change_from_two_devices_during_lookup_is_written_once() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     world.open(ann, LOBBY, Mode::Join);
-    world.say(ann, room(LOBBY), 1, "tea");
+    world.send_message(ann, room(LOBBY), 1, "tea");
     let other = world.again(&welcome, Vec::new());
     let written = world.written.len();
     let disk = world.disk.take();
     for id in [ann, other] {
-        world.ask(id, pin(welcome.account, 1, Place::Up)(50));
+        world.submit(id, pin(welcome.account, 1, Place::Up)(50));
         world.take(id);
     }
     assert_eq!(world.reads.len(), 2, "both look for the line");
     world.disk = disk;
     world.run_until_idle();
-    let told = [ann, other].map(|id| world.heard(id).iter().any(|told| told == "#50 done"));
-    assert_eq!((told, world.written.len()), ([true; 2], written + 1));
+    let received =
+        [ann, other].map(|id| world.transcript(id).iter().any(|received| received == "#50 done"));
+    assert_eq!((received, world.written.len()), ([true; 2], written + 1));
 }
 
 #[test]
@@ -119,34 +125,34 @@ fn retried_pin_undoes_nothing() {
     let (mut world, (ann, author), bob) = lobby(1);
     let op =
         Role { request: world.request(), room: LOBBY.into(), nick: "bob".into(), rank: Rank::Op };
-    world.ask(ann, Request::from(op));
+    world.submit(ann, Request::from(op));
     let Request::Feature(up) = pin(author, 1, Place::Up)(50) else { panic!() };
-    world.ask(ann, Request::Feature(up.clone()));
-    world.asks(bob, pin(author, 1, Place::Down));
+    world.submit(ann, Request::Feature(up.clone()));
+    world.exchange(bob, pin(author, 1, Place::Down));
     world.take(ann);
-    world.ask(ann, Request::Feature(Asked { request: RequestId(60), ..up }));
-    assert_eq!(world.heard(ann), ["#60 done"]);
+    world.submit(ann, Request::Feature(Asked { request: RequestId(60), ..up }));
+    assert_eq!(world.transcript(ann), ["#60 done"]);
     world.take(bob);
-    assert_eq!(answer(&world.asks(bob, pins())), Some("#6 page "), "it stays down");
+    assert_eq!(answer(&world.exchange(bob, pins())), Some("#6 page "), "it stays down");
 }
 
 #[test]
 fn only_moderators_pin_and_pins_are_bounded() {
     let (mut world, (ann, author), bob) = lobby(PINS_MAX as u128);
-    let refused = world.asks(bob, pin(author, 1, Place::Up));
+    let refused = world.exchange(bob, pin(author, 1, Place::Up));
     assert_eq!(refused, ["#28 Forbidden: only moderators of lobby can do that"]);
-    for line in 1..=PINS_MAX {
-        world.asks(ann, pin(author, line as u128, Place::Up));
+    for message in 1..=PINS_MAX {
+        world.exchange(ann, pin(author, message as u128, Place::Up));
         world.pass_ms(100);
     }
-    let refused = world.asks(ann, pin(author, 99, Place::Up)).join("");
+    let refused = world.exchange(ann, pin(author, 99, Place::Up)).join("");
     assert!(
         refused.ends_with("lobby has reached the limit of 25 pins; unpin a message first"),
         "{refused}"
     );
     world.pass_ms(1000);
-    let again = world.asks(ann, pin(author, 1, Place::Up));
-    assert!(again.iter().any(|told| told.ends_with("done")), "it is up already: {again:?}");
+    let again = world.exchange(ann, pin(author, 1, Place::Up));
+    assert!(again.iter().any(|response| response.ends_with("done")), "it is up already: {again:?}");
 }
 
 #[test]
@@ -154,17 +160,17 @@ fn stored_pins_per_room_are_bounded() {
     let (mut world, (ann, author), _) = lobby(2);
     let value = postcard::to_allocvec(&(author, Place::Down)).unwrap();
     let down = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
-    for line in 1..PINS_STORED_MAX {
-        let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), line as u128);
+    for message in 1..PINS_STORED_MAX {
+        let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), message as u128);
         world.replica.chat.rooms.write_for_tests(name, down.clone());
     }
-    let told = world.asks(ann, pin(author, 1, Place::Up));
-    assert!(told.iter().any(|told| told.ends_with("done")), "{told:?}");
-    let refused = world.asks(ann, pin(author, 2, Place::Up)).join("");
-    let why = "lobby has reached the limit of 1000 messages ever pinned; you can still pin one of those again";
-    assert!(refused.ends_with(why), "{refused}");
-    let again = world.asks(ann, pin(author, 1, Place::Down));
-    assert!(again.iter().any(|told| told.ends_with("done")), "{again:?}");
+    let received = world.exchange(ann, pin(author, 1, Place::Up));
+    assert!(received.iter().any(|received| received.ends_with("done")), "{received:?}");
+    let refused = world.exchange(ann, pin(author, 2, Place::Up)).join("");
+    let reason = "lobby has reached the limit of 1000 messages ever pinned; you can still pin one of those again";
+    assert!(refused.ends_with(reason), "{refused}");
+    let again = world.exchange(ann, pin(author, 1, Place::Down));
+    assert!(again.iter().any(|received| received.ends_with("done")), "{again:?}");
 }
 
 #[test]
@@ -172,14 +178,14 @@ fn listing_pins_costs_all_stored_entries() {
     // Ten entries a second, plus one of slack.
     let limits = Limits { list_rate: 10, ..Limits::default() };
     let (mut world, (ann, author), bob) = lobby_with(limits, 4);
-    for line in 1..=4 {
-        world.asks(ann, pin(author, line, Place::Up));
-        world.asks(ann, pin(author, line, Place::Down));
+    for message in 1..=4 {
+        world.exchange(ann, pin(author, message, Place::Up));
+        world.exchange(ann, pin(author, message, Place::Down));
     }
-    let mut told = || world.asks(bob, pins()).join("");
-    let told = [told(), told(), told()];
-    assert!(told[..2].iter().all(|told| told.contains("page")), "{told:?}");
-    assert!(told[2].contains("too many list requests"), "{told:?}");
+    let mut received = || world.exchange(bob, pins()).join("");
+    let received = [received(), received(), received()];
+    assert!(received[..2].iter().all(|received| received.contains("page")), "{received:?}");
+    assert!(received[2].contains("too many list requests"), "{received:?}");
 }
 
 #[test]
@@ -189,7 +195,7 @@ fn unknown_request_is_refused_and_session_continues() {
         let (request, mid) = (RequestId(n), Mid::at(WALL_MS, n.into()));
         Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
     };
-    let refused = world.asks(ann, newer).join("");
+    let refused = world.exchange(ann, newer).join("");
     assert!(refused.contains("this server does not support that request"), "{refused}");
-    assert_eq!(world.asks(ann, pins()), ["#4 page "]);
+    assert_eq!(world.exchange(ann, pins()), ["#4 page "]);
 }

@@ -21,15 +21,15 @@ use crate::wire::frame::{EphemeralBatch, Frame, RawEphemeral};
 use crate::wire::session::{Code, Mode, Request, Target};
 
 /// Ann sends a message to the lobby. Returns its key.
-fn said(world: &mut World, ann: SessionId) -> Key {
-    world.say(ann, room("lobby"), 1, "hello");
-    let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    line.key(world.replica.node.config.me.origin)
+fn post_message(world: &mut World, ann: SessionId) -> Key {
+    world.send_message(ann, room("lobby"), 1, "hello");
+    let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    message.key(world.replica.node.config.me.origin)
 }
 
-fn marks(world: &mut World, id: SessionId, line: Key) {
-    let (request, shown) = (world.request(), vec![(RoomId::public("lobby"), line)]);
-    world.ask(id, Request::from(Mark { request, shown }));
+fn marks(world: &mut World, id: SessionId, key: Key) {
+    let (request, shown) = (world.request(), vec![(RoomId::public("lobby"), key)]);
+    world.submit(id, Request::from(Mark { request, shown }));
 }
 
 /// What an account has read in the lobby, as far as this server knows.
@@ -45,18 +45,23 @@ fn written(world: &World) -> usize {
 }
 
 /// The other server broadcasts a read marker that covers this many logs.
-fn hears(world: &mut World, account: AccountId, logs: u128) {
-    hears_of(world, (account, RoomId::public("lobby")), logs);
+fn receive_marker(world: &mut World, account: AccountId, logs: u128) {
+    receive_marker_for(world, account, RoomId::public("lobby"), logs);
 }
 
-fn hears_of(world: &mut World, (account, room): (AccountId, RoomId), logs: u128) {
+fn receive_marker_for(world: &mut World, account: AccountId, room: RoomId, logs: u128) {
     let mut read = ReadState::default();
     (1..=logs).for_each(|n| read.add(Key { origin: Origin::new(n), seq: 1, ..Key::MIN }));
-    let what = postcard::to_allocvec(&read).unwrap();
-    let words = EphemeralBatch {
-        words: vec![RawEphemeral { account, room, number: read_markers::READ_EVENT, what }],
+    let payload = postcard::to_allocvec(&read).unwrap();
+    let events = EphemeralBatch {
+        words: vec![RawEphemeral {
+            account,
+            room,
+            number: read_markers::READ_EVENT,
+            what: payload,
+        }],
     };
-    world.input(Input::Frame(LinkId(2), Frame::Words(words)));
+    world.input(Input::Frame(LinkId(2), Frame::Words(events)));
 }
 
 #[test]
@@ -64,34 +69,34 @@ fn only_members_mark_and_only_known_entries() {
     let (mut world, ann, (bob, _)) = lobby();
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Watch);
-    let line = said(&mut world, ann);
-    marks(&mut world, eve, line);
-    marks(&mut world, bob, Key { seq: line.seq + 100, ..line });
+    let key = post_message(&mut world, ann);
+    marks(&mut world, eve, key);
+    marks(&mut world, bob, Key { seq: key.seq + 100, ..key });
     assert_eq!(world.replica.chat.marks.next_deadline(), None);
-    marks(&mut world, bob, line);
+    marks(&mut world, bob, key);
     assert!(world.replica.chat.marks.next_deadline().is_some());
 }
 
 #[test]
 fn marker_counts_during_write_and_is_dropped_after() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    let line = said(&mut world, ann);
+    let key = post_message(&mut world, ann);
     world.writes_marks_after(60_000);
-    marks(&mut world, bob, line);
+    marks(&mut world, bob, key);
     world.fsync = Fsync::Manual;
     world.pass_ms(60_000);
-    assert!(seen(&world, welcome.account).covers(line.event()));
+    assert!(seen(&world, welcome.account).covers(key.event()));
     assert_eq!(world.replica.chat.marks.unwritten().count(), 0, "it is on its way");
     world.persist_all();
     assert_eq!(world.replica.chat.marks.next_deadline(), None);
-    assert!(seen(&world, welcome.account).covers(line.event()));
+    assert!(seen(&world, welcome.account).covers(key.event()));
 }
 
 #[test]
 fn remote_marker_is_written_if_no_server_did() {
     let (mut world, _, (_, bob)) = lobby();
     world.writes_marks_after(60_000);
-    hears(&mut world, bob.account, 1);
+    receive_marker(&mut world, bob.account, 1);
     let times = [59_999, 1, 600_000].map(|ms| {
         world.pass_ms(ms);
         written(&world)
@@ -102,7 +107,7 @@ fn remote_marker_is_written_if_no_server_did() {
 #[test]
 fn remote_markers_are_flushed_at_shutdown() {
     let (mut world, _, (_, bob)) = lobby();
-    hears(&mut world, bob.account, 1);
+    receive_marker(&mut world, bob.account, 1);
     world.input(Input::Stop);
     assert_eq!(written(&world), 1);
 }
@@ -112,7 +117,7 @@ fn reading_after_peers_write_restarts_delay() {
     let (mut world, ..) = lobby();
     world.writes_marks_after(4000);
     // The other server's events always have this author.
-    hears_of(&mut world, (AccountId::new(5), RoomId::public("tea")), 2);
+    receive_marker_for(&mut world, AccountId::new(5), RoomId::public("tea"), 2);
     world.pass_ms(3000);
     let seen = [(Log::of(Origin::new(1)), 1)].into_iter().collect();
     let body = Body::Mark(event::Mark { seen });
@@ -128,9 +133,9 @@ fn reading_after_peers_write_restarts_delay() {
 #[test]
 fn marker_with_too_many_logs_is_ignored() {
     let (mut world, _, (_, bob)) = lobby();
-    hears(&mut world, bob.account, 257);
+    receive_marker(&mut world, bob.account, 257);
     assert_eq!(seen(&world, bob.account).len(), 0);
-    hears(&mut world, bob.account, 256);
+    receive_marker(&mut world, bob.account, 256);
     assert_eq!(seen(&world, bob.account).len(), 256);
 }
 
@@ -140,27 +145,27 @@ fn follow_is_charged_per_conversation() {
     let mut world = with_disk(Limits { list_rate: 10, ..Limits::default() }, 1);
     let ((ann, _), _) = (world.guest("ann"), world.guest("bob"));
     world.open(ann, "tea", Mode::Join);
-    world.say(ann, Target::Nick("bob".into()), 1, "psst");
+    world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     world.take(ann);
-    let mut is_told = || {
+    let mut is_announced = || {
         let request = world.request();
-        world.ask(ann, feature_request(request, Mid::default(), &FollowAccount {}));
+        world.submit(ann, feature_request(request, Mid::default(), &FollowAccount {}));
         !refused(&world.take(ann)).contains(&(request, Code::Busy))
     };
-    assert_eq!((0..20).take_while(|_| is_told()).count(), 5, "two entries each");
+    assert_eq!((0..20).take_while(|_| is_announced()).count(), 5, "two entries each");
 }
 
 #[test]
 fn room_is_listed_despite_read_failure() {
     let (mut world, ann, (_, bob)) = lobby();
-    said(&mut world, ann);
+    post_message(&mut world, ann);
     let mut world = with_disk_of(1, &world);
     let id = world.again(&bob, Vec::new());
     world.disk = None;
     follow(&mut world, id);
     world.read_done(Rows::Failed("bad sector".into()));
-    let told = later(&mut world, id).concat();
-    assert!(told.contains("lobby 0/0"), "{told}");
+    let received = later(&mut world, id).concat();
+    assert!(received.contains("lobby 0/0"), "{received}");
     let is_logged = |line: &String| line.starts_with("could not read the latest messages of");
     assert!(world.logged.iter().any(is_logged), "{:?}", world.logged);
 }

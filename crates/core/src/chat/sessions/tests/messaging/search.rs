@@ -6,14 +6,15 @@ use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::search::{Search, SearchResults};
 use crate::chat::features::{Feature, Kick, Tell as _};
 use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::tests::delivery::withheld::{RemoteWriter, closed};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::store::Rows;
+use crate::store::register::FeatureKey;
 use crate::types::event::{Identity, Merge};
 use crate::types::id::{AccountId, LinkId, Mid, RequestId, RoomId, SessionId};
-use crate::types::time::Hlc;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, Item, Mode, Target};
 
 const NOTHING: [&str; 0] = [];
@@ -38,25 +39,25 @@ fn tea() -> (World, [User; 3]) {
 /// Sends a message a second after the previous one. The result assumes that it is in "tea".
 fn send(world: &mut World, by: User, to: Target, text: &str) -> Identity {
     world.pass_ms(1000);
-    world.say(by.session, to, 1, text);
+    world.send_message(by.session, to, 1, text);
     let mid = Mid::at(world.now.wall_ms, 1);
     Identity { room: RoomId::public("tea"), account: by.account, mid }
 }
 
-fn ask(world: &mut World, session: SessionId, feature: &impl Feature) {
+fn submit(world: &mut World, session: SessionId, feature: &impl Feature) {
     let request = world.request();
-    world.ask(session, asked(request.0, feature));
+    world.submit(session, numbered_request(request.0, feature));
 }
 
-fn set_room(world: &mut World, by: User, door: Door, listing: Listing) {
-    let (room, door, listing) = (RoomId::public("tea"), Some(door), Some(listing));
-    ask(world, by.session, &SetRoom { room, door, listing, writers: None });
+fn set_room(world: &mut World, by: User, join_policy: Door, listing: Listing) {
+    let (room, join_policy, listing) = (RoomId::public("tea"), Some(join_policy), Some(listing));
+    submit(world, by.session, &SetRoom { room, door: join_policy, listing, writers: None });
 }
 
 fn response(world: &mut World, session: SessionId) -> Result<SearchResults, Code> {
     let items = world.take(session);
     let results = items.iter().find_map(|item| match &**item {
-        Item::Fact(fact) => SearchResults::read(fact),
+        Item::Fact(update) => SearchResults::read(update),
         _ => None,
     });
     results.ok_or_else(|| refused(&items).pop().unwrap().1)
@@ -64,7 +65,7 @@ fn response(world: &mut World, session: SessionId) -> Result<SearchResults, Code
 
 fn search(world: &mut World, session: SessionId, search: &Search) -> Result<SearchResults, Code> {
     world.take(session);
-    ask(world, session, search);
+    submit(world, session, search);
     response(world, session)
 }
 
@@ -76,7 +77,7 @@ fn found(world: &mut World, by: User, request: &Search) -> Vec<String> {
     texts(&search(world, by.session, request).unwrap())
 }
 
-fn words(query: &str) -> Search {
+fn search_for(query: &str) -> Search {
     Search::new(query.into())
 }
 
@@ -86,7 +87,7 @@ fn hits_are_newest_first_with_their_room_and_matches() {
     send(&mut world, ann, room("tea"), "Le Café");
     send(&mut world, ann, room("tea"), "coffee");
     send(&mut world, ann, account(bob.account), "cafeteria?");
-    let results = search(&mut world, bob.session, &Search { id: 7, ..words("cafe") }).unwrap();
+    let results = search(&mut world, bob.session, &Search { id: 7, ..search_for("cafe") }).unwrap();
     assert_eq!((results.id, results.next, results.is_complete), (7, None, true));
     let hits = results.hits.iter().map(|hit| {
         (hit.room_name.as_deref(), &hit.line.event.text().unwrap()[hit.matches[0].clone()])
@@ -101,18 +102,18 @@ fn filters_restrict_the_conversation_author_and_time() {
     let second = send(&mut world, bob, room("tea"), "x2").mid.unix_ms();
     send(&mut world, ann, account(bob.account), "x3");
     let cases: [(Search, &[&str]); 7] = [
-        (Search { within: Some(room("tea")), ..words("x") }, &["x2", "x1"]),
-        (Search { within: Some(Target::Nick("ann".into())), ..words("x") }, &["x3"]),
-        (Search { within: Some(account(ann.account)), ..words("x") }, &["x3"]),
-        (Search { from: Some("ann".into()), ..words("") }, &["x3", "x1"]),
-        (Search { since_ms: Some(second), ..words("x") }, &["x3", "x2"]),
-        (Search { until_ms: Some(second), ..words("x") }, &["x1"]),
-        (Search { since_ms: Some(u64::MAX), until_ms: Some(0), ..words("x") }, &[]),
+        (Search { within: Some(room("tea")), ..search_for("x") }, &["x2", "x1"]),
+        (Search { within: Some(Target::Nick("ann".into())), ..search_for("x") }, &["x3"]),
+        (Search { within: Some(account(ann.account)), ..search_for("x") }, &["x3"]),
+        (Search { from: Some("ann".into()), ..search_for("") }, &["x3", "x1"]),
+        (Search { since_ms: Some(second), ..search_for("x") }, &["x3", "x2"]),
+        (Search { until_ms: Some(second), ..search_for("x") }, &["x1"]),
+        (Search { since_ms: Some(u64::MAX), until_ms: Some(0), ..search_for("x") }, &[]),
     ];
     for (request, expected) in cases {
         assert_eq!(found(&mut world, bob, &request), expected, "{request:?}");
     }
-    for request in [words(""), Search { within: Some(room("tea")), ..words("?!") }] {
+    for request in [search_for(""), Search { within: Some(room("tea")), ..search_for("?!") }] {
         assert_eq!(search(&mut world, bob.session, &request), Err(Code::Invalid));
     }
 }
@@ -125,8 +126,8 @@ fn pages_continue_until_the_last_hit() {
         let to = if n % 2 == 0 { room("tea") } else { account(bob.account) };
         send(&mut world, ann, to, &format!("x{n}"));
     }
-    let first = search(&mut world, bob.session, &Search { limit: 2, ..words("x") }).unwrap();
-    let rest = Search { limit: 2, before: first.next, ..words("x") };
+    let first = search(&mut world, bob.session, &Search { limit: 2, ..search_for("x") }).unwrap();
+    let rest = Search { limit: 2, before: first.next, ..search_for("x") };
     let second = search(&mut world, bob.session, &rest).unwrap();
     assert_eq!([texts(&first), texts(&second)], [["x4", "x3"], ["x2", "x1"]]);
     assert_eq!(second.next, None);
@@ -137,40 +138,40 @@ fn outsider_finds_only_listed_public_rooms_and_unlisted_ones_that_they_name() {
     let (mut world, [ann, bob, eve]) = tea();
     send(&mut world, ann, room("tea"), "plan");
     send(&mut world, ann, account(bob.account), "plan b");
-    let named = Search { within: Some(room("tea")), ..words("plan") };
-    assert_eq!(found(&mut world, eve, &words("plan")), ["plan"]);
+    let named = Search { within: Some(room("tea")), ..search_for("plan") };
+    assert_eq!(found(&mut world, eve, &search_for("plan")), ["plan"]);
 
     set_room(&mut world, ann, Door::Open, Listing::Hidden);
-    assert_eq!(found(&mut world, eve, &words("plan")), NOTHING);
+    assert_eq!(found(&mut world, eve, &search_for("plan")), NOTHING);
     assert_eq!(found(&mut world, eve, &named), ["plan"]);
 
     for listing in [Listing::Hidden, Listing::Listed] {
         set_room(&mut world, ann, Door::Invited, listing);
         let [secret, absent] = ["plan", "absent"].map(|query| {
-            search(&mut world, eve.session, &Search { limit: 1, ..words(query) }).unwrap()
+            search(&mut world, eve.session, &Search { limit: 1, ..search_for(query) }).unwrap()
         });
         assert_eq!(secret, absent);
         assert!(search(&mut world, eve.session, &named).is_err());
-        assert_eq!(found(&mut world, bob, &words("plan")), ["plan b", "plan"]);
+        assert_eq!(found(&mut world, bob, &search_for("plan")), ["plan b", "plan"]);
     }
     let theirs = crate::wire::session::by_id(RoomId::direct(ann.account, bob.account), "bob");
-    let by_id = Search { within: Some(Target::Room(theirs)), ..words("plan") };
+    let by_id = Search { within: Some(Target::Room(theirs)), ..search_for("plan") };
     assert!(search(&mut world, eve.session, &by_id).is_err());
 }
 
 /// Ways to make ann's message "secret" unfindable for bob.
 const REMOVALS: [fn(&mut World, User, Identity); 5] = [
-    |world, ann, message| ask(world, ann.session, &EditMessage::new(message, "other".into())),
-    |world, ann, message| ask(world, ann.session, &DeleteMessage::new(message)),
-    |world, ann, message| ask(world, ann.session, &DeleteRoom { room: message.room }),
+    |world, ann, message| submit(world, ann.session, &EditMessage::new(message, "other".into())),
+    |world, ann, message| submit(world, ann.session, &DeleteMessage::new(message)),
+    |world, ann, message| submit(world, ann.session, &DeleteRoom { room: message.room }),
     |world, ann, _| {
         let (room, nick, reason) = ("tea".into(), "bob".into(), String::new());
-        world.ask(ann.session, Kick { request: RequestId(999), room, nick, reason }.into());
+        world.submit(ann.session, Kick { request: RequestId(999), room, nick, reason }.into());
     },
     |world, ann, _| {
         let crate::replica::Replica { node, chat } = &mut world.replica;
-        let register = (ERASED_ACCOUNT, RoomId::cluster(), ann.account.bits());
-        let by = (ann.account, None, Hlc::default());
+        let register = FeatureKey::new(ERASED_ACCOUNT, RoomId::cluster(), ann.account.bits());
+        let by = Author::without_session(ann.account);
         chat.write_change(node, world.now, by, register, Merge::First, &()).unwrap();
         world.run_until_idle();
     },
@@ -183,7 +184,7 @@ fn message_that_is_removed_before_or_during_the_read_is_not_found() {
         set_room(&mut world, ann, Door::Invited, Listing::Hidden);
         let message = send(&mut world, ann, room("tea"), "secret");
         world.fsync = Fsync::Stuck;
-        ask(&mut world, bob.session, &words("secret"));
+        submit(&mut world, bob.session, &search_for("secret"));
         let (token, query) = world.reads.pop_back().unwrap();
         let rows = world.disk.as_ref().unwrap().read(&query);
         assert!(matches!(&rows, Rows::Searched(found) if found.lines.len() == 1));
@@ -194,7 +195,7 @@ fn message_that_is_removed_before_or_during_the_read_is_not_found() {
 
         let during = response(&mut world, bob.session).map(|results| texts(&results));
         assert!(during == Ok(Vec::new()) || during == Err(Code::Busy), "{nth}: {during:?}");
-        assert_eq!(found(&mut world, bob, &words("secret")), NOTHING, "{nth}");
+        assert_eq!(found(&mut world, bob, &search_for("secret")), NOTHING, "{nth}");
     }
 }
 
@@ -202,8 +203,8 @@ fn message_that_is_removed_before_or_during_the_read_is_not_found() {
 fn edited_message_is_found_by_its_new_text() {
     let (mut world, [ann, bob, _]) = tea();
     let message = send(&mut world, ann, room("tea"), "teh");
-    ask(&mut world, ann.session, &EditMessage::new(message, "the".into()));
-    assert_eq!(found(&mut world, bob, &words("the")), ["the"]);
+    submit(&mut world, ann.session, &EditMessage::new(message, "the".into()));
+    assert_eq!(found(&mut world, bob, &search_for("the")), ["the"]);
 }
 
 #[test]
@@ -216,13 +217,13 @@ fn withheld_message_is_neither_a_hit_nor_a_reason_for_another_page() {
     let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
     let ban = three.bans(of_bob.account);
     for text in ["gone", "gone at last"] {
-        world.input(Input::Frame(LinkId(2), two.says(text, vec![three.last()])));
+        world.input(Input::Frame(LinkId(2), two.message(text, vec![three.last()])));
     }
-    let results = search(&mut world, bob, &Search { limit: 1, ..words("gone") }).unwrap();
+    let results = search(&mut world, bob, &Search { limit: 1, ..search_for("gone") }).unwrap();
     assert_eq!(results, SearchResults::default());
 
     world.input(Input::Frame(LinkId(3), ban));
-    let mut hits = |session| search(&mut world, session, &words("gone")).unwrap().hits.len();
+    let mut hits = |session| search(&mut world, session, &search_for("gone")).unwrap().hits.len();
     assert_eq!([hits(ann), hits(bob)], [2, 0]);
 }
 
@@ -230,7 +231,7 @@ fn withheld_message_is_neither_a_hit_nor_a_reason_for_another_page() {
 fn search_is_refused_while_too_many_are_waiting() {
     let (mut world, [ann, ..]) = tea();
     world.fsync = Fsync::Stuck;
-    ask(&mut world, ann.session, &words("x"));
+    submit(&mut world, ann.session, &search_for("x"));
     world.read_done(Rows::Busy);
     assert_eq!(response(&mut world, ann.session), Err(Code::Busy));
 }

@@ -15,8 +15,8 @@ fn send(world: &mut World, id: SessionId, mid: u128, text: &str, level: Level) -
     let request = world.request();
     let mid = Mid::at(WALL_MS, mid);
     let send = Send { request, to: room("lobby"), mid, text: text.into(), level };
-    world.ask(id, Request::Send(send));
-    world.heard(id)
+    world.submit(id, Request::Send(send));
+    world.transcript(id)
 }
 
 /// s1 of three, with links to both, and ann in the lobby.
@@ -36,11 +36,11 @@ fn message_is_acknowledged_at_requested_level() {
     assert_eq!(send(&mut world, ann, 1, "one", Level::Stored), ["ann: one", "#2 stored on 1"]);
     assert_eq!(send(&mut world, ann, 2, "two", Level::Replicated), ["ann: two"]);
     world.has(2, 1);
-    assert_eq!(world.heard(ann), ["replicated: [2]"], "what was called stored is told");
+    assert_eq!(world.transcript(ann), ["replicated: [2]"], "what was called stored is told");
     world.has(3, 0);
-    assert_eq!(world.heard(ann), ["#3 replicated on 2"]);
+    assert_eq!(world.transcript(ann), ["#3 replicated on 2"]);
     world.has(2, 0);
-    assert_eq!(world.heard(ann), NOTHING);
+    assert_eq!(world.transcript(ann), NOTHING);
 }
 
 #[test]
@@ -48,11 +48,11 @@ fn replication_timeout_acks_stored_then_replicated() {
     let (mut world, ann) = linked();
     assert_eq!(send(&mut world, ann, 1, "one", Level::Replicated), ["ann: one"]);
     world.pass_ms(1999);
-    assert!(!world.heard(ann).iter().any(|line| line.contains("stored")));
+    assert!(!world.transcript(ann).iter().any(|line| line.contains("stored")));
     world.pass_ms(1);
-    assert!(world.heard(ann).contains(&"#2 stored on 1".to_string()));
+    assert!(world.transcript(ann).contains(&"#2 stored on 1".to_string()));
     world.pass_ms(5000);
-    assert!(!world.heard(ann).iter().any(|line| line.contains("stored")), "once");
+    assert!(!world.transcript(ann).iter().any(|line| line.contains("stored")), "once");
 }
 
 #[test]
@@ -62,12 +62,12 @@ fn stored_ack_waits_for_disk() {
     assert_eq!(send(&mut world, ann, 1, "one", Level::Stored), NOTHING);
     assert_eq!(send(&mut world, ann, 2, "two", Level::Replicated), NOTHING);
     world.pass_ms(2100);
-    assert!(!world.heard(ann).iter().any(|line| line.contains("stored")));
+    assert!(!world.transcript(ann).iter().any(|line| line.contains("stored")));
     world.persist_all();
     let lines = ["ann: one", "#2 stored on 1", "ann: two", "#3 stored on 1"];
-    let mut said = world.heard(ann);
-    said.retain(|line| line != "token");
-    assert_eq!(said, lines, "it had time enough");
+    let mut received = world.transcript(ann);
+    received.retain(|line| line != "token");
+    assert_eq!(received, lines, "it had time enough");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn retry_appends_nothing_and_different_text_is_refused() {
     assert_eq!(send(&mut world, ann, 1, "two", Level::Stored), [other]);
     assert_eq!(world.written.len(), events);
     world.has(2, 0);
-    assert_eq!(world.heard(ann), ["#4 replicated on 2"]);
+    assert_eq!(world.transcript(ann), ["#4 replicated on 2"]);
     assert_eq!(send(&mut world, ann, 1, "one", Level::Replicated), ["#6 replicated on 2"]);
 }
 
@@ -101,8 +101,8 @@ fn evicted_message_id_is_looked_up_on_disk() {
     assert_eq!(send(&mut world, ann, 1, "other", Level::Stored), [other]);
     assert_eq!(world.written.len(), events);
     // One that the disk does not know either is new.
-    let said = send(&mut world, ann, 9, "late", Level::Stored);
-    assert_eq!(said, ["ann: late", "#8 replicated on 1"]);
+    let received = send(&mut world, ann, 9, "late", Level::Stored);
+    assert_eq!(received, ["ann: late", "#8 replicated on 1"]);
 }
 
 #[test]
@@ -113,8 +113,8 @@ fn texts_and_ids_are_validated() {
         let request = world.request();
         let mid = Mid::at(world.now.wall_ms + ms, 5);
         let (text, level) = ("hello".into(), Level::Stored);
-        world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
-        world.heard(ann)
+        world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
+        world.transcript(ann)
     };
     let future = "BadMid: the message id's time is in the future: use the server's clock";
     assert_eq!(request(&mut world, 2001, room("lobby")), [format!("#3 {future}")]);
@@ -131,8 +131,8 @@ fn room_rate_limit_is_shared_by_all_senders() {
     let mut refused = 0;
     for mid in 0..40 {
         for id in [ann, bob] {
-            let said = send(&mut world, id, mid, "x", Level::Stored);
-            refused += said
+            let received = send(&mut world, id, mid, "x", Level::Stored);
+            refused += received
                 .iter()
                 .filter(|l| l.contains("this room is receiving too many messages"))
                 .count();
@@ -151,12 +151,12 @@ fn busy_message_keeps_its_place_in_order() {
     for mid in 1..=2 {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
-    let said = send(&mut world, ann, 3, "x", Level::Stored);
-    assert!(said[0].contains("this room is receiving too many messages"), "{said:?}");
+    let received = send(&mut world, ann, 3, "x", Level::Stored);
+    assert!(received[0].contains("this room is receiving too many messages"), "{received:?}");
     world.pass_ms(1500);
     world.take(ann);
-    let said = send(&mut world, ann, 4, "x", Level::Stored);
-    assert!(said[0].contains("an earlier message of yours must be sent first"), "{said:?}");
+    let received = send(&mut world, ann, 4, "x", Level::Stored);
+    assert!(received[0].contains("an earlier message of yours must be sent first"), "{received:?}");
     assert_eq!(send(&mut world, ann, 3, "x", Level::Stored), ["#5 replicated on 1"]);
     world.pass_ms(1500);
     world.take(ann);
@@ -185,7 +185,7 @@ fn page_has_newest_entries_before_key() {
     let page = |world: &mut World, before, limit| {
         let request = world.request();
         let history = History { request, of: room("lobby"), before, limit };
-        world.ask(ann, Request::from(history));
+        world.submit(ann, Request::from(history));
         let items = world.take(ann);
         let Some(crate::wire::session::Item::Page(page)) = items.last().map(|item| &**item) else {
             panic!("{items:?}")
@@ -194,11 +194,11 @@ fn page_has_newest_entries_before_key() {
     };
     let newest = page(&mut world, None, 2);
     assert_eq!(
-        (super::super::transcript::lines(&newest.lines).as_str(), newest.more),
+        (super::super::transcript::describe_entries(&newest.lines).as_str(), newest.more),
         ("ann: 4 | ann: 5", true)
     );
     let older = page(&mut world, Some(newest.lines[0].key()), 500);
-    let texts = super::super::transcript::lines(&older.lines);
+    let texts = super::super::transcript::describe_entries(&older.lines);
     assert_eq!((texts.as_str(), older.more), ("ann: 1 | ann: 2 | ann: 3", false));
     assert!(older.complete && older.unreachable.is_empty());
     assert_eq!(page(&mut world, None, 0).lines.len(), 1, "at least one");
@@ -215,9 +215,9 @@ fn server_with_bad_disk_or_clock_refuses_messages() {
     send(&mut world, ann, 1, "one", Level::Stored);
     let (token, _) = world.writes[0];
     world.input(Input::PersistFailed(token, "no space left".into()));
-    assert_eq!(world.heard(ann), ["leave for s2 s3"]);
+    assert_eq!(world.transcript(ann), ["leave for s2 s3"]);
     world.input(Input::PersistFailed(token, "no space left".into()));
-    assert_eq!(world.heard(ann), NOTHING, "said once");
+    assert_eq!(world.transcript(ann), NOTHING, "said once");
     let refused = "#3 Storage: this server's disk is failing, so it is not accepting writes";
     let request = world.request();
     let message = Send {
@@ -227,15 +227,15 @@ fn server_with_bad_disk_or_clock_refuses_messages() {
         text: "two".into(),
         level: Level::Stored,
     };
-    world.ask(ann, Request::Send(message));
+    world.submit(ann, Request::Send(message));
     world.persist_all();
-    assert_eq!(world.heard(ann), ["ann: one", refused, "#2 stored on 1"]);
+    assert_eq!(world.transcript(ann), ["ann: one", refused, "#2 stored on 1"]);
     world.fsync = Fsync::Immediate;
     assert_eq!(send(&mut world, ann, 3, "three", Level::Stored), ["ann: three", "#4 stored on 1"]);
     assert_eq!(world.replica.state(), crate::wire::session::ServerState::Ready);
 
     world.input(Input::DiskSpace(Err("full".into())));
-    assert_eq!(world.heard(ann), ["leave for s2 s3"]);
+    assert_eq!(world.transcript(ann), ["leave for s2 s3"]);
     let refused = "#5 Storage: this server's disk is full, so it is not accepting writes";
     assert_eq!(send(&mut world, ann, 4, "four", Level::Stored), [refused]);
 }
@@ -245,7 +245,7 @@ fn ping_returns_time_without_waiting_for_disk() {
     let (mut world, ann) = linked();
     let ping = |n| Request::Ping(Plain { request: RequestId(n) });
     assert_eq!(
-        world.asks(ann, ping),
+        world.exchange(ann, ping),
         [format!("#2 pong at {}", world.replica.node.clock.client_time_ms(world.now))]
     );
 }
@@ -258,9 +258,9 @@ fn busy_messages_are_accepted_in_order_whichever_was_refused_first() {
     for mid in 1..=2 {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
-    let busy = |world: &mut World, mid: u128, why: &str| {
-        let said = send(world, ann, mid, "x", Level::Stored);
-        assert!(said[0].contains(why), "{mid}: {said:?}");
+    let busy = |world: &mut World, mid: u128, reason: &str| {
+        let received = send(world, ann, mid, "x", Level::Stored);
+        assert!(received[0].contains(reason), "{mid}: {received:?}");
     };
     busy(&mut world, 5, "this room is receiving too many messages");
     busy(&mut world, 4, "this room is receiving too many messages");
@@ -289,12 +289,12 @@ fn rate_limited_message_keeps_its_place() {
     for mid in 11..=13 {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
-    let said = send(&mut world, ann, 14, "x", Level::Stored);
-    assert!(said[0].contains("too many requests; slow down"), "{said:?}");
+    let received = send(&mut world, ann, 14, "x", Level::Stored);
+    assert!(received[0].contains("too many requests; slow down"), "{received:?}");
     world.pass_ms(1500);
     world.take(ann);
-    let said = send(&mut world, ann, 15, "x", Level::Stored);
-    assert!(said[0].contains("an earlier message of yours must be sent first"), "{said:?}");
+    let received = send(&mut world, ann, 15, "x", Level::Stored);
+    assert!(received[0].contains("an earlier message of yours must be sent first"), "{received:?}");
 }
 
 #[test]
@@ -302,24 +302,24 @@ fn direct_message_retry_is_compared_by_text() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.guest("bob");
-    let mut say = |text: &str| {
-        let request = world.say(ann, Target::Nick("bob".into()), 1, text);
-        let said = world.heard(ann);
-        said.into_iter().find(|line| line.starts_with(&format!("#{} ", request.0))).unwrap()
+    let mut post = |text: &str| {
+        let request = world.send_message(ann, Target::Nick("bob".into()), 1, text);
+        let received = world.transcript(ann);
+        received.into_iter().find(|line| line.starts_with(&format!("#{} ", request.0))).unwrap()
     };
-    assert_eq!(say("psst"), "#1 replicated on 1");
-    assert_eq!(say("psst"), "#2 stored on 1");
-    assert_eq!(say("hey"), "#3 Conflict: another message was already sent with this id");
+    assert_eq!(post("psst"), "#1 replicated on 1");
+    assert_eq!(post("psst"), "#2 stored on 1");
+    assert_eq!(post("hey"), "#3 Conflict: another message was already sent with this id");
 }
 
 #[test]
 fn message_accepted_by_peer_is_deduplicated_once_replicated() {
     let (mut world, ann) = linked();
     let account = world.replica.chat.sessions.all[&ann].account;
-    let said = crate::types::event::Msg { nick: "ann".into(), text: "one".into() };
+    let body = crate::types::event::Msg { nick: "ann".into(), text: "one".into() };
     let mid = Mid::at(WALL_MS, 8);
-    world.hears([Event { mid, ..first_event(WALL_MS, account, said) }]);
-    assert_eq!(world.heard(ann), ["ann: one"]);
+    world.receive_events([Event { mid, ..first_event(WALL_MS, account, body) }]);
+    assert_eq!(world.transcript(ann), ["ann: one"]);
     let events = world.written.len();
     assert_eq!(send(&mut world, ann, 8, "one", Level::Stored), ["#2 stored on 1"]);
     assert_eq!(world.written.len(), events);
@@ -328,24 +328,27 @@ fn message_accepted_by_peer_is_deduplicated_once_replicated() {
 #[test]
 fn message_before_retention_cutoff_is_expired() {
     let (mut world, ann) = linked();
-    let floor =
+    let cutoff =
         crate::store::register::Register::Floor { ms: WALL_MS, key: crate::types::time::Key::MIN };
     let lobby =
         crate::store::register::RegisterKey::Floor(crate::types::id::RoomId::public("lobby"));
-    world.replica.chat.rooms.write_for_tests(lobby, floor);
-    let said = send(&mut world, ann, 1, "late", Level::Stored);
-    assert_eq!(said, ["#2 Expired: the message is older than this room's retention limit"]);
+    world.replica.chat.rooms.write_for_tests(lobby, cutoff);
+    let received = send(&mut world, ann, 1, "late", Level::Stored);
+    assert_eq!(received, ["#2 Expired: the message is older than this room's retention limit"]);
     world.pass_ms(1);
     world.take(ann);
-    let request = world.say(ann, room("lobby"), 1, "now");
-    assert_eq!(world.heard(ann), ["ann: now".to_string(), format!("#{} stored on 1", request.0)]);
+    let request = world.send_message(ann, room("lobby"), 1, "now");
+    assert_eq!(
+        world.transcript(ann),
+        ["ann: now".to_string(), format!("#{} stored on 1", request.0)]
+    );
 }
 
 #[test]
 fn page_is_truncated_to_size_limit_and_says_so() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
-    let line = |seq: u64| {
+    let entry = |seq: u64| {
         let text = "x".repeat(16_000);
         let body =
             crate::types::event::Body::Msg(crate::types::event::Msg { nick: "bob".into(), text });
@@ -362,17 +365,18 @@ fn page_is_truncated_to_size_limit_and_says_so() {
         let origin = crate::types::id::Origin::new(2);
         crate::wire::session::Line { origin, event: std::sync::Arc::new(event) }
     };
-    let mut page = |lines: u64, more: bool| {
+    let mut page = |count: u64, more: bool| {
         let request = world.request();
         let history = History { request, of: room("lobby"), before: None, limit: 500 };
-        world.ask(ann, Request::from(history));
-        let lines = (1..=lines).map(line).collect();
-        world.read_done(crate::store::Rows::Page(lines, more));
-        let told = world.take(ann);
-        let Some(crate::wire::session::Item::Page(page)) = told.last().map(|item| &**item) else {
-            panic!("{told:?}")
+        world.submit(ann, Request::from(history));
+        let entries = (1..=count).map(entry).collect();
+        world.read_done(crate::store::Rows::Page(entries, more));
+        let received = world.take(ann);
+        let Some(crate::wire::session::Item::Page(page)) = received.last().map(|item| &**item)
+        else {
+            panic!("{received:?}")
         };
-        let seqs: Vec<u64> = page.lines.iter().map(|line| line.event.seq).collect();
+        let seqs: Vec<u64> = page.lines.iter().map(|entry| entry.event.seq).collect();
         (seqs.len(), *seqs.last().unwrap(), page.more)
     };
     assert_eq!(page(5, false), (5, 5, false));
@@ -389,15 +393,15 @@ fn disk_read_failure_is_reported_to_requester() {
     for mid in 1..=3 {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
-    let mut asks = |ask: fn(RequestId) -> Request, rows: Rows| {
-        let said = world.asks(ann, |n| ask(RequestId(n)));
-        assert_eq!(said, NOTHING);
+    let mut exchange = |make_request: fn(RequestId) -> Request, rows: Rows| {
+        let received = world.exchange(ann, |n| make_request(RequestId(n)));
+        assert_eq!(received, NOTHING);
         world.read_done(rows);
-        let mut said = world.heard(ann);
-        said.retain(|line| line != "token");
-        said.join("; ").split_once(' ').unwrap().1.to_string()
+        let mut received = world.transcript(ann);
+        received.retain(|line| line != "token");
+        received.join("; ").split_once(' ').unwrap().1.to_string()
     };
-    let asked: [fn(RequestId) -> Request; 3] = [
+    let requested: [fn(RequestId) -> Request; 3] = [
         |request| Request::from(History { request, of: room("lobby"), before: None, limit: 5 }),
         |request| {
             let (room, mode) = ("lobby".into(), Mode::Watch);
@@ -408,11 +412,11 @@ fn disk_read_failure_is_reported_to_requester() {
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         },
     ];
-    for ask in asked {
-        let said = asks(ask, Rows::Failed("bad sector".into()));
-        assert_eq!(said, "Storage: the disk could not be read: bad sector");
-        let said = asks(ask, Rows::Counted(RetentionCount::new(1, 0)));
-        assert_eq!(said, "Storage: unexpected response from storage");
+    for make_request in requested {
+        let received = exchange(make_request, Rows::Failed("bad sector".into()));
+        assert_eq!(received, "Storage: the disk could not be read: bad sector");
+        let received = exchange(make_request, Rows::Counted(RetentionCount::new(1, 0)));
+        assert_eq!(received, "Storage: unexpected response from storage");
     }
 }
 
@@ -422,8 +426,8 @@ fn accepting_server_records_manner() {
     for (mid, text) in ["soup", "/me waves", "/notice all is stored"].into_iter().enumerate() {
         send(&mut world, ann, u128::try_from(mid).unwrap() + 1, text, Level::Stored);
     }
-    let lines = world.written.iter().filter(|event| event.identity().is_some());
-    let meant: Vec<Manner> = lines.map(|event| event.besides().manner).collect();
+    let entries = world.written.iter().filter(|event| event.identity().is_some());
+    let meant: Vec<Manner> = entries.map(|event| event.besides().manner).collect();
     assert_eq!(meant, [Manner::Said, Manner::Done, Manner::Notice]);
 }
 
@@ -434,9 +438,9 @@ fn busy_message_is_awaited_three_seconds_beyond_retry_delay() {
     for mid in 1..=2 {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
-    world.say(ann, room("lobby"), 3, "x");
-    let told = world.take(ann);
-    let Item::Refused(Refused { retry_ms, .. }) = &*told[0] else { panic!("{told:?}") };
+    world.send_message(ann, room("lobby"), 3, "x");
+    let received = world.take(ann);
+    let Item::Refused(Refused { retry_ms, .. }) = &*received[0] else { panic!("{received:?}") };
     let later = [u64::from(*retry_ms) + 2999, 1].map(|ms| {
         world.pass_ms(ms);
         world.take(ann);
@@ -452,8 +456,8 @@ fn mentions_include_participants_but_not_sender() {
     let [(bob, of_bob), _] = ["bob", "eve"].map(|nick| world.guest(nick));
     world.open(bob, "lobby", Mode::Watch);
     send(&mut world, ann, 1, "@ann @bob @eve", Level::Stored);
-    let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    assert_eq!(line.besides().mentions, [of_bob.account]);
+    let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    assert_eq!(message.besides().mentions, [of_bob.account]);
 }
 
 #[test]
@@ -475,8 +479,8 @@ fn a_name_as_a_whole_word_mentions_its_user() {
         ("/me waves", &[]),
     ];
     for (mid, (text, expected)) in (1..).zip(cases) {
-        world.say(ann, room("lobby"), mid, text);
-        let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-        assert_eq!(line.besides().mentions, expected, "{text}");
+        world.send_message(ann, room("lobby"), mid, text);
+        let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+        assert_eq!(message.besides().mentions, expected, "{text}");
     }
 }

@@ -1,7 +1,7 @@
 //! Unattended clients receive a direct message once, and it still stays unread for the user.
 
 use crate::chat::features::Mark;
-use crate::chat::sessions::tests::transcript::lines;
+use crate::chat::sessions::tests::transcript::describe_entries;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
@@ -25,7 +25,7 @@ fn away() -> (World, SessionId, Welcome) {
 }
 
 fn write(world: &mut World, ann: SessionId, nth: u128, text: &str) {
-    world.say(ann, crate::wire::session::Target::Nick("bob".into()), nth, text);
+    world.send_message(ann, crate::wire::session::Target::Nick("bob".into()), nth, text);
     world.take(ann);
 }
 
@@ -34,20 +34,20 @@ fn reads(world: &mut World, bob: &Welcome, reader: Reader) -> String {
     let id = world.session();
     if reader == Program {
         let request = world.request();
-        world.ask(id, Request::Unattended(Plain { request }));
+        world.submit(id, Request::Unattended(Plain { request }));
     }
     let token = bob.token.clone();
-    world.ask(id, Request::Attach(Attach { token, nick: None, ..guest("x") }));
-    let line = |item: &std::sync::Arc<Item>| match &**item {
+    world.submit(id, Request::Attach(Attach { token, nick: None, ..guest("x") }));
+    let entry = |item: &std::sync::Arc<Item>| match &**item {
         Item::Event(shown) => Some(shown.line.clone()),
         _ => None,
     };
-    let shown: Vec<Line> = world.take(id).iter().filter_map(line).collect();
-    let keys = shown.iter().map(|line| (line.event.room, line.key())).collect();
+    let shown: Vec<Line> = world.take(id).iter().filter_map(entry).collect();
+    let keys = shown.iter().map(|entry| (entry.event.room, entry.key())).collect();
     let request = world.request();
-    world.ask(id, Request::from(Mark { request, shown: keys }));
+    world.submit(id, Request::from(Mark { request, shown: keys }));
     world.input(Input::SessionDown(id));
-    lines(&shown)
+    describe_entries(&shown)
 }
 
 #[test]
@@ -78,8 +78,8 @@ fn message_read_by_user_is_pending_for_nobody() {
 #[test]
 fn unattended_must_precede_attach() {
     let (mut world, ann, _) = away();
-    let said =
-        world.asks(ann, |n| Request::Unattended(Plain { request: crate::types::id::RequestId(n) }));
-    assert_eq!(said, ["Protocol: unattended mode must be requested before attaching"]);
+    let received = world
+        .exchange(ann, |n| Request::Unattended(Plain { request: crate::types::id::RequestId(n) }));
+    assert_eq!(received, ["Protocol: unattended mode must be requested before attaching"]);
     assert_eq!(world.closed, [ann]);
 }

@@ -17,10 +17,10 @@ fn retries_of_pending_message_share_one_wait_and_ack() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::Manual;
-    world.say(ann, room("lobby"), 7, "hello");
+    world.send_message(ann, room("lobby"), 7, "hello");
     let mut last = RequestId(0);
     for _ in 0..20 {
-        last = world.say(ann, room("lobby"), 7, "hello");
+        last = world.send_message(ann, room("lobby"), 7, "hello");
     }
     assert_eq!(world.replica.chat.sessions.acks.count(), 1);
     world.persist_all();
@@ -34,10 +34,10 @@ fn queued_requests_are_bounded_in_bytes() {
     let (ann, _) = world.guest("ann");
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last: 9, mode: Mode::Watch };
-    world.ask(ann, Request::from(open));
+    world.submit(ann, Request::from(open));
     assert_eq!(world.reads.len(), 1);
     for n in 0..100 {
-        world.say(ann, room("lobby"), n, &"x".repeat(16_000));
+        world.send_message(ann, room("lobby"), n, &"x".repeat(16_000));
     }
     let refused = refused(&world.take(ann));
     assert!(refused.len() >= 90, "{} refused", refused.len());
@@ -50,7 +50,7 @@ fn oversized_request_is_refused_before_queueing() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::Manual;
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     let long = "x".repeat(100_000);
     let (a, b, c) = (world.request(), world.request(), world.request());
     let mid = Mid::at(WALL_MS, 2);
@@ -70,11 +70,11 @@ fn oversized_request_is_refused_before_queueing() {
         Request::from(Nick { request: c, nick: long }),
     ];
     for request in requests {
-        world.ask(ann, request);
+        world.submit(ann, request);
     }
-    let told = world.take(ann);
-    assert_eq!(refused(&told), [a, b, c].map(|request| (request, Code::Invalid)));
-    let Item::Refused(Refused { reason, .. }) = &*told[0] else { unreachable!() };
+    let received = world.take(ann);
+    assert_eq!(refused(&received), [a, b, c].map(|request| (request, Code::Invalid)));
+    let Item::Refused(Refused { reason, .. }) = &*received[0] else { unreachable!() };
     assert_eq!(reason, "the text is 100000 bytes long; the limit is 16384");
 }
 
@@ -87,14 +87,14 @@ fn two_sessions_retrying_one_message_write_it_once() {
     world.take(two);
     // An ID older than the cache requires a disk lookup.
     for n in 0..2 {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
     }
     world.take(ann);
     let request = world.request();
     let mid = Mid::at(WALL_MS - 5000, 9);
     let send = Send { request, to: room("lobby"), mid, text: "once".into(), level: Level::Stored };
     for id in [ann, two] {
-        world.ask(id, Request::Send(send.clone()));
+        world.submit(id, Request::Send(send.clone()));
     }
     assert_eq!(world.reads.len(), 2);
     for _ in 0..2 {
@@ -114,13 +114,13 @@ fn lagging_disk_refuses_writes_on_every_path() {
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
     for n in 0..2 {
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
     }
     world.take(ann);
     let request = world.request();
     let mid = Mid::at(WALL_MS - 5000, 9);
     let send = Send { request, to: room("lobby"), mid, text: "late".into(), level: Level::Stored };
-    world.ask(ann, Request::Send(send));
+    world.submit(ann, Request::Send(send));
     // Writes stall during the lookup.
     world.fsync = Fsync::Manual;
     let bob = world.attach(guest("bob"));
@@ -128,7 +128,7 @@ fn lagging_disk_refuses_writes_on_every_path() {
     world.take(bob);
     for n in 10..20 {
         world.pass_ms(1); // newer than the entries evicted from memory
-        world.say(bob, room("lobby"), n, &"x".repeat(1000));
+        world.send_message(bob, room("lobby"), n, &"x".repeat(1000));
     }
     assert!(world.replica.broadcast().is_full());
     world.read_done(Rows::Message(None));
@@ -154,9 +154,9 @@ fn request_queue_fills_exactly_to_byte_limit() {
         let (ann, _) = world.guest("ann");
         let open = |request| Open { request, room: "lobby".into(), last: 9, mode: Mode::Watch };
         let request = world.request();
-        world.ask(ann, Request::from(open(request)));
+        world.submit(ann, Request::from(open(request)));
         for _ in 0..5 {
-            world.ask(ann, one.clone());
+            world.submit(ann, one.clone());
         }
         assert_eq!(refused(&world.take(ann)).len(), 5 - waiting);
     }
@@ -168,15 +168,16 @@ fn waiting(limits: Limits) -> (World, SessionId) {
     let (ann, _) = world.guest("ann");
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last: 9, mode: Mode::Watch };
-    world.ask(ann, Request::from(open));
+    world.submit(ann, Request::from(open));
     (world, ann)
 }
 
 #[test]
 fn queued_requests_are_bounded_in_number() {
     let (mut world, ann) = waiting(Limits { session_requests: 3, ..Limits::default() });
-    let asked: Vec<RequestId> = (0..5).map(|n| world.say(ann, room("lobby"), n, "x")).collect();
-    let busy = [asked[3], asked[4]].map(|request| (request, Code::Busy));
+    let requested: Vec<RequestId> =
+        (0..5).map(|n| world.send_message(ann, room("lobby"), n, "x")).collect();
+    let busy = [requested[3], requested[4]].map(|request| (request, Code::Busy));
     assert_eq!(refused(&world.take(ann)), busy);
 }
 
@@ -184,7 +185,7 @@ fn queued_requests_are_bounded_in_number() {
 #[should_panic(expected = "the inbox's bytes are counted")]
 fn uncounted_requests_violate_invariant() {
     let (mut world, ann) = waiting(Limits::default());
-    world.say(ann, room("lobby"), 1, "x");
+    world.send_message(ann, room("lobby"), 1, "x");
     world.replica.chat.sessions.all.get_mut(&ann).unwrap().requests.inbox.clear();
     world.replica.assert_invariants();
 }
@@ -202,7 +203,7 @@ fn untracked_read_violates_invariant() {
 fn mark_writes_only_known_unmarked_entries() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
-    world.say(ann, account(of_bob.account), 1, "psst");
+    world.send_message(ann, account(of_bob.account), 1, "psst");
     let key = world.take(bob).iter().find_map(|item| match &**item {
         Item::Event(shown) => Some((shown.line.event.room, shown.line.key())),
         _ => None,
@@ -212,7 +213,7 @@ fn mark_writes_only_known_unmarked_entries() {
         let before = world.written.len();
         let request = world.request();
         let shown = vec![(room, key)];
-        world.ask(bob, Request::from(Mark { request, shown }));
+        world.submit(bob, Request::from(Mark { request, shown }));
         world.take(bob);
         world.written.len() - before
     };
@@ -225,9 +226,9 @@ fn mark_writes_only_known_unmarked_entries() {
 fn marks_per_request_are_bounded() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
-    let mut mark = |lines: usize| {
-        let shown = vec![(RoomId::new(1), Key::MAX); lines];
-        world.asks(ann, |n| Request::from(Mark { request: RequestId(n), shown })).concat()
+    let mut mark = |count: usize| {
+        let shown = vec![(RoomId::new(1), Key::MAX); count];
+        world.exchange(ann, |n| Request::from(Mark { request: RequestId(n), shown })).concat()
     };
     assert_eq!(mark(MARKS_MAX), "#1 done");
     assert_eq!(mark(MARKS_MAX + 1), "#2 Invalid: a request can contain at most 512 read markers");
@@ -240,9 +241,9 @@ fn global_queue_limit_allows_one_request_per_client() {
         let (id, _) = world.guest("p");
         let request = world.request();
         let open = Open { request, room: "lobby".into(), last: 9, mode: Mode::Watch };
-        world.ask(id, Request::from(open));
+        world.submit(id, Request::from(open));
         for n in 0..5 {
-            world.say(id, room("lobby"), n, &"x".repeat(10_000));
+            world.send_message(id, room("lobby"), n, &"x".repeat(10_000));
         }
         let refused = refused(&world.take(id));
         assert!(refused.iter().all(|(_, code)| *code == Code::Busy));

@@ -9,19 +9,19 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, ListRooms, Mark, feature};
 use crate::chat::sessions::tests::room::leaks::all_tries;
-use crate::chat::sessions::tests::world::asked;
+use crate::chat::sessions::tests::world::numbered_request;
 use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::Request;
 
 /// Groups the request numbers by a property.
 fn by<T: Ord>(
-    asks: &[Request],
-    what: impl Fn(&dyn FeatureHandler) -> T,
+    requests: &[Request],
+    property: impl Fn(&dyn FeatureHandler) -> T,
 ) -> BTreeMap<T, BTreeSet<u16>> {
     let mut by: BTreeMap<T, BTreeSet<u16>> = BTreeMap::new();
-    for request in asks {
-        if let (Request::Feature(asked), Some(ask)) = (request, feature(request)) {
-            by.entry(what(&*ask)).or_default().insert(asked.number);
+    for request in requests {
+        if let (Request::Feature(feature_request), Some(handler)) = (request, feature(request)) {
+            by.entry(property(&*handler)).or_default().insert(feature_request.number);
         }
     }
     by
@@ -29,7 +29,7 @@ fn by<T: Ord>(
 
 #[test]
 fn requests_cost_a_lookup_a_page_or_each_write() {
-    let costs = by(&all_tries(), |ask| ask.cost());
+    let costs = by(&all_tries(), |handler| handler.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
         62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107,
@@ -54,7 +54,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
 
 #[test]
 fn long_responses_are_declared() {
-    let long = by(&all_tries(), |ask| ask.has_long_response());
+    let long = by(&all_tries(), |handler| handler.has_long_response());
     assert_eq!(
         long[&true],
         BTreeSet::from([
@@ -76,12 +76,15 @@ fn room_list_costs_two_pages_and_mark_half_a_page() {
 #[test]
 fn every_text_field_has_a_length_limit() {
     let (room, whom) = (RoomId::public("tea"), UserRef::Nick("ann".into()));
-    let mut asks = all_tries();
-    asks.push(asked(1, &SetAway { why: Some("tea".into()) }));
-    asks.push(asked(1, &AdmitUser { room, whom }));
-    asks.push(asked(1, &ChangeSetting { what: Setting::Word("tea".into()), to: Switch::On }));
-    let mut texts = by(&asks, |ask| {
-        let texts = ask.texts();
+    let mut requests = all_tries();
+    requests.push(numbered_request(1, &SetAway { why: Some("tea".into()) }));
+    requests.push(numbered_request(1, &AdmitUser { room, whom }));
+    requests.push(numbered_request(
+        1,
+        &ChangeSetting { what: Setting::Word("tea".into()), to: Switch::On },
+    ));
+    let mut texts = by(&requests, |handler| {
+        let texts = handler.texts();
         texts.iter().map(|text| text.what).collect::<Vec<_>>().join(", ")
     });
     texts.remove("");
@@ -117,6 +120,6 @@ fn every_text_field_has_a_length_limit() {
         ("token name", BTreeSet::from([60])),
         ("word", BTreeSet::from([6])),
     ];
-    let expected = expected.map(|(texts, asks)| (texts.to_string(), asks));
+    let expected = expected.map(|(texts, requests)| (texts.to_string(), requests));
     assert_eq!(texts, BTreeMap::from(expected));
 }

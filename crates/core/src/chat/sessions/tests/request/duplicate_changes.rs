@@ -22,7 +22,7 @@ fn lobby() -> (World, SessionId, Welcome) {
     world.open(ann, "lobby", Mode::Join);
     world.open(bob, "lobby", Mode::Join);
     world.take(ann);
-    assert_eq!(world.asks(ann, tea), ["ann sets the topic: tea", "#3 topic of lobby: tea"]);
+    assert_eq!(world.exchange(ann, tea), ["ann sets the topic: tea", "#3 topic of lobby: tea"]);
     (world, ann, welcome)
 }
 
@@ -38,9 +38,9 @@ fn topic(text: &str) -> impl FnOnce(RequestId) -> Topic {
 /// A change as sent by clients that give it an ID.
 fn named<A: LegacyRequest>(
     name: u128,
-    ask: impl FnOnce(RequestId) -> A,
+    make_request: impl FnOnce(RequestId) -> A,
 ) -> impl FnOnce(u64) -> Request {
-    move |n| ask(RequestId(n)).with_mid(RequestId(n), Mid::at(WALL_MS, name))
+    move |n| make_request(RequestId(n)).with_mid(RequestId(n), Mid::at(WALL_MS, name))
 }
 
 fn op(n: u64) -> Request {
@@ -69,21 +69,22 @@ fn again(world: &mut World, welcome: &Welcome, cursor: Vector) -> (SessionId, Ve
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
     let token = welcome.token.clone();
     let id = world.attach(Attach { token, rooms, nick: None, cursor, ..guest("x") });
-    let mut said = world.heard(id);
-    said.retain(|line| line != "token");
-    (id, said)
+    let mut received = world.transcript(id);
+    received.retain(|line| line != "token");
+    (id, received)
 }
 
 #[test]
 fn redundant_change_writes_no_event() {
     let (mut world, ann, _) = lobby();
-    for ask in [op, keep, kick] {
-        assert_eq!(world.asks(ann, ask).len(), 2, "it is shown and answered");
+    for request in [op, keep, kick] {
+        assert_eq!(world.exchange(ann, request).len(), 2, "it is shown and answered");
     }
     let written = world.written.len();
     let again = [tea, op, keep, kick];
-    let said: Vec<String> = again.into_iter().flat_map(|ask| world.asks(ann, ask)).collect();
-    assert_eq!(said, ["#7 topic of lobby: tea", "#8 done", "#9 done", "#10 done"]);
+    let received: Vec<String> =
+        again.into_iter().flat_map(|request| world.exchange(ann, request)).collect();
+    assert_eq!(received, ["#7 topic of lobby: tea", "#8 done", "#9 done", "#10 done"]);
     assert_eq!(world.written.len(), written);
 }
 
@@ -92,8 +93,8 @@ fn topic_retried_on_another_server_is_shown_once() {
     let (mut world, ann, welcome) = lobby();
     let own = Log::of(world.replica.node.config.me.origin);
     let before = world.replica.durable().upto(own) - 1;
-    world.hears([at_s2("tea", welcome.account)]);
-    assert_eq!(world.heard(ann), NOTHING);
+    world.receive_events([at_s2("tea", welcome.account)]);
+    assert_eq!(world.transcript(ann), NOTHING);
     let missed = |cursor: Vector| again(&mut world, &welcome, cursor).1;
     let cursors = [vec![(own, before)], vec![(own, before), (S2, 1)]];
     let [neither, shown_there] =
@@ -105,8 +106,8 @@ fn topic_retried_on_another_server_is_shown_once() {
 #[test]
 fn same_topic_by_another_user_is_shown() {
     let (mut world, ann, _) = lobby();
-    world.hears([at_s2("tea", AccountId::new(5))]);
-    assert_eq!(world.heard(ann), ["ann sets the topic: tea"]);
+    world.receive_events([at_s2("tea", AccountId::new(5))]);
+    assert_eq!(world.transcript(ann), ["ann sets the topic: tea"]);
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn client_ahead_of_server_rewrites_unchanged_value() {
     let seen = [(Log::of(Origin::at(WALL_MS, 7)), 1)].into_iter().collect();
     let (two, _) = again(&mut world, &welcome, seen);
     let written = world.written.len();
-    world.asks(two, tea);
+    world.exchange(two, tea);
     assert_eq!(world.written.len(), written + 1, "it may have been changed since");
 }
 
@@ -124,11 +125,11 @@ fn topic_retried_after_failover_does_not_override_later_topic() {
     let (mut world, ann, welcome) = lobby();
     let (eve, _) = world.guest("eve");
     // Server 2 died before acknowledging it.
-    world.hears([at_s2("milk", welcome.account)]);
-    world.asks(eve, |n| topic("cocoa")(RequestId(n)).into());
-    assert_eq!(world.heard(ann), ["ann sets the topic: milk", "eve sets the topic: cocoa"]);
+    world.receive_events([at_s2("milk", welcome.account)]);
+    world.exchange(eve, |n| topic("cocoa")(RequestId(n)).into());
+    assert_eq!(world.transcript(ann), ["ann sets the topic: milk", "eve sets the topic: cocoa"]);
     let written = world.written.len();
-    assert_eq!(world.asks(ann, named(1, topic("milk"))), ["#5 topic of lobby: cocoa"]);
+    assert_eq!(world.exchange(ann, named(1, topic("milk"))), ["#5 topic of lobby: cocoa"]);
     assert_eq!(world.written.len(), written);
 }
 
@@ -140,10 +141,10 @@ fn change_retried_during_write_is_written_once_and_answered_when_durable() {
     world.fsync = Fsync::Manual;
     let written = world.written.len();
     for id in [ann, two] {
-        assert_eq!(world.asks(id, named(9, topic("milk"))), NOTHING);
+        assert_eq!(world.exchange(id, named(9, topic("milk"))), NOTHING);
     }
     world.persist_all();
-    assert_eq!(world.heard(two), ["#5 topic of lobby: milk"]);
+    assert_eq!(world.transcript(two), ["#5 topic of lobby: milk"]);
     assert_eq!(world.written.len(), written + 1);
 }
 
@@ -154,42 +155,42 @@ fn retried_nick_change_returns_current_nick() {
         let nick = nick.to_string();
         move |request| Nick { request, nick }
     };
-    world.asks(ann, named(1, nick("anna")));
-    world.asks(ann, named(2, nick("anne")));
-    assert_eq!(world.asks(ann, named(1, nick("anna"))), ["#6 named anne"]);
+    world.exchange(ann, named(1, nick("anna")));
+    world.exchange(ann, named(2, nick("anne")));
+    assert_eq!(world.exchange(ann, named(1, nick("anna"))), ["#6 named anne"]);
 }
 
 #[test]
 fn change_may_share_id_with_message() {
     let (mut world, ann, _) = lobby();
-    world.say(ann, room("lobby"), 1, "hello");
+    world.send_message(ann, room("lobby"), 1, "hello");
     world.take(ann);
     let set = ["ann sets the topic: milk", "#5 topic of lobby: milk"];
-    assert_eq!(world.asks(ann, named(1, topic("milk"))), set);
+    assert_eq!(world.exchange(ann, named(1, topic("milk"))), set);
 }
 
 #[test]
 fn rank_and_retention_set_on_two_servers_are_shown_once() {
     let (mut world, ann, _) = lobby();
-    for ask in [op, keep] {
-        world.asks(ann, ask);
+    for request in [op, keep] {
+        world.exchange(ann, request);
     }
     let set = world.written.split_off(world.written.len() - 2);
     let again = (1..).zip(&set).map(|(seq, event)| {
         let (hlc, mid) = (Hlc::at_ms(WALL_MS + 500 + seq), Mid::at(WALL_MS, seq.into()));
         Event { seq, hlc, mid, ..(**event).clone() }
     });
-    world.hears(again);
-    assert_eq!(world.heard(ann), NOTHING);
+    world.receive_events(again);
+    assert_eq!(world.transcript(ann), NOTHING);
 }
 
 #[test]
 fn retried_nick_claim_waits_for_peers_again() {
     let (mut world, ann, _) = lobby();
     let anna = |request| Nick { request, nick: "anna".into() };
-    world.asks(ann, named(1, anna));
+    world.exchange(ann, named(1, anna));
     world.sent.clear();
-    assert_eq!(world.asks(ann, named(1, anna)), ["#5 named anna"]);
-    let asked = world.sent.iter().filter(|(_, frame)| matches!(**frame, Frame::Settle(_)));
-    assert_eq!(asked.count(), 1);
+    assert_eq!(world.exchange(ann, named(1, anna)), ["#5 named anna"]);
+    let requested = world.sent.iter().filter(|(_, frame)| matches!(**frame, Frame::Settle(_)));
+    assert_eq!(requested.count(), 1);
 }

@@ -15,10 +15,10 @@ fn message_retries_are_rate_limited() {
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
     for _ in 0..100 {
-        world.say(ann, room("lobby"), 7, "hello");
+        world.send_message(ann, room("lobby"), 7, "hello");
     }
-    let told = world.take(ann);
-    let refused = refused(&told);
+    let received = world.take(ann);
+    let refused = refused(&received);
     assert!(refused.len() >= 85, "{} refused", refused.len());
     assert!(refused.iter().all(|(_, code)| *code == Code::Busy));
 }
@@ -27,7 +27,7 @@ fn message_retries_are_rate_limited() {
 fn all_request_kinds_share_one_bucket() {
     let mut world = world(Limits { session_rate: 100, ..Limits::default() });
     let (ann, _) = world.guest("ann");
-    let asks: [fn(RequestId, usize) -> Request; 4] = [
+    let requests: [fn(RequestId, usize) -> Request; 4] = [
         |request, n| {
             let room = format!("room-{n}");
             Request::from(Open { request, room, last: 0, mode: Mode::Join })
@@ -36,12 +36,12 @@ fn all_request_kinds_share_one_bucket() {
         |request, _| Request::from(ListRooms { request }),
         |request, _| Request::Status(Plain { request }),
     ];
-    for ask in asks {
+    for attempt in requests {
         world.pass_ms(10_000);
         world.take(ann);
         for n in 0..50 {
             let request = world.request();
-            world.ask(ann, ask(request, n));
+            world.submit(ann, attempt(request, n));
         }
         let refused = refused(&world.take(ann));
         assert!(refused.len() >= 35, "only {} of 50 refused", refused.len());
@@ -54,11 +54,11 @@ fn room_creation_succeeds_at_lowest_rate_and_is_charged_afterwards() {
     let mut world = world(Limits { session_rate: 1, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     world.pass_ms(10_000);
-    let told = world.open(ann, "lobby", Mode::Join);
-    assert_eq!(refused(&told), []);
-    world.say(ann, room("lobby"), 1, "hello");
-    let told = world.take(ann);
-    let Item::Refused(Refused { retry_ms, .. }) = &*told[0] else { panic!("{told:?}") };
+    let received = world.open(ann, "lobby", Mode::Join);
+    assert_eq!(refused(&received), []);
+    world.send_message(ann, room("lobby"), 1, "hello");
+    let received = world.take(ann);
+    let Item::Refused(Refused { retry_ms, .. }) = &*received[0] else { panic!("{received:?}") };
     assert!(*retry_ms > 20_000, "a room and a member cost 30: {retry_ms} ms");
 }
 
@@ -68,9 +68,9 @@ fn busy_refusal_gives_retry_delay() {
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     world.fsync = Fsync::Manual;
     while !world.replica.broadcast().is_full() {
-        world.say(ann, room("lobby"), 1, &"x".repeat(5000));
+        world.send_message(ann, room("lobby"), 1, &"x".repeat(5000));
     }
-    let asks: [fn(RequestId) -> Request; 3] = [
+    let requests: [fn(RequestId) -> Request; 3] = [
         |request| {
             let room = "lobby".into();
             Request::from(Open { request, room, last: 0, mode: Mode::Join })
@@ -81,11 +81,11 @@ fn busy_refusal_gives_retry_delay() {
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         },
     ];
-    for ask in asks {
+    for attempt in requests {
         let request = world.request();
-        world.ask(bob, ask(request));
-        let told = world.take(bob);
-        let [item] = told.as_slice() else { panic!("{told:?}") };
+        world.submit(bob, attempt(request));
+        let received = world.take(bob);
+        let [item] = received.as_slice() else { panic!("{received:?}") };
         let Item::Refused(refused) = &**item else { panic!("{item:?}") };
         assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
         assert!(refused.retry_ms > 0, "{refused:?}");
@@ -98,7 +98,7 @@ fn unattached_client_is_rate_limited() {
     let nobody = world.session();
     for _ in 0..50 {
         let request = world.request();
-        world.ask(nobody, Request::Status(Plain { request }));
+        world.submit(nobody, Request::Status(Plain { request }));
     }
     assert!(refused(&world.take(nobody)).len() >= 40);
 }
@@ -109,7 +109,7 @@ fn session_can_send_500_messages_a_second() {
     let (ann, _) = world.guest("ann");
     for n in 0..2000 {
         world.pass_ms(2);
-        world.say(ann, room("lobby"), n, "hello");
+        world.send_message(ann, room("lobby"), n, "hello");
     }
     assert_eq!(refused(&world.take(ann)), []);
 }
@@ -119,17 +119,17 @@ fn room_buckets_are_kept_while_not_full() {
     let mut world = with_disk(Limits { room_rate: 1, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     for mid in 1..=2 {
-        world.say(ann, room("lobby"), mid, "x");
+        world.send_message(ann, room("lobby"), mid, "x");
     }
     let idle = crate::chat::sessions::request::rate_limit::TokenBucket::new(1);
     for n in 0..5000 {
         world.replica.chat.sessions.rates.rooms.insert(crate::types::id::RoomId::new(n), idle);
     }
     world.take(ann);
-    let request = world.say(ann, room("tea"), 3, "x");
+    let request = world.send_message(ann, room("tea"), 3, "x");
     assert_eq!(acknowledged(&world.take(ann)), [request]);
     assert_eq!(world.replica.chat.sessions.rates.rooms.len(), 2, "the idle ones are forgotten");
-    let request = world.say(ann, room("lobby"), 4, "x");
+    let request = world.send_message(ann, room("lobby"), 4, "x");
     assert_eq!(refused(&world.take(ann)), [(request, Code::Busy)], "and not the others");
 }
 
@@ -140,13 +140,13 @@ fn account_has_one_rate_across_connections() {
     let (bob, _) = world.guest("bob");
     world.pass_ms(10_000);
     let busy = |world: &mut World, id, mid| {
-        let request = world.say(id, room("lobby"), mid, "x");
+        let request = world.send_message(id, room("lobby"), mid, "x");
         refused(&world.take(id)) == [(request, Code::Busy)]
     };
-    let mut said = 0;
-    while !busy(&mut world, ann, 1000 + said) {
-        said += 1;
-        assert!(said < 30, "nobody holds it to its rate");
+    let mut sent_count = 0;
+    while !busy(&mut world, ann, 1000 + sent_count) {
+        sent_count += 1;
+        assert!(sent_count < 30, "nobody holds it to its rate");
     }
     // Neither a second nor a new connection gets more, but another account has its own bucket.
     let second = world.again(&welcome, Vec::new());
@@ -170,7 +170,7 @@ fn idle_account_buckets_are_dropped_at_limit() {
     let idle = (0..ACCOUNT_RATES_MAX as u128).map(|n| (AccountId::new(n), TokenBucket::new(1)));
     rates.extend(idle);
     assert_eq!(rates.len(), ACCOUNT_RATES_MAX);
-    world.say(ann, room("lobby"), 1, "x");
+    world.send_message(ann, room("lobby"), 1, "x");
     assert_eq!(world.replica.chat.sessions.rates.accounts.len(), 1, "hers");
 }
 
@@ -178,22 +178,22 @@ fn idle_account_buckets_are_dropped_at_limit() {
 fn unattached_session_is_closed_after_ten_idle_seconds() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
-    let (silent, asking) = (world.session(), world.session());
+    let (silent, requesting) = (world.session(), world.session());
     world.pass_ms(9999);
     assert_eq!((world.take(silent).len(), &world.closed), (0, &vec![]));
-    world.status(asking);
+    world.status(requesting);
     world.pass_ms(1);
-    let told = world.take(silent);
-    assert_eq!(refused(&told), [(RequestId(0), Code::Protocol)]);
+    let received = world.take(silent);
+    assert_eq!(refused(&received), [(RequestId(0), Code::Protocol)]);
     assert_eq!(world.closed, [silent]);
     // Ten seconds after the last request.
     world.pass_ms(9998);
     assert_eq!(world.closed, [silent]);
     world.pass_ms(1);
-    assert_eq!(world.closed, [silent, asking]);
+    assert_eq!(world.closed, [silent, requesting]);
     world.pass_ms(100_000);
-    assert_eq!(world.closed, [silent, asking], "attached clients may be idle");
-    world.say(ann, room("lobby"), 1, "x");
+    assert_eq!(world.closed, [silent, requesting], "attached clients may be idle");
+    world.send_message(ann, room("lobby"), 1, "x");
     assert_eq!(refused(&world.take(ann)), []);
 }
 
@@ -204,7 +204,7 @@ fn unattached_session_may_wait_for_verification() {
     let (waiting, silent) = (world.session(), world.session());
     world.reads.clear();
     let request = world.request();
-    world.ask(waiting, Request::Verify(Plain { request }));
+    world.submit(waiting, Request::Verify(Plain { request }));
     world.pass_ms(25_000);
     assert_eq!(world.closed, [silent], "who waits is not the only one who is silent");
     world.read_done(Rows::Scrubbed(crate::store::scrub::ScrubStep::default()));

@@ -24,23 +24,23 @@ use crate::wire::session::{
 };
 
 /// The ID of every refused request here.
-const ASKED: RequestId = RequestId(999);
+const REQUEST: RequestId = RequestId(999);
 
 /// Attaches a client of this minor version from this address.
-fn come(world: &mut World, minor: u16, (nick, address): (&str, u8)) -> SessionId {
+fn attach_guest(world: &mut World, minor: u16, nick: &str, address: u8) -> SessionId {
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
     world.input(Input::ClientSource(id, ClientSource { from, ..ClientSource::default() }));
-    world.ask(id, Request::Attach(Attach { minor, ..guest(nick) }));
+    world.submit(id, Request::Attach(Attach { minor, ..guest(nick) }));
     world.take(id);
     id
 }
 
-fn does<F: Feature>(world: &mut World, id: SessionId, feature: &F) {
+fn execute<F: Feature>(world: &mut World, id: SessionId, feature: &F) {
     let request = world.request();
-    world.ask(id, asked(request.0, feature));
-    let told = world.take(id);
-    assert!(told.iter().any(|item| matches!(**item, Item::Done(_))), "{told:?}");
+    world.submit(id, numbered_request(request.0, feature));
+    let received = world.take(id);
+    assert!(received.iter().any(|item| matches!(**item, Item::Done(_))), "{received:?}");
 }
 
 fn whom(nick: &str) -> UserRef {
@@ -50,43 +50,47 @@ fn whom(nick: &str) -> UserRef {
 /// Ann has a room `tea`, where bob is read-only and eve is banned, and a room `den`, to which she
 /// admits bob. Her `vault` has a key, and her `cabin` is full. Eva has eve's address, and another
 /// session has not attached.
-fn people(minor: u16) -> (World, [SessionId; 5]) {
+fn populated_room(minor: u16) -> (World, [SessionId; 5]) {
     let mut world = with_disk(Limits { rooms: 4, ..Limits::default() }, 1);
-    let [ann, bob, eve] =
-        [("ann", 1), ("bob", 2), ("eve", 3)].map(|who| come(&mut world, minor, who));
+    let [ann, bob, eve] = [("ann", 1), ("bob", 2), ("eve", 3)]
+        .map(|(nick, address)| attach_guest(&mut world, minor, nick, address));
     for (id, room) in [(ann, "tea"), (bob, "tea"), (ann, "den"), (ann, "vault"), (ann, "cabin")] {
         world.open(id, room, Mode::Join);
     }
     let [tea, den] = ["tea", "den"].map(RoomId::public);
-    let (door, sentence) =
+    let (join_policy, action) =
         (Some(Door::Invited), BanAction::Banned { for_ms: 0, reason: "spam".into() });
-    does(&mut world, ann, &SetReadOnly { room: tea, whom: whom("bob"), to: Switch::On });
-    does(&mut world, ann, &Ban { room: tea, whom: whom("eve"), sentence });
-    does(&mut world, ann, &SetRoom { room: den, door, listing: None, writers: None });
-    does(&mut world, ann, &AdmitUser { room: den, whom: whom("bob") });
+    execute(&mut world, ann, &SetReadOnly { room: tea, whom: whom("bob"), to: Switch::On });
+    execute(&mut world, ann, &Ban { room: tea, whom: whom("eve"), sentence: action });
+    execute(
+        &mut world,
+        ann,
+        &SetRoom { room: den, door: join_policy, listing: None, writers: None },
+    );
+    execute(&mut world, ann, &AdmitUser { room: den, whom: whom("bob") });
     for (room, mode) in
         [("vault", RoomMode::Key(Some("key".into()))), ("cabin", RoomMode::Limit(Some(1)))]
     {
-        does(&mut world, ann, &SetRoomMode { room: room.into(), mode });
+        execute(&mut world, ann, &SetRoomMode { room: room.into(), mode });
     }
-    let eva = come(&mut world, minor, ("eva", 3));
-    let people = [ann, bob, eve, eva, world.session()];
-    people.into_iter().for_each(|id| drop(world.take(id)));
-    (world, people)
+    let eva = attach_guest(&mut world, minor, "eva", 3);
+    let users = [ann, bob, eve, eva, world.session()];
+    users.into_iter().for_each(|id| drop(world.take(id)));
+    (world, users)
 }
 
 /// Each reason that is more specific than its code, with a session and request that trigger it.
 fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId, Request)> {
-    fn asks<F: Feature>(feature: &F) -> Request {
-        asked(ASKED.0, feature)
+    fn request_for<F: Feature>(feature: &F) -> Request {
+        numbered_request(REQUEST.0, feature)
     }
-    let (request, mid, tea) = (ASKED, Mid::at(WALL_MS, 999), RoomId::public("tea"));
+    let (request, mid, tea) = (REQUEST, Mid::at(WALL_MS, 999), RoomId::public("tea"));
     let opens =
         |room: &str, mode| Request::from(Open { request, room: room.into(), last: 0, mode });
     let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: Vec::new() });
     let leaves = Close { request, room: "soup".into(), mode: CloseMode::Leave };
     let (to, text) = (room("tea"), "hello".into());
-    let says = Send { request, to, mid, text, level: Level::Stored };
+    let post = Send { request, to, mid, text, level: Level::Stored };
     let link = UseInvitation { secret: Secret::new("tea") };
     let kicks = Kick { request, room: "tea".into(), nick: "ann".into(), reason: String::new() };
     let (name, password, device) = ("ann".into(), Secret::new("wrong horse"), "phone".into());
@@ -96,28 +100,28 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
         (Why::NoSuchPerson, ann, Who { request, room: "@cook".into() }.into()),
         (Why::NotIn, ann, Request::from(leaves)),
         (Why::JoinFirst, bob, opens("den", Mode::Watch)),
-        (Why::PersonNotIn, ann, asks(&TransferRoom { room: tea, to: whom("eve") })),
-        (Why::PersonIn, ann, asks(&AdmitUser { room: tea, whom: whom("bob") })),
-        (Why::CannotWrite, bob, Request::Send(says)),
+        (Why::PersonNotIn, ann, request_for(&TransferRoom { room: tea, to: whom("eve") })),
+        (Why::PersonIn, ann, request_for(&AdmitUser { room: tea, whom: whom("bob") })),
+        (Why::CannotWrite, bob, Request::Send(post)),
         (Why::ByInvitation, eve, opens("den", Mode::Join)),
         (Why::Banned, eve, opens("tea", Mode::Join)),
         (Why::AddressBanned, eva, opens("tea", Mode::Join)),
-        (Why::BadLink, eve, asks(&link)),
+        (Why::BadLink, eve, request_for(&link)),
         (Why::OpsOnly, bob, kicks.into()),
         (Why::Full, ann, opens("soup", Mode::Join)),
         (Why::NameTaken, eve, Nick { request, nick: "bob".into() }.into()),
-        (Why::WrongPassword, stranger, asks(&Login { name, password, device })),
+        (Why::WrongPassword, stranger, request_for(&Login { name, password, device })),
         (Why::WrongKey, bob, opens("vault", Mode::Join)),
         (Why::RoomFull, bob, opens("cabin", Mode::Join)),
     ]
 }
 
 /// The detailed reason, if it came right before the refusal of the same request.
-fn why(told: &[Arc<Item>]) -> Option<Why> {
-    let [fact, refused] = told else { return None };
-    let Item::Fact(fact) = &**fact else { return None };
-    let RefusalDetail { request, why } = RefusalDetail::read(fact)?;
-    (refused_as(refused) == Some((request, Code::from(why)))).then_some(why)
+fn detailed_reason(received: &[Arc<Item>]) -> Option<Why> {
+    let [update, refused] = received else { return None };
+    let Item::Fact(update) = &**update else { return None };
+    let RefusalDetail { request, why: code } = RefusalDetail::read(update)?;
+    (refused_as(refused) == Some((request, Code::from(code)))).then_some(code)
 }
 
 fn refused_as(item: &Arc<Item>) -> Option<(RequestId, Code)> {
@@ -126,38 +130,46 @@ fn refused_as(item: &Arc<Item>) -> Option<(RequestId, Code)> {
 
 #[test]
 fn detailed_reason_precedes_refusal() {
-    let (mut world, people) = people(CLIENT_MINOR);
+    let (mut world, users) = populated_room(CLIENT_MINOR);
     let mut listed = Vec::new();
-    for (expected, who, request) in table(people) {
-        world.ask(who, request);
-        let told = world.take(who);
-        assert_eq!(why(&told), Some(expected), "{told:?}");
+    for (expected, who, request) in table(users) {
+        world.submit(who, request);
+        let received = world.take(who);
+        assert_eq!(detailed_reason(&received), Some(expected), "{received:?}");
         listed.push(expected);
     }
     // Only a server that lacks events gives `NotHere`.
-    let is_earned = |why: &Why| why.is_finer() && *why != Why::NotHere;
+    let is_earned = |code: &Why| code.is_finer() && *code != Why::NotHere;
     let finer = Why::ALL.iter().copied().filter(is_earned);
     assert_eq!(listed, finer.collect::<Vec<_>>(), "the table has each");
 }
 
 #[test]
 fn legacy_client_gets_only_closest_code() {
-    let (mut world, people) = people(0);
+    let (mut world, users) = populated_room(0);
     // It cannot log in.
-    let table = table(people).into_iter().filter(|(why, ..)| *why != Why::WrongPassword);
-    for (why, who, request) in table {
-        world.ask(who, request);
-        let told = world.take(who);
-        assert_eq!((told.len(), refused(&told)), (1, vec![(ASKED, Code::from(why))]), "{told:?}");
+    let table = table(users).into_iter().filter(|(code, ..)| *code != Why::WrongPassword);
+    for (code, who, request) in table {
+        world.submit(who, request);
+        let received = world.take(who);
+        assert_eq!(
+            (received.len(), refused(&received)),
+            (1, vec![(REQUEST, Code::from(code))]),
+            "{received:?}"
+        );
     }
 }
 
 #[test]
 fn no_detail_is_sent_when_code_suffices() {
-    let (mut world, [ann, ..]) = people(CLIENT_MINOR);
-    world.ask(ann, Nick { request: ASKED, nick: String::new() }.into());
-    let told = world.take(ann);
-    assert_eq!((told.len(), refused(&told)), (1, vec![(ASKED, Code::Invalid)]), "{told:?}");
+    let (mut world, [ann, ..]) = populated_room(CLIENT_MINOR);
+    world.submit(ann, Nick { request: REQUEST, nick: String::new() }.into());
+    let received = world.take(ann);
+    assert_eq!(
+        (received.len(), refused(&received)),
+        (1, vec![(REQUEST, Code::Invalid)]),
+        "{received:?}"
+    );
 }
 
 #[test]
@@ -165,8 +177,8 @@ fn rejected_attach_gives_reason_to_capable_clients() {
     for (minor, items) in [(0, 1), (CLIENT_MINOR, 2)] {
         let mut world = with_disk(Limits { accounts: 0, ..Limits::default() }, 1);
         let id = world.attach(Attach { minor, ..guest("ann") });
-        let told = world.take(id);
-        assert_eq!((told.len(), world.closed.last()), (items, Some(&id)), "{told:?}");
-        assert_eq!(why(&told), (items > 1).then_some(Why::Full));
+        let received = world.take(id);
+        assert_eq!((received.len(), world.closed.last()), (items, Some(&id)), "{received:?}");
+        assert_eq!(detailed_reason(&received), (items > 1).then_some(Why::Full));
     }
 }

@@ -15,7 +15,7 @@ use crate::chat::features::{
 };
 use crate::chat::sessions::tests::admin::owner::owned;
 use crate::chat::sessions::tests::connect::accounts::{
-    PASSWORD, come_in, devices, log_in, registered,
+    PASSWORD, attach_logged_in, devices, log_in, registered,
 };
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
@@ -50,14 +50,14 @@ fn changes() -> Vec<Request> {
     let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
     let (tea, bob) = (|| "tea".to_string(), || "bob".to_string());
     let (text, keep) = (Some("milk".to_string()), Retention { age_ms: 0, messages: 50 });
-    let (door, listing, writers) =
+    let (join_policy, listing, writers) =
         (Some(Door::Invited), Some(Listing::Listed), Some(Writers::Members));
-    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     vec![
         Topic { request, room: tea(), text }.with_mid(request, mid),
         Role { request, room: tea(), nick: bob(), rank: Rank::Op }.with_mid(request, mid),
         Keep { request, room: tea(), keep }.with_mid(request, mid),
-        feature_request(request, mid, &SetRoom { room, door, listing, writers }),
+        feature_request(request, mid, &SetRoom { room, door: join_policy, listing, writers }),
         feature_request(request, mid, &SetReadOnly { room, whom: whom("bob"), to: Switch::On }),
         feature_request(request, mid, &AdmitUser { room, whom: whom("eve") }),
         feature_request(
@@ -65,49 +65,49 @@ fn changes() -> Vec<Request> {
             mid,
             &ChangeSetting { what: Setting::Muted(room), to: Switch::On },
         ),
-        feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence }),
+        feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence: action }),
         Kick { request, room: tea(), nick: bob(), reason: String::new() }.with_mid(request, mid),
         feature_request(request, mid, &RenameRoom { room, name: "cup".into() }),
     ]
 }
 
 /// Sends a request with a new change ID, and returns how many events it writes.
-pub(crate) fn written(world: &mut World, id: SessionId, ask: &Request) -> usize {
-    let Request::Feature(ask) = ask else { panic!("{ask:?}") };
+pub(crate) fn written(world: &mut World, id: SessionId, attempt: &Request) -> usize {
+    let Request::Feature(attempt) = attempt else { panic!("{attempt:?}") };
     let (before, request) = (world.written.len(), world.request());
     let mid = Mid::at(WALL_MS, request.0.into());
-    world.ask(id, Request::Feature(Asked { request, mid, ..ask.clone() }));
-    assert_eq!(refused(&world.take(id)), [], "{ask:?}");
+    world.submit(id, Request::Feature(Asked { request, mid, ..attempt.clone() }));
+    assert_eq!(refused(&world.take(id)), [], "{attempt:?}");
     world.written.len() - before
 }
 
 #[test]
 fn redundant_change_succeeds_without_writing() {
     let (mut world, ann, _) = tea();
-    for ask in changes() {
-        let first = written(&mut world, ann, &ask);
-        let again = written(&mut world, ann, &ask);
-        assert!(first > 0 && again == 0, "{ask:?} writes {first}, and then {again}");
+    for request in changes() {
+        let first = written(&mut world, ann, &request);
+        let again = written(&mut world, ann, &request);
+        assert!(first > 0 && again == 0, "{request:?} writes {first}, and then {again}");
     }
 }
 
 #[test]
 fn transfer_to_self_writes_nothing() {
     let (mut world, ann, _) = tea();
-    let to_himself = TransferRoom { room: RoomId::public("tea"), to: whom("ann") };
-    let ask = feature_request(RequestId(0), Mid::default(), &to_himself);
-    assert_eq!(written(&mut world, ann, &ask), 0);
+    let to_self = TransferRoom { room: RoomId::public("tea"), to: whom("ann") };
+    let request = feature_request(RequestId(0), Mid::default(), &to_self);
+    assert_eq!(written(&mut world, ann, &request), 0);
 }
 
 #[test]
 fn revoked_device_is_not_written_again() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
+    attach_logged_in(&mut world, &phone);
     let listed = devices(&mut world, ann);
     let device = listed.iter().find(|device| device.whose == Whose::Other).unwrap().id;
-    let ask = feature_request(RequestId(0), Mid::default(), &RevokeDevice { device });
-    let [first, again] = [(); 2].map(|()| written(&mut world, ann, &ask));
+    let request = feature_request(RequestId(0), Mid::default(), &RevokeDevice { device });
+    let [first, again] = [(); 2].map(|()| written(&mut world, ann, &request));
     assert!(first > 0 && again == 0, "it writes {first}, and then {again}");
 }
 
@@ -115,55 +115,59 @@ fn revoked_device_is_not_written_again() {
 /// and she retries there. Returns that server and the welcomes of ann and bob, who are in the room
 /// `tea`.
 fn again_after_a_part(
-    ask: impl FnOnce(RequestId, Mid) -> Request,
+    make_request: impl FnOnce(RequestId, Mid) -> Request,
     events: usize,
 ) -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let people = ["ann", "bob"].map(|nick| world.guest(nick));
-    people.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
+    let users = ["ann", "bob"].map(|nick| world.guest(nick));
+    users.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
     let mut other = with_disk_of(2, &world);
-    let ask = ask(RequestId(50), Mid::at(WALL_MS, 50));
-    world.ask(people[0].0, ask.clone());
+    let request = make_request(RequestId(50), Mid::at(WALL_MS, 50));
+    world.submit(users[0].0, request.clone());
     let log = Log::of(peer(1).origin);
     let Entry { event, chain, .. } =
         world.disk.unwrap().logs[&log].iter().nth_back(events - 1).unwrap().clone();
     let part = Events { log, base: event.seq, hops: 0, events: vec![event], chain };
     other.input(Input::Frame(LinkId(1), Frame::Events(part)));
-    let people = people.map(|(_, welcome)| welcome);
-    let ann = other.again(&people[0], Vec::new());
-    other.ask(ann, ask);
-    (other, people)
+    let users = users.map(|(_, welcome)| welcome);
+    let ann = other.again(&users[0], Vec::new());
+    other.submit(ann, request);
+    (other, users)
 }
 
 #[test]
 fn partly_replicated_change_is_completed_by_next_server() {
-    let (room, door) = (RoomId::public("tea"), Door::Invited);
+    let (room, join_policy) = (RoomId::public("tea"), Door::Invited);
     let (listing, writers) = (Listing::Listed, Writers::Members);
-    let all = SetRoom { room, door: Some(door), listing: Some(listing), writers: Some(writers) };
+    let all =
+        SetRoom { room, door: Some(join_policy), listing: Some(listing), writers: Some(writers) };
     let (world, _) = again_after_a_part(|request, mid| feature_request(request, mid, &all), 3);
-    assert_eq!(RoomRules::of(world.replica.rooms(), room), RoomRules { door, listing, writers });
+    assert_eq!(
+        RoomRules::of(world.replica.rooms(), room),
+        RoomRules { door: join_policy, listing, writers }
+    );
 }
 
 #[test]
 fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
     let room = RoomId::public("tea");
     let to_bob = TransferRoom { room, to: whom("bob") };
-    let (mut world, people) =
+    let (mut world, users) =
         again_after_a_part(|request, mid| feature_request(request, mid, &to_bob), 2);
-    let bob = world.again(&people[1], Vec::new());
+    let bob = world.again(&users[1], Vec::new());
     let back = TransferRoom { room, to: whom("ann") };
-    world.ask(bob, feature_request(RequestId(51), Mid::at(WALL_MS, 51), &back));
+    world.submit(bob, feature_request(RequestId(51), Mid::at(WALL_MS, 51), &back));
     assert_eq!(refused(&world.take(bob)), [], "it was bob's");
-    let ranks = people.map(|who| world.replica.rooms().rank(room, who.account));
+    let ranks = users.map(|who| world.replica.rooms().rank(room, who.account));
     assert_eq!(ranks, [Rank::Founder, Rank::Op]);
 }
 
 #[test]
 fn interrupted_ban_is_still_shown_to_room() {
     let (room, by, reason) = (RoomId::public("tea"), "ann".to_string(), "spam".to_string());
-    let sentence = BanAction::Banned { for_ms: 0, reason: reason.clone() };
-    let ban = Ban { room, whom: whom("bob"), sentence };
+    let action = BanAction::Banned { for_ms: 0, reason: reason.clone() };
+    let ban = Ban { room, whom: whom("bob"), sentence: action };
     let (world, [_, bob]) =
         again_after_a_part(|request, mid| feature_request(request, mid, &ban), 2);
     let membership = world.replica.rooms().membership(room, bob.account);
@@ -185,8 +189,8 @@ fn interrupted_create_and_join_still_joins() {
 fn fake_retry_cannot_kick_user() {
     let (mut world, ann, bob) = tea();
     let (room, bob) = (RoomId::public("tea"), world.replica.chat.sessions.account(bob));
-    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
-    let ban = Ban { room, whom: whom("bob"), sentence };
+    let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    let ban = Ban { room, whom: whom("bob"), sentence: action };
     written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &ban));
     // Bob joined concurrently on another server.
     let (join, about) = (Body::Join(Join { nick: "bob".into() }), (room, bob, Mid::new(1)));
@@ -194,9 +198,9 @@ fn fake_retry_cannot_kick_user() {
     world.run_until_idle();
     let (zoe, mid) = (world.guest("zoe").0, Mid::at(WALL_MS, 60));
     let topic = Topic { request: RequestId(60), room: "tea".into(), text: Some("milk".into()) };
-    world.ask(zoe, topic.with_mid(RequestId(60), mid));
+    world.submit(zoe, topic.with_mid(RequestId(60), mid));
     let written = world.written.len();
-    world.ask(zoe, feature_request(RequestId(61), mid, &ban));
+    world.submit(zoe, feature_request(RequestId(61), mid, &ban));
     assert_eq!(world.written.len(), written);
 }
 
@@ -204,13 +208,13 @@ fn fake_retry_cannot_kick_user() {
 fn repeated_ban_updates_reason() {
     let (mut world, ann, bob) = tea();
     for reason in ["spam", "rude"] {
-        let sentence = BanAction::Banned { for_ms: 0, reason: reason.into() };
-        let ban = Ban { room: RoomId::public("tea"), whom: whom("bob"), sentence };
+        let action = BanAction::Banned { for_ms: 0, reason: reason.into() };
+        let ban = Ban { room: RoomId::public("tea"), whom: whom("bob"), sentence: action };
         written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &ban));
     }
     world.take(bob);
-    let told: String = world.open(bob, "tea", Mode::Join).iter().map(show).collect();
-    assert!(told.ends_with("Kicked: ann banned you from tea permanently (rude)"), "{told}");
+    let received: String = world.open(bob, "tea", Mode::Join).iter().map(show).collect();
+    assert!(received.ends_with("Kicked: ann banned you from tea permanently (rude)"), "{received}");
 }
 
 #[test]
@@ -224,26 +228,27 @@ fn retried_topic_or_nick_undoes_nothing() {
         let request = RequestId(request);
         Nick { request, nick: "anna".into() }.with_mid(request, Mid::at(WALL_MS, 90))
     };
-    world.ask(ann, topic(91, "milk", 80));
-    world.ask(bob, topic(92, "soup", 81));
-    world.ask(ann, nick(93));
+    world.submit(ann, topic(91, "milk", 80));
+    world.submit(bob, topic(92, "soup", 81));
+    world.submit(ann, nick(93));
     world.take(ann);
     let written = world.written.len();
-    world.ask(ann, topic(94, "milk", 80));
-    world.ask(ann, nick(95));
-    let told: Vec<String> = world.heard(ann).into_iter().filter(|told| told != "token").collect();
-    assert_eq!(told, ["#94 topic of tea: soup", "#95 named anna"]);
+    world.submit(ann, topic(94, "milk", 80));
+    world.submit(ann, nick(95));
+    let received: Vec<String> =
+        world.transcript(ann).into_iter().filter(|received| received != "token").collect();
+    assert_eq!(received, ["#94 topic of tea: soup", "#95 named anna"]);
     assert_eq!(world.written.len(), written);
 }
 
 /// A request about the room `tea`, with a stable change ID if the client is a current one.
 fn again<A: LegacyRequest>(
     is_named: bool,
-    ask: impl Fn(RequestId) -> A,
+    make_request: impl Fn(RequestId) -> A,
 ) -> impl Fn(u64) -> Request {
     move |n| {
-        let ask = ask(RequestId(n));
-        if is_named { ask.with_mid(RequestId(n), Mid::at(WALL_MS, 80)) } else { ask.into() }
+        let request = make_request(RequestId(n));
+        if is_named { request.with_mid(RequestId(n), Mid::at(WALL_MS, 80)) } else { request.into() }
     }
 }
 
@@ -266,13 +271,13 @@ fn retried_join_does_not_undo_kick() {
         let (mut world, ann, _) = tea();
         let (zoe, welcome) = world.guest("zoe");
         let joins = again(is_named, joins);
-        world.asks(zoe, &joins);
-        world.asks(ann, kicks("zoe"));
+        world.exchange(zoe, &joins);
+        world.exchange(ann, kicks("zoe"));
         let zoe = world.again(&welcome, Vec::new());
         world.take(zoe);
-        let told = world.asks(zoe, &joins).concat();
+        let received = world.exchange(zoe, &joins).concat();
         let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
-        assert_eq!((is_in, told.contains("ann removed you from tea")), (!is_named, is_named));
+        assert_eq!((is_in, received.contains("ann removed you from tea")), (!is_named, is_named));
     }
 }
 
@@ -282,15 +287,15 @@ fn members_redundant_join_retry_does_not_undo_kick() {
     let (zoe, welcome) = world.guest("zoe");
     world.open(zoe, "tea", Mode::Join);
     let joins = again(true, joins);
-    world.asks(zoe, &joins);
+    world.exchange(zoe, &joins);
     world.pass_ms(1);
-    world.asks(ann, kicks("zoe"));
+    world.exchange(ann, kicks("zoe"));
     let zoe = world.again(&welcome, Vec::new());
     world.take(zoe);
-    let told = world.asks(zoe, &joins).concat();
-    assert!(told.contains("ann removed you from tea"), "{told}");
-    let told: String = world.open(zoe, "tea", Mode::Join).iter().map(show).collect();
-    assert!(told.contains("open tea"), "a new request: {told}");
+    let received = world.exchange(zoe, &joins).concat();
+    assert!(received.contains("ann removed you from tea"), "{received}");
+    let received: String = world.open(zoe, "tea", Mode::Join).iter().map(show).collect();
+    assert!(received.contains("open tea"), "a new request: {received}");
 }
 
 #[test]
@@ -300,12 +305,12 @@ fn retried_leave_does_not_undo_rejoin() {
         let (zoe, welcome) = world.guest("zoe");
         let leaves = again(is_named, leaves);
         world.open(zoe, "tea", Mode::Join);
-        world.asks(zoe, &leaves);
+        world.exchange(zoe, &leaves);
         let [phone, zoe] = [(); 2].map(|()| world.again(&welcome, Vec::new()));
         world.open(phone, "tea", Mode::Join);
         world.take(zoe);
-        let told = world.asks(zoe, &leaves).concat();
-        assert!(told.contains("done"), "{told}");
+        let received = world.exchange(zoe, &leaves).concat();
+        assert!(received.contains("done"), "{received}");
         let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
         assert_eq!(is_in, is_named);
     }
@@ -317,11 +322,11 @@ fn retried_leave_still_closes_room() {
     let (zoe, _) = world.guest("zoe");
     let leaves = again(true, leaves);
     world.open(zoe, "tea", Mode::Join);
-    world.asks(zoe, &leaves);
+    world.exchange(zoe, &leaves);
     world.open(zoe, "tea", Mode::Watch);
-    world.asks(zoe, &leaves);
-    world.say(ann, room("tea"), 1, "hello");
-    assert_eq!(world.heard(zoe), [] as [&str; 0]);
+    world.exchange(zoe, &leaves);
+    world.send_message(ann, room("tea"), 1, "hello");
+    assert_eq!(world.transcript(zoe), [] as [&str; 0]);
 }
 
 #[test]
@@ -336,15 +341,15 @@ fn change_retried_after_restart_is_applied_once() {
             Topic { request, room: "tea".into(), text }.with_mid(request, Mid::at(WALL_MS, mid))
         }
     };
-    world.asks(ann, topic("milk", 80));
-    world.asks(bob, topic("soup", 81));
+    world.exchange(ann, topic("milk", 80));
+    world.exchange(bob, topic("soup", 81));
     let mut world = with_disk_of(2, &world);
     let ann = world.again(&welcome, Vec::new());
     world.take(ann);
-    let told = world.asks(ann, topic("milk", 80)).concat();
-    assert!(told.contains("topic of tea: soup") && world.written.is_empty(), "{told}");
-    let told = world.asks(ann, topic("cocoa", 82)).concat();
-    assert!(told.contains("topic of tea: cocoa"), "it is asked for the first time: {told}");
+    let received = world.exchange(ann, topic("milk", 80)).concat();
+    assert!(received.contains("topic of tea: soup") && world.written.is_empty(), "{received}");
+    let received = world.exchange(ann, topic("cocoa", 82)).concat();
+    assert!(received.contains("topic of tea: cocoa"), "it is asked for the first time: {received}");
 }
 
 #[test]
@@ -353,15 +358,15 @@ fn retried_creation_does_not_recreate_renamed_room() {
     let (ann, welcome) = world.guest("ann");
     let makes =
         |n| feature_request(RequestId(n), Mid::at(WALL_MS, 80), &MakeRoom { name: "cup".into() });
-    world.asks(ann, makes);
+    world.exchange(ann, makes);
     let renames = RenameRoom { room: RoomId::public("cup"), name: "mug".into() };
     assert!(written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &renames)) > 0);
     let after_a_restart = with_disk_of(2, &world);
     for mut world in [world, after_a_restart] {
         let ann = world.again(&welcome, Vec::new());
         world.take(ann);
-        let told = world.asks(ann, makes).concat();
-        assert!(told.contains("done") && world.replica.rooms().count() == 1, "{told}");
+        let received = world.exchange(ann, makes).concat();
+        assert!(received.contains("done") && world.replica.rooms().count() == 1, "{received}");
     }
 }
 
@@ -374,12 +379,12 @@ fn retried_creation_reports_earlier_creator() {
     world.pass_ms(1500);
     let makes =
         |n| feature_request(RequestId(n), Mid::at(WALL_MS, 80), &MakeRoom { name: "tea".into() });
-    assert!(world.asks(ann, makes).concat().contains("done"));
+    assert!(world.exchange(ann, makes).concat().contains("done"));
     let earlier = Body::RoomCreate(RoomCreate { name: "tea".into() });
     let earlier = RemoteWriter::new(2).writes((earlier.kind(), earlier.encode()));
     world.input(Input::Frame(LinkId(2), earlier));
-    let told = world.asks(ann, makes).concat();
-    assert!(told.contains("a room named tea already exists"), "{told}");
+    let received = world.exchange(ann, makes).concat();
+    assert!(received.contains("a room named tea already exists"), "{received}");
 }
 
 #[test]
@@ -395,12 +400,12 @@ fn read_request_is_answered_despite_reused_change_id() {
         History { request, of, before: None, limit: 1 }.with_mid(request, mid)
     };
     let who_set_it = TopicLine { room: RoomId::public("tea") };
-    world.asks(ann, sets);
-    let told = [
-        world.asks(ann, reads),
-        world.asks(ann, |n| feature_request(RequestId(n), mid, &who_set_it)),
+    world.exchange(ann, sets);
+    let received = [
+        world.exchange(ann, reads),
+        world.exchange(ann, |n| feature_request(RequestId(n), mid, &who_set_it)),
     ];
-    assert!(told.iter().all(|told| told.concat().contains("page")), "{told:?}");
+    assert!(received.iter().all(|received| received.concat().contains("page")), "{received:?}");
 }
 
 #[test]
@@ -408,18 +413,18 @@ fn kicked_user_cannot_return_by_original_link() {
     let (mut world, (ann, _), _) = owned();
     world.open(ann, "tea", Mode::Join);
     let link = &UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 5) };
-    let comes = |mid| move |n| feature_request(RequestId(n), Mid::at(WALL_MS, mid), link);
+    let accept = |mid| move |n| feature_request(RequestId(n), Mid::at(WALL_MS, mid), link);
     let (zoe, welcome) = world.guest("zoe");
     // The second time, the user is already a member.
     for mid in [80, 81] {
-        assert!(world.asks(zoe, comes(mid)).concat().contains("open tea"));
+        assert!(world.exchange(zoe, accept(mid)).concat().contains("open tea"));
     }
     world.pass_ms(1);
-    world.asks(ann, kicks("zoe"));
+    world.exchange(ann, kicks("zoe"));
     let zoe = world.again(&welcome, Vec::new());
     world.take(zoe);
     for mid in [80, 81] {
-        let told = world.asks(zoe, comes(mid)).concat();
-        assert!(told.contains("ann removed you from tea"), "{told}");
+        let received = world.exchange(zoe, accept(mid)).concat();
+        assert!(received.contains("ann removed you from tea"), "{received}");
     }
 }

@@ -18,7 +18,7 @@ use crate::wire::session::*;
 
 const REQUEST: RequestId = RequestId(7);
 
-fn line(bytes: usize) -> Line {
+fn timeline_entry(bytes: usize) -> Line {
     let event = Event {
         seq: 1 << 40,
         hlc: Hlc::from_bits(u64::MAX),
@@ -36,7 +36,7 @@ fn vector(logs: u128) -> Vector {
     (1..=logs).map(|n| (Log::of(Origin::new(u128::MAX - n)), 1 << 48)).collect()
 }
 
-fn slot(n: usize) -> Slot {
+fn server_name(n: usize) -> Slot {
     Slot::new(format!("server-{n}")).unwrap()
 }
 
@@ -61,7 +61,7 @@ fn participant(n: usize) -> Participant {
         nick: "n".repeat(2 * n),
         rank: Rank::Op,
         member: true,
-        servers: (0..n).map(slot).collect(),
+        servers: (0..n).map(server_name).collect(),
     }
 }
 
@@ -72,7 +72,7 @@ fn digest(n: usize) -> RoomDigest {
 fn status(rooms: Vec<RoomDigest>, vector: Vector) -> Item {
     Item::Status(Status {
         request: REQUEST,
-        server: slot(1),
+        server: server_name(1),
         disk: ServerId::new(1),
         origin: Origin::new(1),
         state: ServerState::Ready,
@@ -112,8 +112,8 @@ fn welcome(n: usize) -> Item {
 fn item_cost_is_close_upper_bound_of_wire_size() {
     for n in [1, 30, 60] {
         let (room, more) = (RoomId::new(1), false);
-        let shown = Shown { line: line(100 * n), late: false };
-        let lines: Vec<Line> = (0..n).map(|_| line(100)).collect();
+        let shown = Shown { line: timeline_entry(100 * n), late: false };
+        let entries: Vec<Line> = (0..n).map(|_| timeline_entry(100)).collect();
         let opened =
             OpenedRoom { id: room, name: "x".into(), since: Hlc::default(), topic: String::new() };
         let items = [
@@ -121,7 +121,7 @@ fn item_cost_is_close_upper_bound_of_wire_size() {
             Item::Moved(Moved { shown, from: Key::MAX }),
             Item::Page(Page {
                 request: REQUEST,
-                lines: lines.clone(),
+                lines: entries.clone(),
                 more,
                 complete: true,
                 unreachable: Vec::new(),
@@ -129,7 +129,7 @@ fn item_cost_is_close_upper_bound_of_wire_size() {
             Item::RoomOpened(RoomOpened {
                 request: REQUEST,
                 room: opened,
-                lines,
+                lines: entries,
                 complete: true,
                 unreachable: Vec::new(),
             }),
@@ -164,8 +164,8 @@ fn item_cost_is_close_upper_bound_of_wire_size() {
                 "{counted} for {wire} bytes of kind {}",
                 item.kind()
             );
-            let most = wire + wire / 2 + 256 + 100 * n;
-            assert!(counted <= most, "{counted} for {wire} bytes of kind {}", item.kind());
+            let max = wire + wire / 2 + 256 + 100 * n;
+            assert!(counted <= max, "{counted} for {wire} bytes of kind {}", item.kind());
         }
     }
 }
@@ -184,19 +184,22 @@ fn request_size_reflects_memory_and_is_bounded_by_texts() {
     mark.encode_body(&mut body);
     assert_eq!(size::bytes(&mark), base + body.len());
 
-    let said = |request: &Request| size::too_long(request).unwrap_or_default();
-    assert_eq!(said(&send(target(256), 16_384)), "");
-    assert_eq!(said(&send(target(257), 1)), "the name is 257 bytes long; the limit is 256");
+    let error_for = |request: &Request| size::too_long(request).unwrap_or_default();
+    assert_eq!(error_for(&send(target(256), 16_384)), "");
+    assert_eq!(error_for(&send(target(257), 1)), "the name is 257 bytes long; the limit is 256");
     let nick = Target::Nick("n".repeat(257));
-    assert_eq!(said(&send(nick, 1)), "the name is 257 bytes long; the limit is 256");
-    assert_eq!(said(&send(target(1), 16_385)), "the text is 16385 bytes long; the limit is 16384");
-    assert_eq!(said(&send(Target::Account(AccountId::new(1)), 1)), "");
+    assert_eq!(error_for(&send(nick, 1)), "the name is 257 bytes long; the limit is 256");
+    assert_eq!(
+        error_for(&send(target(1), 16_385)),
+        "the text is 16385 bytes long; the limit is 16384"
+    );
+    assert_eq!(error_for(&send(Target::Account(AccountId::new(1)), 1)), "");
     let kick = |reason: usize| {
         let (room, nick, reason) = ("r".into(), "n".into(), "x".repeat(reason));
         Request::from(Kick { request: REQUEST, room, nick, reason })
     };
-    assert_eq!(said(&kick(1024)), "");
-    assert_eq!(said(&kick(1025)), "the reason is 1025 bytes long; the limit is 1024");
+    assert_eq!(error_for(&kick(1024)), "");
+    assert_eq!(error_for(&kick(1025)), "the reason is 1025 bytes long; the limit is 1024");
 }
 
 #[test]
@@ -207,8 +210,8 @@ fn numbered_request_counts_its_bounded_body() {
     };
     assert_eq!(size::bytes(&newer(300)), size::bytes(&newer(0)) + 300);
     assert_eq!(size::too_long(&newer(4096)), None);
-    let why = "the request is 4097 bytes long; the limit is 4096".to_string();
-    assert_eq!(size::too_long(&newer(4097)), Some(why));
+    let reason = "the request is 4097 bytes long; the limit is 4096".to_string();
+    assert_eq!(size::too_long(&newer(4097)), Some(reason));
 }
 
 #[test]
@@ -224,9 +227,9 @@ fn census_entry_size_covers_wire_size() {
             suspended: Some("s".repeat(3 * n)),
         };
         let (room, name) = (RoomId::new(u128::MAX), "n".repeat(n));
-        let place = Place { room, name, members: u32::MAX, ops: u32::MAX };
-        let wire = [postcard::to_allocvec(&resident), postcard::to_allocvec(&place)];
-        for (counted, wire) in [resident.bytes(), place.bytes()].into_iter().zip(wire) {
+        let summary = Place { room, name, members: u32::MAX, ops: u32::MAX };
+        let wire = [postcard::to_allocvec(&resident), postcard::to_allocvec(&summary)];
+        for (counted, wire) in [resident.bytes(), summary.bytes()].into_iter().zip(wire) {
             let wire = wire.unwrap().len();
             assert!((wire..=wire + 64).contains(&counted), "{counted} for {wire} bytes");
         }

@@ -30,7 +30,8 @@ fn undone() -> [[Request; 2]; 5] {
         let set = SetRoom { room, door: None, listing: None, writers: Some(writers) };
         feature_request(request, mid, &set)
     };
-    let ban = |sentence| feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence });
+    let ban =
+        |action| feature_request(request, mid, &Ban { room, whom: whom("dan"), sentence: action });
     let banned = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     [
         ["milk", "soup"].map(topic),
@@ -44,30 +45,30 @@ fn undone() -> [[Request; 2]; 5] {
 #[test]
 fn stale_retry_does_not_override_another_users_change() {
     let mut world = with_disk(Limits::default(), 1);
-    let people = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick));
-    let [(ann, welcome), (bob, _), ..] = people;
+    let users = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick));
+    let [(ann, welcome), (bob, _), ..] = users;
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let (request, room, nick) = (RequestId(0), "tea".to_string(), "bob".to_string());
     let op = Role { request, room, nick, rank: Rank::Op }.with_mid(request, Mid::default());
     written(&mut world, ann, &op);
-    for [asks, undoes] in undone() {
-        written(&mut world, ann, &asks);
-        let Request::Feature(ask) = &asks else { panic!("{asks:?}") };
+    for [change, undoes] in undone() {
+        written(&mut world, ann, &change);
+        let Request::Feature(attempt) = &change else { panic!("{change:?}") };
         let again = |n| {
             let (request, mid) = (RequestId(n), Mid::at(WALL_MS, 80));
-            Request::Feature(Asked { request, mid, ..ask.clone() })
+            Request::Feature(Asked { request, mid, ..attempt.clone() })
         };
         world.take(ann);
-        world.asks(ann, again);
+        world.exchange(ann, again);
         world.pass_ms(1);
         written(&mut world, bob, &undoes);
         let next = world.again(&welcome, Vec::new());
         world.take(next);
         let before = world.written.len();
-        let told = world.asks(next, again).concat();
-        assert!(told.contains("someone else changed that in the meantime"), "{told}");
-        assert_eq!(world.written.len(), before, "{asks:?}");
-        assert!(written(&mut world, ann, &asks) > 0, "she asks anew");
+        let received = world.exchange(next, again).concat();
+        assert!(received.contains("someone else changed that in the meantime"), "{received}");
+        assert_eq!(world.written.len(), before, "{change:?}");
+        assert!(written(&mut world, ann, &change) > 0, "she asks anew");
     }
 }
 
@@ -84,20 +85,20 @@ fn users_own_latest_change_wins_even_if_late() {
     let (mut world, ..) = tea();
     let (zoe, welcome) = world.guest("zoe");
     world.pass_ms(1);
-    world.asks(zoe, sets_topic("milk", Mid::at(WALL_MS, 80)));
+    world.exchange(zoe, sets_topic("milk", Mid::at(WALL_MS, 80)));
     let zoe = world.again(&welcome, Vec::new());
     world.take(zoe);
-    let told = world.asks(zoe, sets_topic("soup", Mid::at(WALL_MS, 81))).concat();
-    assert!(told.contains("topic of tea: soup"), "{told}");
+    let received = world.exchange(zoe, sets_topic("soup", Mid::at(WALL_MS, 81))).concat();
+    assert!(received.contains("topic of tea: soup"), "{received}");
 }
 
 #[test]
 fn clock_minutes_behind_does_not_make_change_stale() {
     let (mut world, _, bob) = tea();
     world.pass_ms(1);
-    world.asks(bob, sets_topic("milk", Mid::at(WALL_MS, 80)));
+    world.exchange(bob, sets_topic("milk", Mid::at(WALL_MS, 80)));
     let (zoe, _) = world.guest("zoe");
     let behind = Mid::at(WALL_MS - 2 * 60_000, 81);
-    let told = world.asks(zoe, sets_topic("soup", behind)).concat();
-    assert!(told.contains("topic of tea: soup"), "{told}");
+    let received = world.exchange(zoe, sets_topic("soup", behind)).concat();
+    assert!(received.contains("topic of tea: soup"), "{received}");
 }

@@ -3,7 +3,7 @@
 use crate::chat::features::Who;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::sessions::tests::admin::owner::ask;
+use crate::chat::sessions::tests::admin::owner::submit;
 use crate::chat::sessions::tests::transcript::NOBODY;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -15,8 +15,8 @@ fn nonexistent_account_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
-    let let_in = AdmitUser { room: RoomId::public("tea"), whom: UserRef::Account(NOBODY) };
-    assert_eq!(ask(&mut world, ann, &let_in), "Unknown: there is no such account");
+    let admit = AdmitUser { room: RoomId::public("tea"), whom: UserRef::Account(NOBODY) };
+    assert_eq!(submit(&mut world, ann, &admit), "Unknown: there is no such account");
 }
 
 #[test]
@@ -25,6 +25,6 @@ fn nick_resembling_unhyphenated_account_id_is_a_nick() {
     let nick = "0123456789abcdef0123456789abcdef";
     let (ann, _) = world.guest(nick);
     let who = |n| Request::from(Who { request: RequestId(n), room: format!("@{nick}") });
-    let told = world.asks(ann, who).concat();
-    assert!(told.contains(&format!(": {nick} ")), "{told}");
+    let received = world.exchange(ann, who).concat();
+    assert!(received.contains(&format!(": {nick} ")), "{received}");
 }

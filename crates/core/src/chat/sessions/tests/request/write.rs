@@ -1,9 +1,9 @@
 //! What is written for clients, and what has to wait.
 
 use crate::chat::features::room::policy::{Door, SetRoom};
-use crate::chat::sessions::tests::admin::owner::{ask, owned};
+use crate::chat::sessions::tests::admin::owner::{owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{PASSWORD, log_in, register};
-use crate::chat::sessions::tests::connect::newcomers::at_closed_door;
+use crate::chat::sessions::tests::connect::newcomers::attach_where_guests_are_refused;
 use crate::chat::sessions::tests::room::invitations::invite;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -15,7 +15,7 @@ use crate::wire::session::Mode;
 fn no_change_is_written_before_all_servers_support_it() {
     let (mut world, (ann, _), (bob, _)) = owned();
     let link = invite(&mut world, ann, None, 5);
-    world.asks(bob, register("bob"));
+    world.exchange(bob, register("bob"));
     // The same users attach to a server that has never seen its peer and has stopped waiting for
     // it.
     let mut other = with_disk(Limits::default(), 2);
@@ -23,13 +23,13 @@ fn no_change_is_written_before_all_servers_support_it() {
     other.replica.chat.rooms = world.replica.chat.rooms.clone();
     let (cid, _) = other.guest("cid");
     other.open(cid, "den", Mode::Join);
-    let (room, door) = (RoomId::public("den"), Some(Door::Invited));
-    let told = [
-        ask(&mut other, cid, &SetRoom { room, door, listing: None, writers: None }),
-        at_closed_door(&mut other, "dan", Some(&link)),
+    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let received = [
+        submit(&mut other, cid, &SetRoom { room, door: join_policy, listing: None, writers: None }),
+        attach_where_guests_are_refused(&mut other, "dan", Some(&link)),
         log_in(&mut other, 2, "bob", PASSWORD).unwrap_err(),
     ];
-    let why = "s2 has not been seen yet; start it";
-    assert!(told.iter().all(|told| told.ends_with(why)), "{told:?}");
+    let reason = "s2 has not been seen yet; start it";
+    assert!(received.iter().all(|received| received.ends_with(reason)), "{received:?}");
     assert!(other.written.iter().all(|event| event.kind != Change::KIND));
 }

@@ -86,25 +86,25 @@ fn named(request: u64) -> (RequestId, Mid) {
 }
 
 /// A request in both its first-release and its current form.
-fn both<A: LegacyRequest>(n: u64, ask: A) -> [Request; 2] {
+fn both<A: LegacyRequest>(n: u64, attempt: A) -> [Request; 2] {
     let (request, mid) = named(n);
-    let named = ask.with_mid(request, mid);
-    [ask.into(), named]
+    let named = attempt.with_mid(request, mid);
+    [attempt.into(), named]
 }
 
 /// Every request that can be made about a guessed room name. A new request must be added here.
 fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> {
     let (request, room) = (RequestId(n), RoomId::public(name));
     let (plain, name, ann) = (Plain { request }, || name.to_string(), || "ann".to_string());
-    let (line, whom) = (Mid::at(WALL_MS, 1), || UserRef::Nick("ann".into()));
+    let (mid, whom) = (Mid::at(WALL_MS, 1), || UserRef::Nick("ann".into()));
     let opened = vec![Opened { room: name(), since: Hlc::default() }];
     let (to, text, level) = (Target::Room(name()), "hello".to_string(), Level::Stored);
     let banned = BanAction::Banned { for_ms: 0, reason: String::new() };
     let (hidden, password) = (Some(Listing::Hidden), || Secret::new("correct horse"));
-    let (message, own) = (secret.in_room(room), MessageRef::new(eve.account, line).in_room(room));
+    let (message, own) = (secret.in_room(room), MessageRef::new(eve.account, mid).in_room(room));
     let reply = |to: &str| {
         let (to, text) = (Target::Room(to.into()), "what?".into());
-        asked(n, &SendReply { to, text, level, reply: Reply::to(secret, None) })
+        numbered_request(n, &SendReply { to, text, level, reply: Reply::to(secret, None) })
     };
     let file = Attachment::new("a.txt", 0, b"", &PieceHashes::of(b""));
     let upload = SendFile { to: to.clone(), text: file.text_with(""), level, reply: None, file };
@@ -130,92 +130,101 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         Request::Detach(plain),
         Request::Verify(plain),
         Request::Unattended(plain),
-        asked(n, &Pin { room, author: eve.account, line, place: Place::Up }),
-        asked(n, &ListPins { room }),
-        asked(n, &FollowAccount {}),
-        asked(n, &WatchMembers { room }),
-        asked(n, &SetAway { why: None }),
-        asked(n, &ChangeSetting { what: Setting::Muted(room), to: Switch::On }),
-        asked(n, &Ban { room, whom: whom(), sentence: banned }),
-        asked(n, &SetReadOnly { room, whom: whom(), to: Switch::On }),
-        asked(n, &GetReadOnly { room, account: eve.account }),
-        asked(n, &SetRoom { room, door: None, listing: hidden, writers: None }),
-        asked(n, &TransferRoom { room, to: whom() }),
-        asked(n, &AdmitUser { room, whom: UserRef::Account(eve.account) }),
-        asked(n, &CreateGroup { name: Some(name()), people: vec![whom()] }),
-        asked(n, &RegisterAccount { name: ann(), password: password(), device: name() }),
-        asked(n, &Login { name: ann(), password: password(), device: name() }),
-        asked(n, &ChangePassword { old: password(), new: password() }),
-        asked(n, &ListDevices {}),
-        asked(n, &RevokeDevice { device: DeviceId::new(1) }),
-        asked(n, &ClaimOwnership { secret: password() }),
-        asked(n, &Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 }),
-        asked(n, &UseInvitation { secret: password() }),
-        asked(n, &Suspend { account: eve.account, term: Term::ForGood, reason: name() }),
-        asked(n, &GetCensus::Rooms(RoomId::new(0))),
-        asked(n, &Appoint { room, account: eve.account, rank: Rank::Op }),
-        asked(n, &DeleteRoom { room }),
-        asked(n, &RenameRoom { room, name: "soup".into() }),
-        asked(n, &MakeRoom { name: name() }),
-        asked(n, &FindRoom { name: name() }),
-        asked(n, &FreeName { account: eve.account }),
-        asked(n, &TopicLine { room }),
-        asked(n, &ListInvitations {}),
-        asked(n, &RevokeInvitations::Link(password())),
-        asked(n, &SetChatName { name: name() }),
-        asked(n, &GetChatInfo {}),
-        asked(n, &GetHealth {}),
-        asked(n, &NextExportStep::new(RoomId::new(room.bits().saturating_sub(1)).into())),
-        asked(n, &ListIdentities::default()),
-        asked(n, &AssignIdentity::new(secret.author, Some(eve.account))),
-        asked(n, &MakeResetLink { account: eve.account }),
-        asked(n, &ResetPassword { secret: password(), password: password(), device: name() }),
-        asked(n, &CheckName { name: name() }),
-        asked(n, &EditMessage::new(message, "mine".into())),
-        asked(n, &EditMessage::new(own, "mine".into())),
-        asked(n, &DeleteMessage::new(message)),
-        asked(n, &DeleteMessage::new(own)),
-        asked(n, &React::new(message, "👍".into(), true)),
-        asked(n, &StartTyping::new(room)),
-        asked(n, &Search::new("words".into())),
-        asked(n, &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) }),
-        asked(n, &DeleteAccount::new(eve.account, true)),
-        asked(n, &DeleteAccount::new(secret.author, true)),
-        asked(n, &upload),
-        asked(n, &CheckUpload::new(1)),
-        asked(n, &GetFileTickets::new(room, vec![secret])),
-        asked(n, &GetPushKey {}),
-        asked(n, &SubscribePush::new(Subscription::new(name(), Vec::new(), Vec::new()))),
-        asked(n, &UnsubscribePush::new(name())),
-        asked(n, &SetNotifyAll::new(room, Switch::On)),
-        asked(n, &CreateApiToken::new("bot".into())),
-        asked(n, &ListApiTokens {}),
-        asked(n, &AddCertificate(Fingerprint([1; 32]))),
-        asked(n, &RevokeApiToken::new("1".parse().unwrap())),
-        asked(n, &CreateWebhook::new(room, name())),
-        asked(n, &ListWebhooks::new(room)),
-        asked(n, &RevokeWebhook::new(room, name())),
-        asked(n, &PostWebhook::new(password(), name(), None)),
-        asked(
+        numbered_request(n, &Pin { room, author: eve.account, line: mid, place: Place::Up }),
+        numbered_request(n, &ListPins { room }),
+        numbered_request(n, &FollowAccount {}),
+        numbered_request(n, &WatchMembers { room }),
+        numbered_request(n, &SetAway { why: None }),
+        numbered_request(n, &ChangeSetting { what: Setting::Muted(room), to: Switch::On }),
+        numbered_request(n, &Ban { room, whom: whom(), sentence: banned }),
+        numbered_request(n, &SetReadOnly { room, whom: whom(), to: Switch::On }),
+        numbered_request(n, &GetReadOnly { room, account: eve.account }),
+        numbered_request(n, &SetRoom { room, door: None, listing: hidden, writers: None }),
+        numbered_request(n, &TransferRoom { room, to: whom() }),
+        numbered_request(n, &AdmitUser { room, whom: UserRef::Account(eve.account) }),
+        numbered_request(n, &CreateGroup { name: Some(name()), people: vec![whom()] }),
+        numbered_request(n, &RegisterAccount { name: ann(), password: password(), device: name() }),
+        numbered_request(n, &Login { name: ann(), password: password(), device: name() }),
+        numbered_request(n, &ChangePassword { old: password(), new: password() }),
+        numbered_request(n, &ListDevices {}),
+        numbered_request(n, &RevokeDevice { device: DeviceId::new(1) }),
+        numbered_request(n, &ClaimOwnership { secret: password() }),
+        numbered_request(n, &Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 }),
+        numbered_request(n, &UseInvitation { secret: password() }),
+        numbered_request(n, &Suspend { account: eve.account, term: Term::ForGood, reason: name() }),
+        numbered_request(n, &GetCensus::Rooms(RoomId::new(0))),
+        numbered_request(n, &Appoint { room, account: eve.account, rank: Rank::Op }),
+        numbered_request(n, &DeleteRoom { room }),
+        numbered_request(n, &RenameRoom { room, name: "soup".into() }),
+        numbered_request(n, &MakeRoom { name: name() }),
+        numbered_request(n, &FindRoom { name: name() }),
+        numbered_request(n, &FreeName { account: eve.account }),
+        numbered_request(n, &TopicLine { room }),
+        numbered_request(n, &ListInvitations {}),
+        numbered_request(n, &RevokeInvitations::Link(password())),
+        numbered_request(n, &SetChatName { name: name() }),
+        numbered_request(n, &GetChatInfo {}),
+        numbered_request(n, &GetHealth {}),
+        numbered_request(
+            n,
+            &NextExportStep::new(RoomId::new(room.bits().saturating_sub(1)).into()),
+        ),
+        numbered_request(n, &ListIdentities::default()),
+        numbered_request(n, &AssignIdentity::new(secret.author, Some(eve.account))),
+        numbered_request(n, &MakeResetLink { account: eve.account }),
+        numbered_request(
+            n,
+            &ResetPassword { secret: password(), password: password(), device: name() },
+        ),
+        numbered_request(n, &CheckName { name: name() }),
+        numbered_request(n, &EditMessage::new(message, "mine".into())),
+        numbered_request(n, &EditMessage::new(own, "mine".into())),
+        numbered_request(n, &DeleteMessage::new(message)),
+        numbered_request(n, &DeleteMessage::new(own)),
+        numbered_request(n, &React::new(message, "👍".into(), true)),
+        numbered_request(n, &StartTyping::new(room)),
+        numbered_request(n, &Search::new("words".into())),
+        numbered_request(
+            n,
+            &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) },
+        ),
+        numbered_request(n, &DeleteAccount::new(eve.account, true)),
+        numbered_request(n, &DeleteAccount::new(secret.author, true)),
+        numbered_request(n, &upload),
+        numbered_request(n, &CheckUpload::new(1)),
+        numbered_request(n, &GetFileTickets::new(room, vec![secret])),
+        numbered_request(n, &GetPushKey {}),
+        numbered_request(n, &SubscribePush::new(Subscription::new(name(), Vec::new(), Vec::new()))),
+        numbered_request(n, &UnsubscribePush::new(name())),
+        numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
+        numbered_request(n, &CreateApiToken::new("bot".into())),
+        numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
+        numbered_request(n, &RevokeApiToken::new("1".parse().unwrap())),
+        numbered_request(n, &CreateWebhook::new(room, name())),
+        numbered_request(n, &ListWebhooks::new(room)),
+        numbered_request(n, &RevokeWebhook::new(room, name())),
+        numbered_request(n, &PostWebhook::new(password(), name(), None)),
+        numbered_request(
             n,
             &StartGateway { profile: Profile::default(), device: name(), fetches_history: true },
         ),
-        asked(n, &Synchronize),
-        asked(n, &Quit(name())),
-        asked(n, &FindUsers::InRoom(name())),
-        asked(n, &FindUsers::Named(vec![ann()])),
-        asked(n, &FindUsers::Matching("*".into())),
-        asked(n, &FindUsers::Former(ann())),
-        asked(n, &CountUsers),
-        asked(n, &SetProfile(Profile::default())),
-        asked(n, &WatchNicks(vec![ann()])),
-        asked(n, &LeaveRoom { room: name(), reason: String::new() }),
-        asked(n, &SetRoomMode { room: name(), mode: RoomMode::Key(Some("key".into())) }),
-        asked(n, &GetRoomModes(name())),
-        asked(n, &JoinRoom { room: name(), key: "key".into(), last: 50 }),
-        asked(n, &InviteUser { room: name(), nick: ann() }),
-        asked(n, &ListInvitedRooms),
-        asked(
+        numbered_request(n, &Synchronize),
+        numbered_request(n, &Quit(name())),
+        numbered_request(n, &FindUsers::InRoom(name())),
+        numbered_request(n, &FindUsers::Named(vec![ann()])),
+        numbered_request(n, &FindUsers::Matching("*".into())),
+        numbered_request(n, &FindUsers::Former(ann())),
+        numbered_request(n, &CountUsers),
+        numbered_request(n, &SetProfile(Profile::default())),
+        numbered_request(n, &WatchNicks(vec![ann()])),
+        numbered_request(n, &LeaveRoom { room: name(), reason: String::new() }),
+        numbered_request(n, &SetRoomMode { room: name(), mode: RoomMode::Key(Some("key".into())) }),
+        numbered_request(n, &GetRoomModes(name())),
+        numbered_request(n, &JoinRoom { room: name(), key: "key".into(), last: 50 }),
+        numbered_request(n, &InviteUser { room: name(), nick: ann() }),
+        numbered_request(n, &ListInvitedRooms),
+        numbered_request(
             n,
             &SendTagged {
                 to: Target::Room(name()),
@@ -225,12 +234,15 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
                 tags: "+a".into(),
             },
         ),
-        asked(n, &SendSignal { to: Target::Room(name()), signal: Signal::Tags("+a".into()) }),
-        asked(n, &GetCursor),
-        asked(n, &SaveCursor { device: name(), cursor: Vector::new() }),
-        asked(n, &ReadTime::List),
-        asked(n, &ReadTime::Advance(room, WALL_MS)),
-        asked(n, &ReadLatest),
+        numbered_request(
+            n,
+            &SendSignal { to: Target::Room(name()), signal: Signal::Tags("+a".into()) },
+        ),
+        numbered_request(n, &GetCursor),
+        numbered_request(n, &SaveCursor { device: name(), cursor: Vector::new() }),
+        numbered_request(n, &ReadTime::List),
+        numbered_request(n, &ReadTime::Advance(room, WALL_MS)),
+        numbered_request(n, &ReadLatest),
         reply(&name()),
         reply("lobby"),
     ];
@@ -238,7 +250,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
     for (selection, room) in
         selections.iter().flat_map(|s| [(s, room), (s, RoomId::public("lobby"))])
     {
-        tries.push(asked(n, &ReadMessages::new(room, selection.clone())));
+        tries.push(numbered_request(n, &ReadMessages::new(room, selection.clone())));
     }
     let thread = crate::wire::session::by_id(RoomId::thread(&message), "thread");
     tries.push(History { request, of: Target::Room(thread), before: None, limit: 50 }.into());
@@ -265,17 +277,18 @@ fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     world.open(ann, DEN, Mode::Join);
     let room = RoomId::public(DEN);
     let author = of_ann.account;
-    world.asks(ann, |n| {
-        asked(n, &SetRoom { room, door: Some(Door::Invited), listing, writers: None })
+    world.exchange(ann, |n| {
+        numbered_request(n, &SetRoom { room, door: Some(Door::Invited), listing, writers: None })
     });
     let topic =
         |n| Topic { request: RequestId(n), room: DEN.into(), text: Some("Secret plan".into()) };
-    world.asks(ann, |n| topic(n).into());
-    world.say(ann, Target::Room(DEN.into()), 1, "Secret words about @eve");
-    let line = Mid::at(world.now.wall_ms, 1);
-    world.asks(ann, |n| asked(n, &Pin { room, author, line, place: Place::Up }));
+    world.exchange(ann, |n| topic(n).into());
+    world.send_message(ann, Target::Room(DEN.into()), 1, "Secret words about @eve");
+    let mid = Mid::at(world.now.wall_ms, 1);
+    world
+        .exchange(ann, |n| numbered_request(n, &Pin { room, author, line: mid, place: Place::Up }));
     let invite = Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 };
-    world.asks(ann, |n| asked(n, &invite));
+    world.exchange(ann, |n| numbered_request(n, &invite));
     world.take(eve.0);
     (world, ann, eve)
 }
@@ -288,29 +301,35 @@ fn secret_message(world: &World) -> MessageRef {
 
 /// What eve receives for the `nth` request about a room of this name and for ann's next message, as
 /// text and as bytes.
-fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
+fn responses_to(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     let (mut world, ann, (eve, welcome)) = den(None);
     world.open(eve, "lobby", Mode::Join);
     let (request, secret) = (world.request(), secret_message(&world));
-    let ask = tries(request.0, name, &welcome, secret).swap_remove(nth);
-    let eve = match ask {
+    let attempt = tries(request.0, name, &welcome, secret).swap_remove(nth);
+    let eve = match attempt {
         Request::Attach(_) | Request::Unattended(_) => world.session(),
         _ => eve,
     };
-    world.ask(eve, ask);
-    world.say(ann, Target::Room(DEN.into()), 50, "Secret words, too");
+    world.submit(eve, attempt);
+    world.send_message(ann, Target::Room(DEN.into()), 50, "Secret words, too");
     let (room, to) = (RoomId::public(DEN), Target::Room(DEN.into()));
     let (text, reply) = ("Secret reply".into(), Reply::to(secret, None));
-    world.asks(ann, |n| asked(n, &SendReply { to, text, level: Level::Stored, reply }));
-    world.asks(ann, |n| asked(n, &EditMessage::new(secret.in_room(room), "Secret edit".into())));
-    world.asks(ann, |n| asked(n, &React::new(secret.in_room(room), "👍".into(), true)));
-    world.asks(ann, |n| asked(n, &StartTyping::new(room)));
+    world.exchange(ann, |n| {
+        numbered_request(n, &SendReply { to, text, level: Level::Stored, reply })
+    });
+    world.exchange(ann, |n| {
+        numbered_request(n, &EditMessage::new(secret.in_room(room), "Secret edit".into()))
+    });
+    world.exchange(ann, |n| {
+        numbered_request(n, &React::new(secret.in_room(room), "👍".into(), true))
+    });
+    world.exchange(ann, |n| numbered_request(n, &StartTyping::new(room)));
     world.pass_ms(1500);
     let items = world.take(eve);
     let is_activity = |item: &Item| match item {
-        Item::Fact(fact) => {
-            Typing::read(fact).is_some()
-                || MessageUpdate::read(fact).is_some_and(|update| update.message.room == room)
+        Item::Fact(raw_update) => {
+            Typing::read(raw_update).is_some()
+                || MessageUpdate::read(raw_update).is_some_and(|update| update.message.room == room)
         }
         _ => false,
     };
@@ -321,10 +340,10 @@ fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
 }
 
 /// Whether a request creates a missing room, and so must be refused if the room exists.
-fn makes_room(ask: &Request) -> bool {
-    match ask {
+fn makes_room(request: &Request) -> bool {
+    match request {
         Request::Open(_) | Request::Send(_) => true,
-        Request::Feature(asked) => [
+        Request::Feature(feature_request) => [
             CreateGroup::NUMBER,
             JoinRoom::NUMBER,
             MakeRoom::NUMBER,
@@ -333,7 +352,7 @@ fn makes_room(ask: &Request) -> bool {
             SendFile::NUMBER,
             SendTagged::NUMBER,
         ]
-        .contains(&asked.number),
+        .contains(&feature_request.number),
         _ => false,
     }
 }
@@ -349,8 +368,8 @@ fn every_request_kind_is_covered() {
     let kinds: BTreeSet<u8> = all.iter().map(Request::kind).collect();
     let known: BTreeSet<u8> = Request::KINDS.iter().map(|(kind, _)| *kind).collect();
     assert_eq!(kinds, known);
-    let number = |ask: &Request| match ask {
-        Request::Feature(asked) => Some(asked.number),
+    let number = |request: &Request| match request {
+        Request::Feature(feature_request) => Some(feature_request.number),
         _ => None,
     };
     let numbers: BTreeSet<u16> = all.iter().filter_map(number).collect();
@@ -360,21 +379,22 @@ fn every_request_kind_is_covered() {
 
 #[test]
 fn no_request_leaks_private_room_to_outsider() {
-    for (nth, ask) in all_tries().iter().enumerate() {
-        let (words, bytes) = told(nth, "secret-den");
-        let is_told = bytes.windows(6).any(|part| part == b"Secret");
-        assert!(!is_told, "{ask:?} is answered with {words:?}");
+    for (nth, request) in all_tries().iter().enumerate() {
+        let (texts, bytes) = responses_to(nth, "secret-den");
+        let is_leaked = bytes.windows(6).any(|part| part == b"Secret");
+        assert!(!is_leaked, "{request:?} is answered with {texts:?}");
     }
 }
 
 #[test]
 fn hidden_room_is_indistinguishable_from_nonexistent() {
-    for (nth, ask) in all_tries().iter().enumerate().filter(|(_, ask)| !makes_room(ask)) {
+    for (nth, request) in all_tries().iter().enumerate().filter(|(_, request)| !makes_room(request))
+    {
         let [hidden, none] = ["secret-den", "nothing-den"].map(|name| {
-            let (words, _) = told(nth, name);
-            words.into_iter().map(|line| line.replace(name, "it")).collect::<Vec<_>>()
+            let (texts, _) = responses_to(nth, name);
+            texts.into_iter().map(|line| line.replace(name, "it")).collect::<Vec<_>>()
         });
-        assert_eq!(hidden, none, "{ask:?}");
+        assert_eq!(hidden, none, "{request:?}");
     }
 }
 
@@ -382,7 +402,7 @@ fn hidden_room_is_indistinguishable_from_nonexistent() {
 fn listed_private_room_shows_only_its_name() {
     let (mut world, ann, (eve, _)) = den(Some(Listing::Listed));
     let rooms = |n| Request::from(ListRooms { request: RequestId(n) });
-    let seen = [eve, ann].map(|id| world.asks(id, rooms).pop().unwrap());
+    let seen = [eve, ann].map(|id| world.exchange(id, rooms).pop().unwrap());
     assert!(seen[0].ends_with("rooms Secret-Den () 0 people 0 messages"), "{seen:?}");
     assert!(seen[1].ends_with("rooms Secret-Den (Secret plan) 1 people 1 messages"), "{seen:?}");
 }
@@ -390,8 +410,8 @@ fn listed_private_room_shows_only_its_name() {
 #[test]
 fn status_combines_private_rooms_and_direct_messages() {
     let (mut world, ann, (_, eve)) = den(None);
-    world.say(ann, room("lobby"), 2, "hello");
-    world.say(ann, account(eve.account), 3, "psst");
+    world.send_message(ann, room("lobby"), 2, "hello");
+    world.send_message(ann, account(eve.account), 3, "psst");
     let nobody = world.session();
     let rooms = world.status(nobody).rooms;
     let rooms: Vec<_> = rooms.iter().map(|room| (room.room.as_str(), room.messages)).collect();
@@ -401,10 +421,10 @@ fn status_combines_private_rooms_and_direct_messages() {
 #[test]
 fn outsider_does_not_learn_retention_cutoff() {
     let (mut world, _, (eve, _)) = den(None);
-    let floor = crate::store::register::Register::Floor { ms: WALL_MS + 1000, key: Key::MIN };
+    let cutoff = crate::store::register::Register::Floor { ms: WALL_MS + 1000, key: Key::MIN };
     let name = crate::store::register::RegisterKey::Floor(RoomId::public(DEN));
-    world.replica.chat.rooms.write_for_tests(name, floor);
-    world.say(eve, room("secret-den"), 1, "old");
-    let told = world.heard(eve).concat();
-    assert!(told.contains("you may not go to secret-den"), "{told}");
+    world.replica.chat.rooms.write_for_tests(name, cutoff);
+    world.send_message(eve, room("secret-den"), 1, "old");
+    let received = world.transcript(eve).concat();
+    assert!(received.contains("you may not go to secret-den"), "{received}");
 }

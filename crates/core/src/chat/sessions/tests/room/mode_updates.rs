@@ -1,6 +1,6 @@
 //! The updates that gateway sessions receive about modes and invitations.
 
-use super::modes::{ban, does, invite, joins, key, mask, sets, tea, updates};
+use super::modes::{ban, execute, invite, joins, key, mask, sets, tea, updates};
 use crate::chat::features::Role;
 use crate::chat::features::account::gateway::StartGateway;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
@@ -20,16 +20,16 @@ use crate::wire::session::{Attach, CLIENT_MINOR};
 fn gateway(world: &mut World, nick: &str, token: Vec<u8>) -> SessionId {
     let id = world.session();
     let (profile, device) = (Profile::default(), String::new());
-    does(world, id, &StartGateway { profile, device, fetches_history: true }).unwrap();
+    execute(world, id, &StartGateway { profile, device, fetches_history: true }).unwrap();
     let nick = token.is_empty().then(|| nick.to_owned());
     let attach = Attach { minor: CLIENT_MINOR, token, nick, ..guest("") };
-    world.ask(id, crate::wire::session::Request::Attach(attach));
+    world.submit(id, crate::wire::session::Request::Attach(attach));
     world.take(id);
     id
 }
 
 /// Ann founded the room on an ordinary client. Bob and cid joined it as visitors.
-fn people() -> (World, [SessionId; 3]) {
+fn populated_room() -> (World, [SessionId; 3]) {
     let mut world = with_disk(Limits::default(), 1);
     let ann = world.attach(Attach { minor: CLIENT_MINOR, ..guest("ann") });
     let [bob, cid] = ["bob", "cid"].map(|nick| gateway(&mut world, nick, Vec::new()));
@@ -45,7 +45,7 @@ fn changes(world: &mut World, id: SessionId) -> Vec<RoomMode> {
 
 #[test]
 fn each_change_is_announced_once_and_repetition_not_at_all() {
-    let (mut world, [ann, bob, _]) = people();
+    let (mut world, [ann, bob, _]) = populated_room();
     for mode in [
         RoomMode::MembersOnly(false),
         RoomMode::MembersOnly(true),
@@ -72,38 +72,40 @@ fn each_change_is_announced_once_and_repetition_not_at_all() {
 
 #[test]
 fn other_requests_announce_the_modes_that_they_change() {
-    let (mut world, [ann, bob, _]) = people();
+    let (mut world, [ann, bob, _]) = populated_room();
     let world = &mut world;
-    let (door, writers) = (Some(Door::Invited), Some(Writers::Ops));
-    does(world, ann, &SetRoom { room: tea(), door, listing: None, writers }).unwrap();
+    let (join_policy, writers) = (Some(Door::Invited), Some(Writers::Ops));
+    execute(world, ann, &SetRoom { room: tea(), door: join_policy, listing: None, writers })
+        .unwrap();
     let expected = [RoomMode::Private(true), RoomMode::Hidden(true), RoomMode::Moderated(true)];
     assert_eq!(changes(world, bob), expected);
     let (room, nick) = ("tea".into(), "cid".into());
-    world.asks(ann, |n| Role { request: RequestId(n), room, nick, rank: Rank::Op }.into());
+    world.exchange(ann, |n| Role { request: RequestId(n), room, nick, rank: Rank::Op }.into());
     assert_eq!(changes(world, bob), [RoomMode::Moderator("cid".into(), true)]);
-    does(world, ann, &ban("cid")).unwrap();
+    execute(world, ann, &ban("cid")).unwrap();
     assert_eq!(changes(world, bob), [mask(MaskList::Bans, "cid!*@*", true)]);
     sets(world, ann, mask(MaskList::Bans, "cid", false)).unwrap();
     assert_eq!(changes(world, bob), [mask(MaskList::Bans, "cid!*@*", false)]);
-    does(world, ann, &TransferRoom { room: tea(), to: UserRef::Nick("bob".into()) }).unwrap();
+    execute(world, ann, &TransferRoom { room: tea(), to: UserRef::Nick("bob".into()) }).unwrap();
     assert_eq!(changes(world, bob), [RoomMode::Moderator("bob".into(), true)]);
 }
 
 #[test]
 fn invitation_reaches_invited_user_and_other_moderators() {
-    let (mut world, [ann, bob, cid]) = people();
+    let (mut world, [ann, bob, cid]) = populated_room();
     let world = &mut world;
     sets(world, ann, RoomMode::Moderator("cid".into(), true)).unwrap();
     let (own, welcome) = world.guest("eve");
     let eve = gateway(world, "eve", welcome.token);
-    let told =
+    let received =
         |world: &mut World| [eve, cid, bob].map(|id| updates::<UserInvited>(world, id).len());
     for inviter in [bob, ann, ann] {
-        does(world, inviter, &invite("eve")).unwrap();
-        assert_eq!(told(world), [1, 1, 0]);
+        execute(world, inviter, &invite("eve")).unwrap();
+        assert_eq!(received(world), [1, 1, 0]);
     }
     let blocked = world.replica.chat.rooms.account("ann").unwrap();
-    does(world, own, &ChangeSetting { what: Setting::Ignored(blocked), to: Switch::On }).unwrap();
-    does(world, ann, &invite("eve")).unwrap();
-    assert_eq!(told(world), [0, 1, 0]);
+    execute(world, own, &ChangeSetting { what: Setting::Ignored(blocked), to: Switch::On })
+        .unwrap();
+    execute(world, ann, &invite("eve")).unwrap();
+    assert_eq!(received(world), [0, 1, 0]);
 }

@@ -1,6 +1,6 @@
 //! What a room's key, limit, masks, voice and topic lock allow and prevent.
 
-use super::access::told_of_room;
+use super::access::room_update;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::entry::{InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms};
@@ -36,8 +36,8 @@ pub(super) fn mask(list: MaskList, mask: &str, on: bool) -> RoomMode {
 }
 
 pub(super) fn ban(nick: &str) -> Ban {
-    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
-    Ban { room: tea(), whom: UserRef::Nick(nick.into()), sentence }
+    let action = BanAction::Banned { for_ms: 0, reason: String::new() };
+    Ban { room: tea(), whom: UserRef::Nick(nick.into()), sentence: action }
 }
 
 pub(super) fn invite(nick: &str) -> InviteUser {
@@ -46,7 +46,7 @@ pub(super) fn invite(nick: &str) -> InviteUser {
 
 /// The updates of one kind that a session has received since the last call.
 pub(super) fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
-    let read = |item: &Item| if let Item::Fact(fact) = item { T::read(fact) } else { None };
+    let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     world.take(id).iter().filter_map(|item| read(item)).collect()
 }
 
@@ -54,7 +54,7 @@ pub(super) fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
 fn outcome(world: &mut World, id: SessionId) -> Result<(), Why> {
     let items = world.take(id);
     let detail = items.iter().find_map(|item| match &**item {
-        Item::Fact(fact) => RefusalDetail::read(fact),
+        Item::Fact(update) => RefusalDetail::read(update),
         _ => None,
     });
     match refused(&items).pop() {
@@ -66,23 +66,23 @@ fn outcome(world: &mut World, id: SessionId) -> Result<(), Why> {
 fn tries(
     world: &mut World,
     id: SessionId,
-    ask: impl FnOnce(RequestId) -> Request,
+    make_request: impl FnOnce(RequestId) -> Request,
 ) -> Result<(), Why> {
-    let request = ask(world.request());
-    world.ask(id, request);
+    let request = make_request(world.request());
+    world.submit(id, request);
     outcome(world, id)
 }
 
-pub(super) fn does(world: &mut World, id: SessionId, feature: &impl Feature) -> Result<(), Why> {
-    tries(world, id, |request| asked(request.0, feature))
+pub(super) fn execute(world: &mut World, id: SessionId, feature: &impl Feature) -> Result<(), Why> {
+    tries(world, id, |request| numbered_request(request.0, feature))
 }
 
 pub(super) fn sets(world: &mut World, id: SessionId, mode: RoomMode) -> Result<(), Why> {
-    does(world, id, &SetRoomMode { room: "tea".into(), mode })
+    execute(world, id, &SetRoomMode { room: "tea".into(), mode })
 }
 
 pub(super) fn joins(world: &mut World, id: SessionId, key: &str) -> Result<(), Why> {
-    does(world, id, &JoinRoom { room: "tea".into(), key: key.into(), last: 0 })
+    execute(world, id, &JoinRoom { room: "tea".into(), key: key.into(), last: 0 })
 }
 
 fn opens(world: &mut World, id: SessionId, mode: Mode) -> Result<(), Why> {
@@ -95,7 +95,7 @@ fn leaves(world: &mut World, id: SessionId) -> Result<(), Why> {
 
 fn posts(world: &mut World, id: SessionId) -> Result<(), Why> {
     let mid = world.request().0.into();
-    world.say(id, room("tea"), mid, "hello");
+    world.send_message(id, room("tea"), mid, "hello");
     outcome(world, id)
 }
 
@@ -105,8 +105,8 @@ fn sets_topic(world: &mut World, id: SessionId) -> Result<(), Why> {
 }
 
 fn modes(world: &mut World, id: SessionId) -> RoomModes {
-    let request = asked(world.request().0, &GetRoomModes("tea".into()));
-    world.ask(id, request);
+    let request = numbered_request(world.request().0, &GetRoomModes("tea".into()));
+    world.submit(id, request);
     updates(world, id).pop().expect("the room's modes")
 }
 
@@ -117,25 +117,25 @@ fn user(world: &mut World, nick: &str) -> SessionId {
 }
 
 /// Ann founded the room, bob joined it, and eve watches it.
-fn people() -> (World, [SessionId; 3]) {
+fn populated_room() -> (World, [SessionId; 3]) {
     let mut world = with_disk(Limits { session_rate: 100_000, ..Limits::default() }, 1);
-    let people = ["ann", "bob", "eve"].map(|nick| user(&mut world, nick));
-    for (id, mode) in people.into_iter().zip([Mode::Join, Mode::Join, Mode::Watch]) {
+    let users = ["ann", "bob", "eve"].map(|nick| user(&mut world, nick));
+    for (id, mode) in users.into_iter().zip([Mode::Join, Mode::Join, Mode::Watch]) {
         world.open(id, "tea", mode);
     }
-    people.into_iter().for_each(|id| drop(world.take(id)));
-    (world, people)
+    users.into_iter().for_each(|id| drop(world.take(id)));
+    (world, users)
 }
 
 #[test]
 fn outsider_can_neither_read_nor_post_past_key_or_mask() {
     let banned = mask(MaskList::Bans, "E?e", true);
-    for (mode, why) in [(key(), Why::WrongKey), (banned, Why::Banned)] {
-        let (mut world, [ann, bob, eve]) = people();
+    for (mode, code) in [(key(), Why::WrongKey), (banned, Why::Banned)] {
+        let (mut world, [ann, bob, eve]) = populated_room();
         let world = &mut world;
         assert_eq!(sets(world, bob, mode.clone()), Err(Why::OpsOnly));
         assert_eq!(sets(world, ann, mode), Ok(()));
-        assert!(world.heard(eve).iter().any(|line| line.starts_with("out of tea: ann")));
+        assert!(world.transcript(eve).iter().any(|line| line.starts_with("out of tea: ann")));
         let name = || "tea".to_owned();
         let search = Search { within: Some(room("tea")), ..Search::new("hello".into()) };
         let of = Target::Room(name());
@@ -146,24 +146,24 @@ fn outsider_can_neither_read_nor_post_past_key_or_mask() {
             sets_topic(world, eve),
             tries(world, eve, |request| History { request, of, before: None, limit: 5 }.into()),
             tries(world, eve, |request| Who { request, room: name() }.into()),
-            does(world, eve, &search),
-            does(world, eve, &ListPins { room: tea() }),
-            does(world, eve, &GetFileTickets::new(tea(), Vec::new())),
+            execute(world, eve, &search),
+            execute(world, eve, &ListPins { room: tea() }),
+            execute(world, eve, &GetFileTickets::new(tea(), Vec::new())),
         ];
-        assert_eq!(attempts, [Err(why); 9]);
+        assert_eq!(attempts, [Err(code); 9]);
         assert_eq!([eve, bob].map(|id| posts(world, id)), [Err(Why::CannotWrite), Ok(())]);
     }
 }
 
 #[test]
 fn key_admits_and_is_shown_only_to_members() {
-    let (mut world, [ann, bob, eve]) = people();
+    let (mut world, [ann, bob, eve]) = populated_room();
     sets_topic(&mut world, ann).unwrap();
     sets(&mut world, ann, key()).unwrap();
     assert_eq!(modes(&mut world, bob).modes, [key()]);
     let outside = modes(&mut world, eve);
     assert_eq!((outside.modes, outside.topic), (vec![RoomMode::Key(Some("*".into()))], None));
-    let listed = world.asks(eve, |n| ListRooms { request: RequestId(n) }.into());
+    let listed = world.exchange(eve, |n| ListRooms { request: RequestId(n) }.into());
     assert!(listed[0].ends_with("rooms tea () 0 people 0 messages"), "{listed:?}");
     assert_eq!(joins(&mut world, eve, "hardtack"), Ok(()));
     assert_eq!(opens(&mut world, eve, Mode::Join), Ok(()), "a member needs no key");
@@ -175,7 +175,7 @@ fn key_admits_and_is_shown_only_to_members() {
 
 #[test]
 fn invalid_values_are_refused() {
-    let (mut world, [ann, ..]) = people();
+    let (mut world, [ann, ..]) = populated_room();
     let keys = ["", " ", "a b", "a,b", ":a", "*", "a\r\n", &"long".repeat(17)];
     let keys = keys.map(|key| RoomMode::Key(Some(key.into())));
     let masks = ["", "a b", &"a".repeat(199)].map(|text| mask(MaskList::Bans, text, true));
@@ -189,30 +189,30 @@ fn invalid_values_are_refused() {
 
 #[test]
 fn only_moderators_invitation_gets_past_key_and_limit_and_only_once() {
-    let (mut world, [ann, bob, eve]) = people();
+    let (mut world, [ann, bob, eve]) = populated_room();
     let world = &mut world;
     sets(world, ann, RoomMode::Limit(Some(2))).unwrap();
     assert_eq!(joins(world, eve, ""), Err(Why::RoomFull));
     sets(world, ann, key()).unwrap();
-    assert_eq!(does(world, eve, &invite("eve")), Err(Why::NotIn));
-    assert_eq!(does(world, bob, &invite("ann")), Err(Why::PersonIn));
-    assert_eq!(does(world, bob, &invite("eve")), Ok(()));
+    assert_eq!(execute(world, eve, &invite("eve")), Err(Why::NotIn));
+    assert_eq!(execute(world, bob, &invite("ann")), Err(Why::PersonIn));
+    assert_eq!(execute(world, bob, &invite("eve")), Ok(()));
     assert_eq!(joins(world, eve, "hardtack"), Err(Why::RoomFull));
-    assert_eq!(does(world, ann, &invite("eve")), Ok(()));
-    let request = asked(world.request().0, &ListInvitedRooms);
-    world.ask(eve, request);
+    assert_eq!(execute(world, ann, &invite("eve")), Ok(()));
+    let request = numbered_request(world.request().0, &ListInvitedRooms);
+    world.submit(eve, request);
     assert_eq!(updates::<InvitedRooms>(world, eve), [InvitedRooms(vec!["tea".into()])]);
     assert_eq!(opens(world, eve, Mode::Join), Ok(()));
     leaves(world, eve).unwrap();
     assert_eq!(joins(world, eve, ""), Err(Why::WrongKey));
     sets(world, ann, RoomMode::Private(true)).unwrap();
-    assert_eq!(does(world, bob, &invite("eve")), Err(Why::OpsOnly));
-    assert_eq!(does(world, eve, &invite("eve")), Err(Why::NotIn));
+    assert_eq!(execute(world, bob, &invite("eve")), Err(Why::OpsOnly));
+    assert_eq!(execute(world, eve, &invite("eve")), Err(Why::NotIn));
 }
 
 #[test]
 fn ban_mask_silences_members_without_privileges_and_never_locks_out_moderators() {
-    let (mut world, [ann, bob, eve]) = people();
+    let (mut world, [ann, bob, eve]) = populated_room();
     let world = &mut world;
     for mode in [mask(MaskList::Bans, "*", true), key(), RoomMode::Limit(Some(1))] {
         sets(world, ann, mode).unwrap();
@@ -223,30 +223,30 @@ fn ban_mask_silences_members_without_privileges_and_never_locks_out_moderators()
     leaves(world, ann).unwrap();
     assert_eq!(joins(world, ann, ""), Ok(()));
     let admit = AdmitUser { room: tea(), whom: UserRef::Nick("eve".into()) };
-    assert_eq!(does(world, ann, &admit), Err(Why::Conflict));
+    assert_eq!(execute(world, ann, &admit), Err(Why::Conflict));
     sets(world, ann, mask(MaskList::BanExceptions, "eve", true)).unwrap();
-    does(world, ann, &admit).unwrap();
+    execute(world, ann, &admit).unwrap();
     assert_eq!((joins(world, eve, ""), posts(world, eve)), (Ok(()), Ok(())));
 }
 
 #[test]
 fn member_is_told_when_mask_silences_them_and_when_new_name_ends_that() {
-    let (mut world, [ann, bob, _]) = people();
-    does(&mut world, bob, &FollowAccount {}).unwrap();
-    let is_silenced = |world: &mut World| match told_of_room(world, bob) {
+    let (mut world, [ann, bob, _]) = populated_room();
+    execute(&mut world, bob, &FollowAccount {}).unwrap();
+    let is_silenced = |world: &mut World| match room_update(world, bob) {
         Some(ConversationKind::Room { silence, .. }) => Some(!silence.is_empty()),
         _ => None,
     };
     sets(&mut world, ann, mask(MaskList::Bans, "bob", true)).unwrap();
     assert_eq!(is_silenced(&mut world), Some(true));
     let request = world.request();
-    world.ask(bob, Nick { request, nick: "rob".into() }.into());
+    world.submit(bob, Nick { request, nick: "rob".into() }.into());
     assert_eq!(is_silenced(&mut world), Some(false));
 }
 
 #[test]
 fn invitation_mask_opens_private_room_only_to_matching_names() {
-    let (mut world, [ann, _, eve]) = people();
+    let (mut world, [ann, _, eve]) = populated_room();
     let world = &mut world;
     sets(world, ann, RoomMode::Private(true)).unwrap();
     sets(world, ann, mask(MaskList::Invited, "eve!*@*", true)).unwrap();
@@ -259,9 +259,9 @@ fn invitation_mask_opens_private_room_only_to_matching_names() {
 
 #[test]
 fn account_ban_is_listed_as_mask_and_lifted_with_it() {
-    let (mut world, [ann, bob, _]) = people();
+    let (mut world, [ann, bob, _]) = populated_room();
     let world = &mut world;
-    does(world, ann, &ban("bob")).unwrap();
+    execute(world, ann, &ban("bob")).unwrap();
     let listed = |world: &mut World| -> Vec<_> {
         modes(world, ann).masks.into_iter().map(|entry| entry.by + " " + &entry.mask).collect()
     };
@@ -274,7 +274,7 @@ fn account_ban_is_listed_as_mask_and_lifted_with_it() {
 
 #[test]
 fn full_list_accepts_mask_after_one_is_removed() {
-    let (mut world, [ann, ..]) = people();
+    let (mut world, [ann, ..]) = populated_room();
     let nth = |n: usize, on| mask(MaskList::Bans, &format!("spam{n}"), on);
     (0..MASKS_MAX).for_each(|n| sets(&mut world, ann, nth(n, true)).unwrap());
     assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Err(Why::Full));
@@ -284,10 +284,10 @@ fn full_list_accepts_mask_after_one_is_removed() {
 
 #[test]
 fn posting_restrictions_are_independent_and_agree_with_writers() {
-    let (mut world, [ann, bob, eve]) = people();
+    let (mut world, [ann, bob, eve]) = populated_room();
     let world = &mut world;
     let writers = |writers| SetRoom { room: tea(), door: None, listing: None, writers };
-    does(world, ann, &writers(Some(Writers::Members))).unwrap();
+    execute(world, ann, &writers(Some(Writers::Members))).unwrap();
     sets(world, ann, RoomMode::Moderated(true)).unwrap();
     let both = modes(world, ann);
     assert_eq!(both.modes, [RoomMode::Moderated(true), RoomMode::MembersOnly(true)]);
@@ -299,7 +299,7 @@ fn posting_restrictions_are_independent_and_agree_with_writers() {
     assert_eq!(posts(world, eve), Err(Why::CannotWrite));
     sets(world, ann, RoomMode::MembersOnly(false)).unwrap();
     assert_eq!((modes(world, eve).welcomes_outsiders, posts(world, eve)), (true, Ok(())));
-    does(world, ann, &writers(Some(Writers::Registered))).unwrap();
+    execute(world, ann, &writers(Some(Writers::Registered))).unwrap();
     for on in [true, false] {
         sets(world, ann, RoomMode::Moderated(on)).unwrap();
     }
@@ -308,7 +308,7 @@ fn posting_restrictions_are_independent_and_agree_with_writers() {
 
 #[test]
 fn privacy_and_listing_are_independent() {
-    let (mut world, [ann, ..]) = people();
+    let (mut world, [ann, ..]) = populated_room();
     sets(&mut world, ann, RoomMode::Private(true)).unwrap();
     let private = modes(&mut world, ann);
     assert_eq!(
@@ -322,7 +322,7 @@ fn privacy_and_listing_are_independent() {
 
 #[test]
 fn locked_topic_is_for_moderators_only() {
-    let (mut world, [ann, bob, _]) = people();
+    let (mut world, [ann, bob, _]) = populated_room();
     sets(&mut world, ann, RoomMode::TopicLocked(true)).unwrap();
     sets(&mut world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
     assert_eq!([bob, ann].map(|id| sets_topic(&mut world, id)), [Err(Why::OpsOnly), Ok(())]);
@@ -330,7 +330,7 @@ fn locked_topic_is_for_moderators_only() {
 
 #[test]
 fn founder_can_step_down_and_resume() {
-    let (mut world, [ann, bob, _]) = people();
+    let (mut world, [ann, bob, _]) = populated_room();
     let world = &mut world;
     let moderator = |nick: &str, on| RoomMode::Moderator(nick.into(), on);
     sets(world, ann, moderator("bob", true)).unwrap();
@@ -338,7 +338,7 @@ fn founder_can_step_down_and_resume() {
     assert_eq!(sets(world, bob, moderator("ann", false)), Err(Why::OpsOnly));
     sets(world, ann, moderator("ann", false)).unwrap();
     assert_eq!([sets(world, ann, key()), sets_topic(world, ann)], [Err(Why::OpsOnly); 2]);
-    assert_eq!(does(world, bob, &ban("ann")), Err(Why::Forbidden), "ann is still the founder");
+    assert_eq!(execute(world, bob, &ban("ann")), Err(Why::Forbidden), "ann is still the founder");
     let (room, nick) = ("tea".into(), "ann".into());
     tries(world, ann, |request| Role { request, room, nick, rank: Rank::Op }.into()).unwrap();
     assert_eq!(sets(world, ann, key()), Ok(()));

@@ -24,17 +24,17 @@ use crate::wire::session::{
 };
 
 /// The last response, without its request number.
-fn answer(told: &[String]) -> &str {
-    let answer = told.iter().rev().find_map(|told| told.strip_prefix('#'));
+fn answer(received: &[String]) -> &str {
+    let answer = received.iter().rev().find_map(|received| received.strip_prefix('#'));
     answer.and_then(|answer| answer.split_once(' ')).map_or("", |(_, answer)| answer)
 }
 
-fn asks<F: Feature>(world: &mut World, id: SessionId, what: &F) -> String {
-    answer(&world.asks(id, |n| asked(n, what))).to_string()
+fn outcome_of<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> String {
+    answer(&world.exchange(id, |n| numbered_request(n, feature))).to_string()
 }
 
 fn rename(world: &mut World, id: SessionId, room: &str, name: &str) -> String {
-    asks(world, id, &RenameRoom { room: RoomId::public(room), name: name.into() })
+    outcome_of(world, id, &RenameRoom { room: RoomId::public(room), name: name.into() })
 }
 
 /// Ann with a current client and bob with a first-release client, in a room that ann founded.
@@ -69,30 +69,30 @@ fn seen(items: &[Arc<Item>]) -> Vec<RoomId> {
 /// Ann renames her room to `soup`, and creates another called `tea`.
 fn gives_the_name_on(world: &mut World, ann: SessionId) {
     assert_eq!(rename(world, ann, "tea", "soup"), "done");
-    assert_eq!(asks(world, ann, &MakeRoom { name: "tea".into() }), "done");
+    assert_eq!(outcome_of(world, ann, &MakeRoom { name: "tea".into() }), "done");
 }
 
 /// Sends a message to `tea` that was written at this Unix millisecond.
-fn says_late(world: &mut World, id: SessionId, ms: u64) {
+fn post_late(world: &mut World, id: SessionId, ms: u64) {
     let (request, mid) = (world.request(), Mid::at(ms, 7));
     let (to, text, level) = (room("tea"), "hello".into(), Level::Stored);
-    world.ask(id, Request::Send(Send { request, to, mid, text, level }));
+    world.submit(id, Request::Send(Send { request, to, mid, text, level }));
 }
 
 /// The rooms of the messages written, in order.
-fn said_in(world: &World) -> Vec<RoomId> {
-    let said = world.written.iter().filter(|event| event.identity().is_some());
-    said.map(|event| event.room).collect()
+fn message_rooms(world: &World) -> Vec<RoomId> {
+    let messages = world.written.iter().filter(|event| event.identity().is_some());
+    messages.map(|event| event.room).collect()
 }
 
 #[test]
 fn renamed_room_is_found_by_both_names() {
     let (mut world, ann, _) = tea(1);
-    world.say(ann, room("tea"), 1, "hello");
+    world.send_message(ann, room("tea"), 1, "hello");
     assert_eq!(rename(&mut world, ann, "tea", "Soup"), "done");
     for name in ["tea", "soup", "ＳＯＵＰ"] {
-        let told = asks(&mut world, ann, &FindRoom { name: name.into() });
-        assert_eq!(told, "rooms Soup () 2 people 1 messages", "{name}");
+        let response = outcome_of(&mut world, ann, &FindRoom { name: name.into() });
+        assert_eq!(response, "rooms Soup () 2 people 1 messages", "{name}");
     }
     assert_eq!(seen(&world.open(ann, "soup", Mode::Watch)), [RoomId::public("tea")]);
 }
@@ -100,8 +100,8 @@ fn renamed_room_is_found_by_both_names() {
 #[test]
 fn only_moderators_rename_and_never_to_taken_name() {
     let (mut world, ann, bob) = tea(1);
-    let no = "Forbidden: only moderators of tea can do that";
-    assert_eq!(rename(&mut world, bob, "tea", "soup"), no);
+    let expected = "Forbidden: only moderators of tea can do that";
+    assert_eq!(rename(&mut world, bob, "tea", "soup"), expected);
     world.open(bob, "soup", Mode::Join);
     let taken = "Conflict: a room named SOUP already exists; choose another name";
     assert_eq!(rename(&mut world, ann, "tea", "SOUP"), taken);
@@ -112,10 +112,10 @@ fn only_moderators_rename_and_never_to_taken_name() {
 fn old_name_passes_to_newly_created_room() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
-    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done");
-    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by bob");
+    assert_eq!(outcome_of(&mut world, bob, &MakeRoom { name: "tea".into() }), "done");
+    assert_eq!(outcome_of(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by bob");
     let taken = "Conflict: a room named tea already exists; choose another name";
-    assert_eq!(asks(&mut world, ann, &MakeRoom { name: "tea".into() }), taken);
+    assert_eq!(outcome_of(&mut world, ann, &MakeRoom { name: "tea".into() }), taken);
     let rooms = ["tea", "soup"].map(|name| world.replica.rooms().find(name));
     let tea = RoomId::public("tea");
     assert_eq!(rooms, [Some(tea.successor()), Some(tea)]);
@@ -126,12 +126,12 @@ fn legacy_client_sees_renamed_room_under_id_of_requested_name() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     let [tea, soup] = ["tea", "soup"].map(RoomId::public);
-    world.say(ann, room("soup"), 1, "hello");
+    world.send_message(ann, room("soup"), 1, "hello");
     assert_eq!(seen(&world.take(bob)), [tea], "bob's open room is unchanged");
 
     // Bob receives each entry once, and knows under which name.
     assert_eq!(seen(&world.open(bob, "soup", Mode::Watch)), [tea, soup]);
-    world.say(bob, room("soup"), 2, "hello");
+    world.send_message(bob, room("soup"), 2, "hello");
     assert_eq!(seen(&world.take(bob)), [soup, soup]);
     assert_eq!(seen(&world.take(ann)).last(), Some(&tea), "to all others it is one room");
 }
@@ -140,11 +140,11 @@ fn legacy_client_sees_renamed_room_under_id_of_requested_name() {
 fn legacy_client_sees_recreated_room_under_original_id() {
     let (mut world, ann, bob) = tea(1);
     let tea = RoomId::public("tea");
-    asks(&mut world, ann, &DeleteRoom { room: tea });
+    outcome_of(&mut world, ann, &DeleteRoom { room: tea });
     world.pass_ms(6001);
     world.take(bob);
     assert_eq!(seen(&world.open(bob, "tea", Mode::Join)), [tea]);
-    world.say(bob, room("tea"), 1, "hello");
+    world.send_message(bob, room("tea"), 1, "hello");
     assert_eq!(seen(&world.take(bob)), [tea, tea]);
     assert_eq!(world.replica.rooms().find("tea"), Some(tea.successor()));
 }
@@ -152,20 +152,20 @@ fn legacy_client_sees_recreated_room_under_original_id() {
 #[test]
 fn deleted_room_closes_and_its_name_is_briefly_unavailable() {
     let (mut world, ann, bob) = tea(1);
-    assert_eq!(asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") }), "done");
-    assert_eq!(world.heard(bob), ["out of tea: ann, the room was deleted"]);
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") }), "done");
+    assert_eq!(world.transcript(bob), ["out of tea: ann, the room was deleted"]);
     let busy = "Forbidden: tea was just deleted; its name can be reused in 7 s";
     let join = |n| {
         let (request, room) = (RequestId(n), "tea".into());
         Request::from(Open { request, room, last: 0, mode: Mode::Join })
     };
-    assert_eq!(answer(&world.asks(bob, join)), busy);
+    assert_eq!(answer(&world.exchange(bob, join)), busy);
     world.pass_ms(6001);
-    assert_eq!(answer(&world.asks(bob, join)), "open tea: ");
+    assert_eq!(answer(&world.exchange(bob, join)), "open tea: ");
     let who = |n| Request::from(Who { request: RequestId(n), room: "tea".into() });
-    let told = world.asks(ann, who);
+    let received = world.exchange(ann, who);
     assert_eq!(
-        answer(&told),
+        answer(&received),
         "in tea: bob founder at s1",
         "nobody else is in it, or was its founder"
     );
@@ -182,11 +182,11 @@ fn deletion_arriving_before_creation_closes_room() {
     let beginning = Body::RoomCreate(RoomCreate { name: "tea".into() });
     let end = RemoteWriter::new(2).writes((Change::KIND, end.encode()));
     let beginning = RemoteWriter::new(3).writes((beginning.kind(), beginning.encode()));
-    let told = [(2, end), (3, beginning)].map(|(link, frame)| {
+    let received = [(2, end), (3, beginning)].map(|(link, frame)| {
         world.input(Input::Frame(LinkId(link), frame));
-        world.heard(bob).concat()
+        world.transcript(bob).concat()
     });
-    assert_eq!(told, ["", "out of tea: , the room was deleted"]);
+    assert_eq!(received, ["", "out of tea: , the room was deleted"]);
 }
 
 #[test]
@@ -195,11 +195,11 @@ fn message_for_deleted_room_does_not_reach_successor() {
     let again = |world: &mut World| {
         let (request, mid) = (world.request(), Mid::at(WALL_MS, 1));
         let (to, text, level) = (room("tea"), "old".into(), Level::Stored);
-        world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
+        world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
         refused(&world.take(ann)).pop().map(|(_, code)| code)
     };
     assert_eq!(again(&mut world), None);
-    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
     assert_eq!(again(&mut world), Some(Code::Expired));
     world.pass_ms(6001);
     world.open(bob, "tea", Mode::Join);
@@ -213,9 +213,9 @@ fn message_reaches_room_that_had_name_when_written() {
     gives_the_name_on(&mut world, ann);
     world.pass_ms(3000);
     let (cid, _) = world.guest("cid");
-    [WALL_MS, WALL_MS + 6000].into_iter().for_each(|ms| says_late(&mut world, cid, ms));
+    [WALL_MS, WALL_MS + 6000].into_iter().for_each(|ms| post_late(&mut world, cid, ms));
     let tea = RoomId::public("tea");
-    assert_eq!(said_in(&world), [tea, tea.successor()]);
+    assert_eq!(message_rooms(&world), [tea, tea.successor()]);
 }
 
 #[test]
@@ -223,12 +223,13 @@ fn reference_by_id_ignores_current_names() {
     let (mut world, ann, _) = tea(1);
     gives_the_name_on(&mut world, ann);
     let tea = RoomId::public("tea");
-    let said = by_id(tea, "tea");
-    assert_eq!(seen(&world.open(ann, &said, Mode::Watch)), [tea]);
-    let topic = |n| Request::from(Topic { request: RequestId(n), room: said.clone(), text: None });
-    assert_eq!(answer(&world.asks(ann, topic)), "topic of soup: ");
-    world.say(ann, room(&said), 1, "hello");
-    assert_eq!(said_in(&world), [tea]);
+    let room_ref = by_id(tea, "tea");
+    assert_eq!(seen(&world.open(ann, &room_ref, Mode::Watch)), [tea]);
+    let topic =
+        |n| Request::from(Topic { request: RequestId(n), room: room_ref.clone(), text: None });
+    assert_eq!(answer(&world.exchange(ann, topic)), "topic of soup: ");
+    world.send_message(ann, room(&room_ref), 1, "hello");
+    assert_eq!(message_rooms(&world), [tea]);
 }
 
 #[test]
@@ -236,14 +237,14 @@ fn unreplicated_room_is_created_with_same_id() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     let tea = RoomId::public("tea");
-    world.say(ann, room(&by_id(tea, "tea")), 1, "hello");
-    assert_eq!((said_in(&world), world.replica.rooms().name(tea)), (vec![tea], Some("tea")));
+    world.send_message(ann, room(&by_id(tea, "tea")), 1, "hello");
+    assert_eq!((message_rooms(&world), world.replica.rooms().name(tea)), (vec![tea], Some("tea")));
 }
 
 /// Every first-release request about a room.
-fn all_asks(request: RequestId, said: &str) -> [Request; 7] {
-    let (name, mid) = (|| said.to_owned(), Mid::at(WALL_MS, 9));
-    let (of, text, level) = (room(said), "hello".to_owned(), Level::Stored);
+fn all_requests(request: RequestId, room_ref: &str) -> [Request; 7] {
+    let (name, mid) = (|| room_ref.to_owned(), Mid::at(WALL_MS, 9));
+    let (of, text, level) = (room(room_ref), "hello".to_owned(), Level::Stored);
     let open = |mode| Request::from(Open { request, room: name(), last: 9, mode });
     [
         open(Mode::Join),
@@ -260,26 +261,26 @@ fn all_asks(request: RequestId, said: &str) -> [Request; 7] {
 fn hidden_room_by_id_is_indistinguishable_from_nonexistent() {
     let (mut world, ann, _) = tea(1);
     let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
-    let (door, listing) = (Some(Door::Invited), Some(Listing::Hidden));
-    let hide = SetRoom { room: tea, door, listing, writers: None };
-    assert_eq!(asks(&mut world, ann, &hide), "done");
-    let people = ["ann", "bob"].map(|nick| world.replica.rooms().account(nick).unwrap());
-    world.say(ann, account(people[1]), 1, "psst");
-    let mut told = |id: RoomId, name: &str, from: usize| -> Vec<String> {
-        let said = by_id(id, name);
-        let asks = all_asks(RequestId(9), &said).into_iter().skip(from);
-        let told = asks.flat_map(|ask| {
-            world.ask(eve, ask);
-            world.heard(eve)
+    let (join_policy, listing) = (Some(Door::Invited), Some(Listing::Hidden));
+    let hide = SetRoom { room: tea, door: join_policy, listing, writers: None };
+    assert_eq!(outcome_of(&mut world, ann, &hide), "done");
+    let users = ["ann", "bob"].map(|nick| world.replica.rooms().account(nick).unwrap());
+    world.send_message(ann, account(users[1]), 1, "psst");
+    let mut received = |id: RoomId, name: &str, from: usize| -> Vec<String> {
+        let room_ref = by_id(id, name);
+        let requests = all_requests(RequestId(9), &room_ref).into_iter().skip(from);
+        let received = requests.flat_map(|request| {
+            world.submit(eve, request);
+            world.transcript(eve)
         });
-        told.map(|line| line.replace(&said, "it").replace(name, "it")).collect()
+        received.map(|line| line.replace(&room_ref, "it").replace(name, "it")).collect()
     };
-    let nowhere = told(RoomId::new(9), "soup", 0);
-    for id in [tea, RoomId::direct(people[0], people[1])] {
-        assert_eq!(told(id, "soup", 0), nowhere);
+    let nowhere = received(RoomId::new(9), "soup", 0);
+    for id in [tea, RoomId::direct(users[0], users[1])] {
+        assert_eq!(received(id, "soup", 0), nowhere);
     }
     // Joining or posting to an unused name creates a room.
-    assert_eq!(told(tea, "tea", 3), told(RoomId::public("cup"), "cup", 3));
+    assert_eq!(received(tea, "tea", 3), received(RoomId::public("cup"), "cup", 3));
 }
 
 #[test]
@@ -287,23 +288,23 @@ fn unknown_room_refusal_names_unreachable_servers() {
     let (mut world, ann, _) = tea(2);
     world.input(Input::LinkDown(LinkId(2)));
     world.take(ann);
-    world.say(ann, room(&by_id(RoomId::new(9), "den")), 1, "psst");
-    let told = "Unknown: this server has no record of room den, and cannot reach s2 to check: try again later";
-    assert_eq!(answer(&world.heard(ann)), told);
+    world.send_message(ann, room(&by_id(RoomId::new(9), "den")), 1, "psst");
+    let expected = "Unknown: this server has no record of room den, and cannot reach s2 to check: try again later";
+    assert_eq!(answer(&world.transcript(ann)), expected);
 }
 
 #[test]
 fn former_member_is_told_message_was_for_deleted_room() {
     let (mut world, ann, _) = tea(1);
     let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
-    assert_eq!(asks(&mut world, ann, &DeleteRoom { room: tea }), "done");
-    let told = [ann, eve].map(|id| {
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: tea }), "done");
+    let received = [ann, eve].map(|id| {
         world.take(id);
-        world.say(id, room(&by_id(tea, "tea")), 1, "hello");
-        answer(&world.heard(id)).to_owned()
+        world.send_message(id, room(&by_id(tea, "tea")), 1, "hello");
+        answer(&world.transcript(id)).to_owned()
     });
     let deleted = "Expired: the room this was meant for has been deleted";
-    assert_eq!(told, [deleted, "Unknown: there is no such room"]);
+    assert_eq!(received, [deleted, "Unknown: there is no such room"]);
 }
 
 #[test]
@@ -312,8 +313,8 @@ fn client_unaware_of_rename_keeps_posting_to_open_room() {
     world.pass_ms(3000);
     gives_the_name_on(&mut world, ann);
     world.pass_ms(3000);
-    says_late(&mut world, bob, WALL_MS + 6000);
-    assert_eq!(said_in(&world), [RoomId::public("tea")]);
+    post_late(&mut world, bob, WALL_MS + 6000);
+    assert_eq!(message_rooms(&world), [RoomId::public("tea")]);
 }
 
 #[test]
@@ -327,10 +328,10 @@ fn retried_message_is_found_in_room_that_accepted_it() {
         world.open(cid, "tea", Mode::Watch);
         // Written with a clock that is a second behind, to a room created since.
         let written = WALL_MS + 2000;
-        [written, written + 1].into_iter().for_each(|ms| says_late(&mut world, cid, ms));
+        [written, written + 1].into_iter().for_each(|ms| post_late(&mut world, cid, ms));
         let again = world.again(&welcome, vec![]);
-        says_late(&mut world, again, written);
-        assert_eq!(said_in(&world), [RoomId::public("tea").successor(); 2]);
+        post_late(&mut world, again, written);
+        assert_eq!(message_rooms(&world), [RoomId::public("tea").successor(); 2]);
     }
 }
 
@@ -382,12 +383,12 @@ fn reattach_reports_deleted_room_and_creates_none() {
     world.open(ann, "tea", Mode::Join);
     let since = Hlc::at_ms(WALL_MS + 1);
     world.pass_ms(10);
-    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
     let again = world.again(&welcome, vec![Opened { room: "tea".into(), since }]);
     let welcome = world.welcome(again);
     let closed: Vec<_> = welcome.closed.iter().map(|closed| (&closed.name, &closed.why)).collect();
-    let why = ClosedWhy::Kicked { by: String::new(), reason: "the room was deleted".into() };
-    assert_eq!((closed, welcome.rooms), (vec![(&"tea".to_string(), &why)], vec![]));
+    let reason = ClosedWhy::Kicked { by: String::new(), reason: "the room was deleted".into() };
+    assert_eq!((closed, welcome.rooms), (vec![(&"tea".to_string(), &reason)], vec![]));
     assert_eq!(world.replica.rooms().rooms().count(), 0);
 }
 
@@ -395,9 +396,9 @@ fn reattach_reports_deleted_room_and_creates_none() {
 fn deletion_requires_all_servers() {
     let (mut world, ann, _) = tea(3);
     world.input(Input::LinkDown(LinkId(3)));
-    let told = asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
-    let why = "Forbidden: deleting a room needs all servers, and s3 cannot be reached; try again when it is back";
-    assert_eq!(told, why);
+    let response = outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    let reason = "Forbidden: deleting a room needs all servers, and s3 cannot be reached; try again when it is back";
+    assert_eq!(response, reason);
     assert!(world.replica.rooms().find("tea").is_some());
 }
 
@@ -408,8 +409,8 @@ fn following_client_posts_to_current_holder_of_name() {
     world.pass_ms(3000);
     gives_the_name_on(&mut world, ann);
     world.pass_ms(3000);
-    says_late(&mut world, bob, WALL_MS + 6000);
-    assert_eq!(said_in(&world), [RoomId::public("tea").successor()]);
+    post_late(&mut world, bob, WALL_MS + 6000);
+    assert_eq!(message_rooms(&world), [RoomId::public("tea").successor()]);
 }
 
 #[test]
@@ -421,15 +422,15 @@ fn legacy_client_sees_renamed_room_under_requested_name() {
         let (request, room) = (RequestId(n), "tea".into());
         Request::from(Open { request, room, last: 0, mode: Mode::Watch })
     };
-    assert_eq!(answer(&world.asks(cid, open)), "open tea: ");
+    assert_eq!(answer(&world.exchange(cid, open)), "open tea: ");
 }
 
 /// The room IDs in the directory that a user receives.
 fn listed(world: &mut World, id: SessionId) -> Vec<RoomId> {
     let request = world.request();
-    world.ask(id, Request::from(ListRooms { request }));
-    let told = world.take(id);
-    let rooms = told.iter().filter_map(|item| match &**item {
+    world.submit(id, Request::from(ListRooms { request }));
+    let received = world.take(id);
+    let rooms = received.iter().filter_map(|item| match &**item {
         Item::Rooms(list) => Some(&list.rooms),
         _ => None,
     });
@@ -440,8 +441,8 @@ fn listed(world: &mut World, id: SessionId) -> Vec<RoomId> {
 fn directory_uses_ids_that_each_client_expects() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
-    let told = [ann, bob].map(|id| listed(&mut world, id));
-    assert_eq!(told, ["tea", "soup"].map(|name| vec![RoomId::public(name)]));
+    let received = [ann, bob].map(|id| listed(&mut world, id));
+    assert_eq!(received, ["tea", "soup"].map(|name| vec![RoomId::public(name)]));
     // In full-width letters the name is the same, except to a first-release client.
     let mut world = with_disk(Limits::default(), 1);
     let ((bob, _), (cid, _)) = (world.guest("bob"), world.guest("cid"));
@@ -454,15 +455,15 @@ fn legacy_clients_marker_in_renamed_room_counts() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     world.open(bob, "soup", Mode::Watch);
-    world.say(ann, room("soup"), 1, "hello");
-    let line = |item: &Arc<Item>| match &**item {
+    world.send_message(ann, room("soup"), 1, "hello");
+    let entry = |item: &Arc<Item>| match &**item {
         Item::Event(shown) => Some((shown.line.event.room, shown.line.key())),
         _ => None,
     };
-    let shown: Vec<_> = world.take(bob).iter().filter_map(line).collect();
+    let shown: Vec<_> = world.take(bob).iter().filter_map(entry).collect();
     assert_eq!(shown[0].0, RoomId::public("soup"));
     let request = world.request();
-    world.ask(bob, Request::from(Mark { request, shown }));
+    world.submit(bob, Request::from(Mark { request, shown }));
     assert_eq!(follow(&mut world, bob), ["soup 0/0 ann: hello", "~done"]);
 }
 
@@ -472,7 +473,7 @@ fn legacy_aliases_are_bounded() {
     let (mut world, _, bob) = tea_within(limits, 1);
     let remembered = (0..=512).map(|nth| {
         let room = format!("Ｔ{nth}");
-        world.asks(bob, |n| Topic { request: RequestId(n), room, text: None }.into());
+        world.exchange(bob, |n| Topic { request: RequestId(n), room, text: None }.into());
         match &world.replica.chat.sessions.all[&bob].client.addressing {
             RoomAddressing::Names(names) => names.len(),
             RoomAddressing::Ids => 0,
@@ -485,25 +486,25 @@ fn legacy_aliases_are_bounded() {
 #[test]
 fn deleted_private_room_closes_with_deletion_as_reason() {
     let (mut world, ann, bob) = tea(1);
-    let (room, door) = (RoomId::public("tea"), Some(Door::Invited));
-    asks(&mut world, ann, &SetRoom { room, door, listing: None, writers: None });
+    let (room, join_policy) = (RoomId::public("tea"), Some(Door::Invited));
+    outcome_of(&mut world, ann, &SetRoom { room, door: join_policy, listing: None, writers: None });
     world.take(bob);
-    assert_eq!(asks(&mut world, ann, &DeleteRoom { room }), "done");
-    assert_eq!(world.heard(bob), ["out of tea: ann, the room was deleted"]);
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room }), "done");
+    assert_eq!(world.transcript(bob), ["out of tea: ann, the room was deleted"]);
 }
 
 #[test]
 fn just_deleted_name_cannot_be_taken_by_rename() {
     let (mut world, ann, _) = tea(1);
     world.open(ann, "cup", Mode::Join);
-    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
-    let told = [0, 6000, 1].map(|ms| {
+    outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    let received = [0, 6000, 1].map(|ms| {
         world.pass_ms(ms);
         world.take(ann);
         rename(&mut world, ann, "cup", "tea")
     });
     let busy = "Forbidden: tea was just deleted; its name can be reused in";
-    assert_eq!(told, [format!("{busy} 7 s"), format!("{busy} 1 s"), "done".into()]);
+    assert_eq!(received, [format!("{busy} 7 s"), format!("{busy} 1 s"), "done".into()]);
 }
 
 #[test]
@@ -518,24 +519,27 @@ fn room_name_is_stored_in_composed_form() {
 const TAKEN: &str = "Conflict: the name tea is taken; choose another name";
 
 fn make_private(world: &mut World, id: SessionId) {
-    let (room, door) = (RoomId::public("tea"), Some(Door::Invited));
-    assert_eq!(asks(world, id, &SetRoom { room, door, listing: None, writers: None }), "done");
+    let (room, join_policy) = (RoomId::public("tea"), Some(Door::Invited));
+    assert_eq!(
+        outcome_of(world, id, &SetRoom { room, door: join_policy, listing: None, writers: None }),
+        "done"
+    );
 }
 
 fn group(name: Option<&str>, with: &str, world: &World) -> CreateGroup {
-    let people = vec![UserRef::Account(world.replica.rooms().account(with).unwrap())];
-    CreateGroup { name: name.map(str::to_owned), people }
+    let users = vec![UserRef::Account(world.replica.rooms().account(with).unwrap())];
+    CreateGroup { name: name.map(str::to_owned), people: users }
 }
 
 fn joins(world: &mut World, id: SessionId, room: &str) -> String {
     let open = |n| Open { request: RequestId(n), room: room.into(), last: 0, mode: Mode::Join };
-    answer(&world.asks(id, |n| open(n).into())).to_owned()
+    answer(&world.exchange(id, |n| open(n).into())).to_owned()
 }
 
 fn sends(world: &mut World, id: SessionId, name: &str) -> String {
     let mid = world.request().0.into();
-    world.say(id, room(name), mid, "secret");
-    answer(&world.heard(id)).to_owned()
+    world.send_message(id, room(name), mid, "secret");
+    answer(&world.transcript(id)).to_owned()
 }
 
 #[test]
@@ -549,14 +553,14 @@ fn an_outsider_cannot_take_a_former_name_of_a_private_room() {
         }
         assert_eq!(rename(&mut world, ann, "tea", "soup"), "done");
         make_private(&mut world, ann);
-        assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
+        assert_eq!(outcome_of(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
         assert_eq!(rename(&mut world, eve, "cup", "tea"), TAKEN);
         assert!(rename(&mut world, eve, "cup", "ＴＥＡ").starts_with("Conflict"));
         let with_bob = group(Some("tea"), "bob", &world);
-        assert!(asks(&mut world, eve, &with_bob).starts_with("Conflict"));
+        assert!(outcome_of(&mut world, eve, &with_bob).starts_with("Conflict"));
         world.pass_ms(3000);
         sends(&mut world, bob, "tea");
-        assert_eq!(said_in(&world), [RoomId::public("tea")]);
+        assert_eq!(message_rooms(&world), [RoomId::public("tea")]);
     }
 }
 
@@ -566,12 +570,12 @@ fn a_member_can_reuse_a_former_name_of_a_private_room_and_a_former_member_cannot
     make_private(&mut world, ann);
     rename(&mut world, ann, "tea", "soup");
     let leave = |n| Close { request: RequestId(n), room: "soup".into(), mode: CloseMode::Leave };
-    world.asks(bob, |n| leave(n).into());
-    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), TAKEN);
-    assert_eq!(asks(&mut world, ann, &MakeRoom { name: "tea".into() }), "done");
+    world.exchange(bob, |n| leave(n).into());
+    assert_eq!(outcome_of(&mut world, bob, &MakeRoom { name: "tea".into() }), TAKEN);
+    assert_eq!(outcome_of(&mut world, ann, &MakeRoom { name: "tea".into() }), "done");
     world.pass_ms(3000);
     assert_eq!(sends(&mut world, bob, "tea"), "replicated on 1");
-    assert_eq!(said_in(&world), [RoomId::public("tea").successor()]);
+    assert_eq!(message_rooms(&world), [RoomId::public("tea").successor()]);
 }
 
 #[test]
@@ -579,18 +583,18 @@ fn the_name_of_a_deleted_private_room_is_reused_only_by_a_member_and_on_purpose(
     let (mut world, ann, bob) = tea(1);
     let (eve, _) = world.guest("eve");
     make_private(&mut world, ann);
-    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
     world.pass_ms(6001);
     let with_ann = group(Some("tea"), "ann", &world);
     assert_eq!([joins(&mut world, eve, "tea"), sends(&mut world, eve, "tea")], [TAKEN; 2]);
-    assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
-    assert_eq!(asks(&mut world, eve, &with_ann), TAKEN);
+    assert_eq!(outcome_of(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
+    assert_eq!(outcome_of(&mut world, eve, &with_ann), TAKEN);
 
     // A script that keeps posting must not create a public room.
     let was =
         "Conflict: tea was a private room; to reuse its name, create a room with `new` or `group`";
     assert_eq!([joins(&mut world, bob, "tea"), sends(&mut world, bob, "tea")], [was; 2]);
-    assert!(asks(&mut world, bob, &with_ann).starts_with("open tea"));
+    assert!(outcome_of(&mut world, bob, &with_ann).starts_with("open tea"));
     assert_eq!(sends(&mut world, ann, "tea"), "replicated on 1");
 }
 
@@ -600,10 +604,10 @@ fn a_group_without_a_name_skips_names_that_are_reserved() {
     let (eve, _) = world.guest("eve");
     rename(&mut world, ann, "tea", "eve-bob");
     make_private(&mut world, ann);
-    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
     world.pass_ms(6001);
     let with_bob = group(None, "bob", &world);
-    assert_eq!(asks(&mut world, eve, &with_bob), "open eve-bob-2: ");
+    assert_eq!(outcome_of(&mut world, eve, &with_bob), "open eve-bob-2: ");
 }
 
 #[test]
@@ -611,7 +615,7 @@ fn a_name_that_an_outsider_took_before_the_room_became_private_is_ambiguous_for_
     let (mut world, ann, _) = tea(1);
     let (eve, _) = world.guest("eve");
     rename(&mut world, ann, "tea", "soup");
-    assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), "done");
+    assert_eq!(outcome_of(&mut world, eve, &MakeRoom { name: "tea".into() }), "done");
     make_private(&mut world, ann);
     follow(&mut world, ann);
     world.pass_ms(3000);
@@ -623,8 +627,8 @@ fn a_name_that_an_outsider_took_before_the_room_became_private_is_ambiguous_for_
     );
     assert_eq!(sends(&mut world, ann, "tea"), ambiguous);
     assert_eq!(joins(&mut world, ann, "tea"), ambiguous);
-    assert_eq!(asks(&mut world, ann, &FindRoom { name: "tea".into() }), ambiguous);
-    assert_eq!(said_in(&world), []);
+    assert_eq!(outcome_of(&mut world, ann, &FindRoom { name: "tea".into() }), ambiguous);
+    assert_eq!(message_rooms(&world), []);
     assert_eq!(sends(&mut world, eve, "tea"), "replicated on 1", "others are not affected");
     assert_eq!(joins(&mut world, ann, &other), "open tea: ");
     assert_eq!(
@@ -643,6 +647,6 @@ fn the_suffixed_name_of_a_private_room_is_reserved_too() {
     assert_eq!(sends(&mut world, bob, &name), "replicated on 1");
     rename(&mut world, ann, "tea", "soup");
     assert!(sends(&mut world, bob, &name).starts_with("Conflict"));
-    assert!(asks(&mut world, eve, &MakeRoom { name }).starts_with("Conflict"));
+    assert!(outcome_of(&mut world, eve, &MakeRoom { name }).starts_with("Conflict"));
     assert_eq!(world.replica.rooms().count(), 1);
 }

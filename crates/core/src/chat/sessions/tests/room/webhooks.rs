@@ -14,7 +14,7 @@ use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, History, Kick, Role, Tell};
 use crate::chat::sessions::messages::webhook::WEBHOOK_BURST;
-use crate::chat::sessions::tests::admin::owner::{ask, once, owned};
+use crate::chat::sessions::tests::admin::owner::{once, owned, submit};
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -42,16 +42,16 @@ fn set_origins(world: &mut World, origins: &[Option<&str>]) {
     world.input(Input::WebAddresses(origins.iter().enumerate().map(server).collect()));
 }
 
-fn fact<T: Tell>(world: &mut World, id: SessionId, mid: u64, request: &impl Feature) -> T {
-    world.ask(id, asked(mid, request));
+fn update_of<T: Tell>(world: &mut World, id: SessionId, mid: u64, request: &impl Feature) -> T {
+    world.submit(id, numbered_request(mid, request));
     let items = world.take(id);
-    let read = |item: &Item| if let Item::Fact(fact) = item { T::read(fact) } else { None };
+    let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     items.iter().find_map(|item| read(item)).unwrap_or_else(|| panic!("{items:?}"))
 }
 
 fn create(world: &mut World, id: SessionId, name: &str) -> CreatedWebhook {
     let mid = world.request().0;
-    fact(world, id, mid, &CreateWebhook::new(ops(), name.into()))
+    update_of(world, id, mid, &CreateWebhook::new(ops(), name.into()))
 }
 
 fn secret(created: &CreatedWebhook) -> Secret {
@@ -88,7 +88,7 @@ impl Setup {
 
     #[track_caller]
     fn succeeds(&mut self, id: SessionId, request: &impl Feature) {
-        assert_eq!(ask(&mut self.world, id, request), "done");
+        assert_eq!(submit(&mut self.world, id, request), "done");
     }
 
     fn post(&mut self, text: &str) -> String {
@@ -110,19 +110,19 @@ impl Setup {
 
     fn list(&mut self) -> Vec<WebhookInfo> {
         let mid = self.world.request().0;
-        fact::<WebhookList>(&mut self.world, self.ann, mid, &ListWebhooks::new(ops())).webhooks
+        update_of::<WebhookList>(&mut self.world, self.ann, mid, &ListWebhooks::new(ops())).webhooks
     }
 
     fn ban_bob(&mut self, for_ms: u64) {
-        let sentence = BanAction::Banned { for_ms, reason: String::new() };
+        let action = BanAction::Banned { for_ms, reason: String::new() };
         let whom = UserRef::Account(self.bob_account);
-        self.succeeds(self.ann, &Ban { room: ops(), whom, sentence });
+        self.succeeds(self.ann, &Ban { room: ops(), whom, sentence: action });
     }
 }
 
 fn set_bobs_rank(world: &mut World, ann: SessionId, rank: Rank) {
     let (room, nick) = ("ops".into(), "bob".into());
-    world.asks(ann, |n| Role { request: RequestId(n), room, nick, rank }.into());
+    world.exchange(ann, |n| Role { request: RequestId(n), room, nick, rank }.into());
 }
 
 fn period_ids(period: u64) -> Option<RetryIds> {
@@ -133,12 +133,12 @@ fn period_ids(period: u64) -> Option<RetryIds> {
 #[test]
 fn a_webhook_posts_in_a_private_announcement_room_under_a_name_that_no_user_can_have() {
     let mut setup = Setup::new();
-    let (door, writers) = (Some(Door::Invited), Some(Writers::Ops));
-    setup.succeeds(setup.ann, &SetRoom { room: ops(), door, listing: None, writers });
+    let (join_policy, writers) = (Some(Door::Invited), Some(Writers::Ops));
+    setup.succeeds(setup.ann, &SetRoom { room: ops(), door: join_policy, listing: None, writers });
     setup.succeeds(setup.ann, &RenameRoom { room: ops(), name: "oncall".into() });
     let secret = secret(&create(&mut setup.world, setup.bob, "ann"));
     assert_eq!(post(&mut setup.world, &secret, "down", None), POSTED);
-    assert_eq!(setup.world.heard(setup.ann), ["ann~hook: down"]);
+    assert_eq!(setup.world.transcript(setup.ann), ["ann~hook: down"]);
     assert!(check_nick("ann~hook").is_err());
     assert_eq!(setup.world.replica.chat.rooms.members(ops()).count(), 2);
 }
@@ -176,17 +176,17 @@ fn only_moderators_manage_webhooks_and_only_in_their_room() {
     ["ops", "own"].into_iter().for_each(|room| drop(setup.world.open(eve, room, Mode::Join)));
     let revoke = |room| RevokeWebhook::new(room, setup.id.clone());
     let answers = [
-        ask(&mut setup.world, eve, &CreateWebhook::new(ops(), String::new())),
-        ask(&mut setup.world, eve, &ListWebhooks::new(ops())),
-        ask(&mut setup.world, eve, &revoke(ops())),
+        submit(&mut setup.world, eve, &CreateWebhook::new(ops(), String::new())),
+        submit(&mut setup.world, eve, &ListWebhooks::new(ops())),
+        submit(&mut setup.world, eve, &revoke(ops())),
     ];
     assert!(answers.iter().all(|answer| answer.starts_with("Forbidden")), "{answers:?}");
-    let answer = ask(&mut setup.world, eve, &revoke(RoomId::public("own")));
+    let answer = submit(&mut setup.world, eve, &revoke(RoomId::public("own")));
     assert!(answer.starts_with("Unknown: this room has no webhook"), "{answer}");
     let own = ListWebhooks::new(RoomId::public("own"));
-    assert_eq!(fact::<WebhookList>(&mut setup.world, eve, 999, &own).webhooks, []);
+    assert_eq!(update_of::<WebhookList>(&mut setup.world, eve, 999, &own).webhooks, []);
     assert_eq!(setup.post("still up"), POSTED);
-    let answer = ask(&mut setup.world, setup.ann, &CreateWebhook::new(ops(), "a b".into()));
+    let answer = submit(&mut setup.world, setup.ann, &CreateWebhook::new(ops(), "a b".into()));
     assert!(answer.starts_with("Invalid: a webhook's name"), "{answer}");
 }
 
@@ -204,7 +204,7 @@ fn the_secret_is_not_stored_and_opens_nothing_else() {
     let history = |n| {
         Request::from(History { request: RequestId(n), of: room("ops"), before: None, limit: 5 })
     };
-    let answer = setup.world.asks(sender, history).concat();
+    let answer = setup.world.exchange(sender, history).concat();
     assert!(answer.contains("the first request must be an attach"), "{answer}");
 
     let mut mistyped = setup.secret.bytes().unwrap();
@@ -219,12 +219,15 @@ fn the_secret_is_not_stored_and_opens_nothing_else() {
 fn a_retried_creation_returns_the_same_url_and_does_not_undo_a_revocation() {
     let mut setup = Setup::new();
     let request = CreateWebhook::new(ops(), String::new());
-    let created: CreatedWebhook = fact(&mut setup.world, setup.bob, 500, &request);
+    let created: CreatedWebhook = update_of(&mut setup.world, setup.bob, 500, &request);
     let names: Vec<String> = setup.list().into_iter().map(|info| info.name).collect();
     assert!(names.len() == 2 && names.contains(&"webhook".into()), "{names:?}");
     for _ in 0..2 {
         setup.succeeds(setup.ann, &RevokeWebhook::new(ops(), created.info.id.clone()));
-        assert_eq!(fact::<CreatedWebhook>(&mut setup.world, setup.bob, 500, &request), created);
+        assert_eq!(
+            update_of::<CreatedWebhook>(&mut setup.world, setup.bob, 500, &request),
+            created
+        );
     }
     let answer = post(&mut setup.world, &secret(&created), "up", None);
     assert_eq!(answer, "Forbidden: this webhook was revoked");
@@ -236,7 +239,7 @@ fn it_ends_with_its_room_although_the_name_is_used_again() {
     let mut setup = Setup::new();
     setup.succeeds(setup.ann, &DeleteRoom { room: ops() });
     setup.world.pass_ms(60_000);
-    ask(&mut setup.world, setup.ann, &MakeRoom { name: "ops".into() });
+    submit(&mut setup.world, setup.ann, &MakeRoom { name: "ops".into() });
     assert!(setup.world.replica.chat.rooms.rooms().any(|(_, name)| name == "ops"));
     assert_eq!(setup.post("up"), "Unknown: this webhook's room was deleted");
 }
@@ -259,7 +262,7 @@ fn it_is_paused_while_its_creator_is_removed_even_if_they_delete_their_account()
             let (room, nick, reason) = ("ops".into(), "bob".into(), String::new());
             setup
                 .world
-                .asks(setup.ann, |n| Kick { request: RequestId(n), room, nick, reason }.into());
+                .exchange(setup.ann, |n| Kick { request: RequestId(n), room, nick, reason }.into());
         },
         |setup| {
             let (account, term) = (setup.bob_account, Term::ForGood);
@@ -286,7 +289,7 @@ fn a_retry_is_recognized_in_the_next_period_and_after_a_restart() {
     for (period, text) in [(1, "first"), (1, "changed"), (2, "later"), (3, "too late")] {
         assert_eq!(post(&mut world, &secret, text, period_ids(period)), POSTED);
     }
-    assert_eq!(world.heard(ann), ["alerts~hook: first", "alerts~hook: too late"]);
+    assert_eq!(world.transcript(ann), ["alerts~hook: first", "alerts~hook: too late"]);
 
     let mut restarted = with_disk_of(2, &world);
     for period in [3, 4] {
@@ -324,7 +327,7 @@ fn a_full_room_takes_another_webhook_after_a_revocation() {
     let mut setup = Setup::new();
     let request = CreateWebhook::new(ops(), String::new());
     (1..WEBHOOKS_PER_ROOM_MAX).for_each(|_| setup.succeeds(setup.bob, &request));
-    let answer = ask(&mut setup.world, setup.ann, &request);
+    let answer = submit(&mut setup.world, setup.ann, &request);
     assert_eq!(answer, "Forbidden: this room has reached the limit of 50 webhooks; revoke one");
     setup.succeeds(setup.ann, &RevokeWebhook::new(ops(), setup.id.clone()));
     setup.succeeds(setup.ann, &request);
@@ -335,7 +338,7 @@ fn the_url_has_the_public_name_or_else_each_servers_own() {
     let mut world = with_disk(Limits::default(), 1);
     let ann = world.guest("ann").0;
     world.open(ann, "ops", Mode::Join);
-    let answer = ask(&mut world, ann, &CreateWebhook::new(ops(), String::new()));
+    let answer = submit(&mut world, ann, &CreateWebhook::new(ops(), String::new()));
     assert!(answer.starts_with("Forbidden: webhooks need a web address"), "{answer}");
     let mut urls = |origins: &[Option<&str>]| {
         set_origins(&mut world, origins);

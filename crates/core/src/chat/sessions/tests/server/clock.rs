@@ -17,7 +17,7 @@ use crate::wire::session::{Code, Level, Request, Send, ServerState};
 const DAY_MS: u64 = 86_400_000;
 
 /// A peer with a correct clock answers a ping.
-fn tells_clock(world: &mut World, n: u64) {
+fn report_clock(world: &mut World, n: u64) {
     let (sent_micros, clock_ms) = (world.now.time.as_micros(), world.now.wall_ms);
     world.input(Input::Frame(LinkId(n), Frame::Pong(Ping { sent_micros, clock_ms })));
 }
@@ -28,7 +28,7 @@ fn one_of_three() -> World {
     for n in [2, 3] {
         link_up(&mut world, n);
         world.input(Input::Frame(LinkId(n), Frame::Vector(Haves { haves: Vec::new() })));
-        tells_clock(&mut world, n);
+        report_clock(&mut world, n);
     }
     world
 }
@@ -43,7 +43,7 @@ fn changed_clock_is_not_used_before_it_is_checked() {
 
         // No ping arrives in between.
         world.now.wall_ms = right + ahead;
-        world.say(ann, room("lobby"), 1, "by which clock?");
+        world.send_message(ann, room("lobby"), 1, "by which clock?");
 
         let codes: Vec<_> = refused(&world.take(ann)).into_iter().map(|(_, code)| code).collect();
         assert_eq!(codes, [Code::ClockSkew]);
@@ -51,7 +51,7 @@ fn changed_clock_is_not_used_before_it_is_checked() {
 
         // There is also no wait once the clock is right again.
         world.now.wall_ms = right;
-        world.say(ann, room("lobby"), 2, "by this one");
+        world.send_message(ann, room("lobby"), 2, "by this one");
         assert_eq!(refused(&world.take(ann)), []);
         assert_eq!(world.replica.state(), ServerState::Ready);
     }
@@ -69,7 +69,7 @@ fn pause_of_all_servers_does_not_discredit_clocks() {
     for frame in [Frame::Ping, Frame::Pong] {
         world.input(Input::Frame(LinkId(2), frame(Ping { sent_micros, clock_ms })));
     }
-    world.say(ann, room("lobby"), 1, "good morning");
+    world.send_message(ann, room("lobby"), 1, "good morning");
     assert_eq!(refused(&world.take(ann)), []);
 }
 
@@ -78,7 +78,7 @@ fn small_clock_correction_is_accepted_immediately() {
     let mut world = one_of_three();
     let (ann, _) = world.guest("ann");
     world.now.wall_ms += 500;
-    world.say(ann, room("lobby"), 1, "half a second is nothing");
+    world.send_message(ann, room("lobby"), 1, "half a second is nothing");
     assert_eq!(refused(&world.take(ann)), []);
 }
 
@@ -113,13 +113,13 @@ fn resumed_server_accepts_writes_once_majority_confirms_clock() {
     for n in [2, 3] {
         world.input(Input::LinkDown(LinkId(n)));
     }
-    world.say(ann, room("lobby"), 1, "good morning");
+    world.send_message(ann, room("lobby"), 1, "good morning");
     let codes: Vec<_> = refused(&world.take(ann)).into_iter().map(|(_, code)| code).collect();
     assert_eq!(codes, [Code::ClockSkew], "it looks like a clock that was set");
 
     link_up(&mut world, 2);
-    tells_clock(&mut world, 2);
-    world.say(ann, room("lobby"), 2, "now?");
+    report_clock(&mut world, 2);
+    world.send_message(ann, room("lobby"), 2, "now?");
     assert_eq!(refused(&world.take(ann)), []);
 }
 
@@ -144,12 +144,12 @@ fn applies_retention(world: &mut World) -> bool {
 fn sole_server_applies_no_retention_after_a_jump_until_the_date_is_confirmed() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
-    world.say(ann, room("lobby"), 1, "before");
+    world.send_message(ann, room("lobby"), 1, "before");
     restart(&mut world, 1, 365 * DAY_MS);
     assert_eq!(world.replica.state(), ServerState::Ready);
     assert!(!applies_retention(&mut world));
     let (bob, _) = world.guest("bob");
-    world.say(bob, room("lobby"), 2, "after");
+    world.send_message(bob, room("lobby"), 2, "after");
     assert_eq!(refused(&world.take(bob)), []);
     restart(&mut world, 1, 0);
     assert!(!applies_retention(&mut world), "neither a message nor a restart confirms the date");
@@ -202,7 +202,7 @@ fn isolated_server_rejects_writes_after_a_jump_until_a_majority_or_the_operator_
     };
     let mut world = isolated();
     world.link(2);
-    tells_clock(&mut world, 2);
+    report_clock(&mut world, 2);
     world.input(Input::LinkDown(LinkId(2)));
     assert_eq!(world.replica.state(), ServerState::Ready);
     restart(&mut world, 3, 0);

@@ -20,15 +20,15 @@ fn one_of_three() -> (World, SessionId, u64) {
         world.input(Input::Frame(LinkId(n), Frame::Vector(Haves { haves: Vec::new() })));
     }
     let (ann, _) = world.guest("ann");
-    say(&mut world, ann, 1);
+    post_message(&mut world, ann, 1);
     let chain = world.written.iter().fold(CHAIN_START, |chain, event| event.chain(chain));
     (world, ann, chain)
 }
 
-fn say(world: &mut World, id: SessionId, mid: u128) {
+fn post_message(world: &mut World, id: SessionId, mid: u128) {
     let (request, mid) = (world.request(), Mid::at(world.now.wall_ms, mid));
     let (to, text, level) = (room("lobby"), "word".into(), Level::Replicated);
-    world.ask(id, Request::Send(Send { request, to, mid, text, level }));
+    world.submit(id, Request::Send(Send { request, to, mid, text, level }));
 }
 
 /// A peer reports that it has the whole log, with this chain hash.
@@ -65,7 +65,7 @@ fn cloned_run_refuses_writes() {
     let more = Have { log: OWN, upto: events as u64 + 1, chain: 5 };
     world.input(Input::Frame(LinkId(3), Frame::Have(Haves { haves: vec![more] })));
 
-    say(&mut world, ann, 2);
+    post_message(&mut world, ann, 2);
     let codes: Vec<_> = refused(&world.take(ann)).into_iter().map(|(_, code)| code).collect();
     assert_eq!(codes, [Code::NotReady]);
     assert_eq!(world.replica.state(), ServerState::ReadOnly);

@@ -23,7 +23,7 @@ fn superseded_topics_are_erased_hourly() {
     for hour in 1..=2 {
         for text in ["milk", "lemon"] {
             let (request, text) = (world.request(), Some(format!("{text} {hour}")));
-            world.ask(ann, Request::from(Topic { request, room: "tea".into(), text }));
+            world.submit(ann, Request::from(Topic { request, room: "tea".into(), text }));
         }
         assert!(lost(&world) > 0);
         world.pass_ms(HOUR_MS + 1000);
@@ -54,10 +54,10 @@ fn message_moving_during_count_forces_recount() {
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
-    let said = Body::Msg(Msg { nick: "zoe".into(), text: "hello".into() });
+    let body = Body::Msg(Msg { nick: "zoe".into(), text: "hello".into() });
     // Both servers accepted it concurrently, and the earlier key wins.
     let moved = [3, 2].map(|n: u8| {
-        let frame = RemoteWriter::new(n.into()).writes((said.kind(), said.encode()));
+        let frame = RemoteWriter::new(n.into()).writes((body.kind(), body.encode()));
         world.input(Input::Frame(LinkId(n.into()), frame));
         world.replica.chat.retention.moved
     });

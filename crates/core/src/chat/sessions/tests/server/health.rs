@@ -19,7 +19,7 @@ fn disk_full() -> Vec<Problem> {
 
 fn reports(items: &[Arc<Item>]) -> Vec<Vec<Problem>> {
     let read = |item: &Arc<Item>| match &**item {
-        Item::Fact(fact) => HealthReport::read(fact).map(|report| report.problems),
+        Item::Fact(update) => HealthReport::read(update).map(|report| report.problems),
         _ => None,
     };
     items.iter().filter_map(read).collect()
@@ -51,7 +51,7 @@ fn health_is_answered_without_an_account_while_catching_up() {
     assert_eq!(world.replica.state(), ServerState::CatchingUp);
     world.replica.report_problems(&disk_full());
     let id = world.session();
-    world.ask(id, GetHealth {}.before_attach(RequestId(1)));
+    world.submit(id, GetHealth {}.before_attach(RequestId(1)));
     assert_eq!(reports(&world.take(id)), [disk_full()]);
 }
 
@@ -61,7 +61,7 @@ fn only_the_owner_is_sent_changes() {
     world.pass_ms(1000);
     for id in [ann, bob] {
         let number = world.request().0;
-        world.ask(id, asked(number, &FollowAccount {}));
+        world.submit(id, numbered_request(number, &FollowAccount {}));
     }
     assert_eq!(reports(&world.take(ann)), [Vec::<Problem>::new()]);
     for problems in [disk_full(), vec![]] {

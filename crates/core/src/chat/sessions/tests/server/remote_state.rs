@@ -8,11 +8,11 @@ use crate::chat::features::members::away::SetAway;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::sessions::tests::admin::owner::{ask, owned};
+use crate::chat::sessions::tests::admin::owner::{owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
-    PASSWORD, come_in, devices, log_in, register, registered,
+    PASSWORD, attach_logged_in, devices, log_in, register, registered,
 };
-use crate::chat::sessions::tests::connect::newcomers::at_closed_door;
+use crate::chat::sessions::tests::connect::newcomers::attach_where_guests_are_refused;
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::room::invitations::invite;
 use crate::chat::sessions::tests::world::*;
@@ -34,19 +34,21 @@ fn address_ban_applies_to_address_reported_by_peer() {
         eve,
         ClientSource { from: Some(from), ..ClientSource::default() },
     ));
-    world.ask(eve, Request::Attach(guest("eve")));
-    let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
-    let ban = Ban { room: RoomId::public("tea"), whom: UserRef::Nick("eve".into()), sentence };
-    assert_eq!(ask(&mut world, ann, &ban), "done");
+    world.submit(eve, Request::Attach(guest("eve")));
+    let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
+    let ban =
+        Ban { room: RoomId::public("tea"), whom: UserRef::Nick("eve".into()), sentence: action };
+    assert_eq!(submit(&mut world, ann, &ban), "done");
     world.pass_ms(1);
     let (eva, of_eva) = world.guest("eva");
     let there = (TokenKey::new([1; 32]).address(from), WALL_MS);
-    let what = postcard::to_allocvec(&there).unwrap();
+    let payload = postcard::to_allocvec(&there).unwrap();
     let (account, room, number) = (of_eva.account, RoomId::new(0), address_bans::ADDRESS_EVENT);
-    let words = EphemeralBatch { words: vec![RawEphemeral { account, room, number, what }] };
-    world.input(Input::Frame(LinkId(2), Frame::Words(words)));
-    let told = world.open(eva, "tea", Mode::Join);
-    assert_eq!(refused(&told).len(), 1, "{told:?}");
+    let batch =
+        EphemeralBatch { words: vec![RawEphemeral { account, room, number, what: payload }] };
+    world.input(Input::Frame(LinkId(2), Frame::Words(batch)));
+    let received = world.open(eva, "tea", Mode::Join);
+    assert_eq!(refused(&received).len(), 1, "{received:?}");
 }
 
 #[test]
@@ -54,7 +56,7 @@ fn recent_login_on_peer_skips_slow_hash() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
-    world.asks(ann, register("ann"));
+    world.exchange(ann, register("ann"));
     log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     let mut other = with_disk_of(2, &world);
     for (_, frame) in &world.sent {
@@ -70,7 +72,7 @@ fn recent_login_on_peer_skips_slow_hash() {
 fn device_list_marks_requesting_device() {
     let (mut world, ..) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
-    come_in(&mut world, &phone);
+    attach_logged_in(&mut world, &phone);
     let listed = devices(&mut world, phone.0).into_iter();
     let mut listed: Vec<(String, Whose)> = listed.map(|one| (one.name, one.whose)).collect();
     listed.sort_by(|one, other| one.0.cmp(&other.0));
@@ -81,7 +83,7 @@ fn device_list_marks_requesting_device() {
 fn away_status_is_cleared_after_disconnect() {
     let mut world = with_disk(Limits::default(), 1);
     let (bob, welcome) = world.guest("bob");
-    assert_eq!(ask(&mut world, bob, &SetAway { why: Some("tea".into()) }), "done");
+    assert_eq!(submit(&mut world, bob, &SetAway { why: Some("tea".into()) }), "done");
     let is_away = |world: &World| world.replica.chat.away_statuses.of(welcome.account).is_some();
     assert!(is_away(&world));
     world.input(Input::SessionDown(bob));
@@ -108,8 +110,8 @@ fn remote_users_settings_schedule_no_wakeup() {
     world.link(2);
     let (ann, _) = world.guest("ann");
     let mut other = with_disk_of(2, &world);
-    let what = Setting::Muted(RoomId::public("tea"));
-    assert_eq!(ask(&mut world, ann, &ChangeSetting { what, to: Switch::On }), "done");
+    let setting = Setting::Muted(RoomId::public("tea"));
+    assert_eq!(submit(&mut world, ann, &ChangeSetting { what: setting, to: Switch::On }), "done");
     passes_on(&world, &mut other);
     assert_eq!(other.replica.chat.sessions.subscriptions.next_deadline(), None);
 }
@@ -119,10 +121,10 @@ fn invitation_used_on_peer_counts_as_used() {
     let (mut world, (ann, _), _) = owned();
     let secret = invite(&mut world, ann, None, 1);
     let mut other = with_disk_of(2, &world);
-    assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
+    assert_eq!(attach_where_guests_are_refused(&mut world, "cid", Some(&secret)), "welcome cid");
     passes_on(&world, &mut other);
-    let told = at_closed_door(&mut other, "dan", Some(&secret));
-    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
+    let response = attach_where_guests_are_refused(&mut other, "dan", Some(&secret));
+    assert!(response.starts_with("Forbidden: this invitation has been used up"), "{response}");
 }
 
 #[test]
@@ -135,12 +137,13 @@ fn false_founder_who_left_private_room_loses_access() {
     let (eve, _) = other.guest("eve");
     other.open(eve, "den", Mode::Join);
     let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
-    assert_eq!(ask(&mut other, eve, &close), "done");
+    assert_eq!(submit(&mut other, eve, &close), "done");
     let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
-    other.asks(eve, |n| Request::from(leave(n)));
+    other.exchange(eve, |n| Request::from(leave(n)));
     other.open(eve, "den", Mode::Watch);
     passes_on(&world, &mut other);
     assert_eq!(other.replica.rooms().founder(room), Some(second));
-    let out = "out of den: , the room is private, and someone else created it first".to_string();
-    assert!(other.heard(eve).contains(&out));
+    let removed =
+        "out of den: , the room is private, and someone else created it first".to_string();
+    assert!(other.transcript(eve).contains(&removed));
 }

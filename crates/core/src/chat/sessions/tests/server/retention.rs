@@ -17,21 +17,21 @@ const HOUR: i64 = HOUR_MS.cast_signed();
 fn keep(world: &mut World, id: SessionId, age_ms: u64, messages: u64) {
     let keep = Retention { age_ms, messages };
     let request = world.request();
-    world.ask(id, Request::from(Keep { request, room: "lobby".into(), keep }));
+    world.submit(id, Request::from(Keep { request, room: "lobby".into(), keep }));
     world.take(id);
 }
 
 /// The cutoffs that were set, in milliseconds since the start.
-fn floors(world: &World) -> Vec<i64> {
+fn cutoffs_set(world: &World) -> Vec<i64> {
     let ms = |event: &std::sync::Arc<Event>| match event.body() {
-        Some(Body::Floor(floor)) => Some(floor.ms.cast_signed() - WALL_MS.cast_signed()),
+        Some(Body::Floor(cutoff)) => Some(cutoff.ms.cast_signed() - WALL_MS.cast_signed()),
         _ => None,
     };
     world.written.iter().filter_map(ms).collect()
 }
 
 /// The only pending disk query.
-fn asked(world: &World) -> Query {
+fn pending_query(world: &World) -> Query {
     assert_eq!(world.reads.len(), 1);
     world.reads[0].1.clone()
 }
@@ -60,26 +60,34 @@ fn lobby(servers: usize) -> (World, SessionId) {
 fn expired_messages_are_hidden_then_erased() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 2 * HOUR_MS, 0);
-    world.say(ann, room("lobby"), 1, "old");
+    world.send_message(ann, room("lobby"), 1, "old");
     world.pass_ms(HOUR_MS);
-    assert_eq!(floors(&world), [-HOUR], "checked once an hour");
+    assert_eq!(cutoffs_set(&world), [-HOUR], "checked once an hour");
     world.pass_ms(1);
-    world.say(ann, room("lobby"), 2, "newer");
+    world.send_message(ann, room("lobby"), 2, "newer");
     world.pass_ms(HOUR_MS - 2);
-    assert_eq!(floors(&world), [-HOUR]);
+    assert_eq!(cutoffs_set(&world), [-HOUR]);
     world.pass_ms(1);
-    assert_eq!(floors(&world), [-HOUR, 0]);
+    assert_eq!(cutoffs_set(&world), [-HOUR, 0]);
     world.take(ann);
     let request = world.request();
     let open = Open { request, room: "lobby".into(), last: 10, mode: Mode::Watch };
-    world.ask(ann, Request::from(open));
-    assert_eq!(world.heard(ann), [format!("#{} open lobby: ann: newer", request.0)], "at once");
+    world.submit(ann, Request::from(open));
+    assert_eq!(
+        world.transcript(ann),
+        [format!("#{} open lobby: ann: newer", request.0)],
+        "at once"
+    );
     world.pass_ms(999);
     assert_eq!(messages(&world), 2, "and erased a little later");
     world.pass_ms(1);
     assert_eq!(messages(&world), 1);
     world.pass_ms(HOUR_MS + 1000);
-    assert_eq!((floors(&world), messages(&world)), (vec![-HOUR, 0, HOUR], 1), "by a millisecond");
+    assert_eq!(
+        (cutoffs_set(&world), messages(&world)),
+        (vec![-HOUR, 0, HOUR], 1),
+        "by a millisecond"
+    );
     world.pass_ms(HOUR_MS);
     assert_eq!(messages(&world), 0);
 }
@@ -88,40 +96,40 @@ fn expired_messages_are_hidden_then_erased() {
 fn retry_before_cutoff_is_refused_without_writing() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 2 * HOUR_MS, 0);
-    world.say(ann, room("lobby"), 1, "old");
+    world.send_message(ann, room("lobby"), 1, "old");
     world.pass_ms(2 * HOUR_MS);
-    assert_eq!(floors(&world), [-HOUR, 0]);
+    assert_eq!(cutoffs_set(&world), [-HOUR, 0]);
     world.take(ann);
     let written = world.written.len();
     let repeat = |world: &mut World, id, mid, text: &str| {
         let request = world.request();
         let (to, text) = (room("lobby"), text.into());
-        world.ask(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
+        world.submit(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
         (request, world.take(id))
     };
     // The same whether or not it is erased or cached, and from the same or a new session.
-    let (request, told) = repeat(&mut world, ann, Mid::at(WALL_MS, 1), "old");
-    assert_eq!(refused(&told), [(request, Code::Expired)]);
+    let (request, received) = repeat(&mut world, ann, Mid::at(WALL_MS, 1), "old");
+    assert_eq!(refused(&received), [(request, Code::Expired)]);
     world.pass_ms(2000);
     assert_eq!(messages(&world), 0, "it is erased");
     for mid in [Mid::at(WALL_MS, 1), Mid::at(WALL_MS, 2), Mid::at(WALL_MS - 1, 3)] {
-        let (request, told) = repeat(&mut world, ann, mid, "old");
-        assert_eq!(refused(&told), [(request, Code::Expired)], "{mid}");
+        let (request, received) = repeat(&mut world, ann, mid, "old");
+        assert_eq!(refused(&received), [(request, Code::Expired)], "{mid}");
     }
     assert_eq!((world.written.len(), messages(&world)), (written, 0));
     // One millisecond after the cutoff is accepted.
-    let (_, told) = repeat(&mut world, ann, Mid::at(WALL_MS + 1, 4), "newer");
-    assert_eq!((refused(&told), messages(&world)), (vec![], 1));
+    let (_, received) = repeat(&mut world, ann, Mid::at(WALL_MS + 1, 4), "newer");
+    assert_eq!((refused(&received), messages(&world)), (vec![], 1));
 }
 
 #[test]
 fn message_limit_allows_a_sixteenth_of_slack() {
-    let gone = |said: u64| {
+    let gone = |removed_after: u64| {
         let (mut world, ann) = lobby(1);
         keep(&mut world, ann, 0, 32);
-        for n in 1..=said {
+        for n in 1..=removed_after {
             world.pass_ms(10);
-            world.say(ann, room("lobby"), n.into(), "x");
+            world.send_message(ann, room("lobby"), n.into(), "x");
         }
         world.pass_ms(HOUR_MS + 2000);
         messages(&world)
@@ -137,27 +145,27 @@ fn room_that_keeps_everything_has_no_cutoff() {
     let (mut world, ann) = lobby(1);
     for n in 1..50 {
         world.pass_ms(10);
-        world.say(ann, room("lobby"), n, "x");
+        world.send_message(ann, room("lobby"), n, "x");
     }
     world.pass_ms(5 * HOUR_MS);
-    assert_eq!((floors(&world), messages(&world)), (vec![], 49));
+    assert_eq!((cutoffs_set(&world), messages(&world)), (vec![], 49));
     // Nor is anything read or set for the rooms after such a room.
     keep(&mut world, ann, 0, 10);
     world.pass_ms(HOUR_MS + 2000);
-    assert_eq!((floors(&world).len(), messages(&world)), (1, 10));
+    assert_eq!((cutoffs_set(&world).len(), messages(&world)), (1, 10));
     world.pass_ms(HOUR_MS);
-    assert_eq!(floors(&world).len(), 1, "ten are left");
+    assert_eq!(cutoffs_set(&world).len(), 1, "ten are left");
 }
 
 #[test]
 fn cutoff_advances_in_fractions_of_age() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 64 * 2 * HOUR_MS, 0);
-    world.say(ann, room("lobby"), 1, "x");
+    world.send_message(ann, room("lobby"), 1, "x");
     world.input(Input::SessionDown(ann));
     world.pass_ms((64 * 2 + 8) * HOUR_MS);
     // Each must exceed the last by more than two hours, so one is set every third hour.
-    let hours: Vec<i64> = floors(&world).iter().map(|ms| ms / HOUR).collect();
+    let hours: Vec<i64> = cutoffs_set(&world).iter().map(|ms| ms / HOUR).collect();
     assert!(hours.len() > 40 && hours.windows(2).all(|two| two[1] - two[0] == 3), "{hours:?}");
 }
 
@@ -165,23 +173,23 @@ fn cutoff_advances_in_fractions_of_age() {
 fn cutoff_never_covers_messages_being_sent() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 1, 0);
-    world.say(ann, room("lobby"), 1, "x");
+    world.send_message(ann, room("lobby"), 1, "x");
     world.pass_ms(HOUR_MS);
-    assert_eq!(floors(&world), [HOUR - 2000], "as far back as clocks may differ");
+    assert_eq!(cutoffs_set(&world), [HOUR - 2000], "as far back as clocks may differ");
 }
 
 #[test]
 fn erasing_waits_until_cutoff_is_replicated() {
     let (mut world, ann) = lobby(3);
-    world.say(ann, room("lobby"), 1, "x");
+    world.send_message(ann, room("lobby"), 1, "x");
     // Another server is responsible for the lobby's cutoff, so write it here as if received.
     let nobody = (
         RoomId::public("lobby"),
         crate::types::id::AccountId::new(0),
         crate::types::id::Mid::new(0),
     );
-    let floor = Body::Floor(crate::types::event::Floor { ms: WALL_MS + 10_000 });
-    world.replica.node.append(world.now, Hlc::default(), nobody, &floor).unwrap();
+    let cutoff = Body::Floor(crate::types::event::Floor { ms: WALL_MS + 10_000 });
+    world.replica.node.append(world.now, Hlc::default(), nobody, &cutoff).unwrap();
     world.run_until_idle();
     world.pass_ms(1500);
     assert_eq!(messages(&world), 1, "here alone");
@@ -276,7 +284,7 @@ fn server_that_becomes_unwritable_during_count_sets_no_cutoff() {
         assert_eq!(world.reads.len(), 1);
         meanwhile(&mut world);
         world.read_done(Rows::Counted(counted(32)));
-        floors(&world)
+        cutoffs_set(&world)
     };
     assert_eq!(set(|_| {}), [0]);
     let refusing = |world: &mut World| {
@@ -319,15 +327,15 @@ fn superseded_writes_are_compacted_incrementally_each_hour() {
 fn room_is_counted_in_steps_before_the_next() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
-    let Query::Count { room, count } = asked(&world) else { panic!("no count") };
+    let Query::Count { room, count } = pending_query(&world) else { panic!("no count") };
     assert_eq!(count, RetentionCount::new(32, 2000));
     let half = RetentionCount { is_finished: false, ..counted(32) };
     world.read_done(Rows::Counted(half.clone()));
-    assert_eq!(asked(&world), Query::Count { room, count: half });
-    assert_eq!(floors(&world), []);
+    assert_eq!(pending_query(&world), Query::Count { room, count: half });
+    assert_eq!(cutoffs_set(&world), []);
     world.read_done(Rows::Counted(counted(32)));
-    assert_eq!(floors(&world), [0]);
-    let Query::Count { room: next, .. } = asked(&world) else { panic!("no count") };
+    assert_eq!(cutoffs_set(&world), [0]);
+    let Query::Count { room: next, .. } = pending_query(&world) else { panic!("no count") };
     assert_ne!(next, room);
 }
 
@@ -337,9 +345,9 @@ fn room_is_recounted_if_message_moved() {
     world.pass_ms(HOUR_MS + 1000);
     world.replica.chat.retention.moved = true;
     world.read_done(Rows::Counted(counted(32)));
-    assert_eq!(floors(&world), []);
+    assert_eq!(cutoffs_set(&world), []);
     world.read_done(Rows::Counted(counted(32)));
-    assert_eq!(floors(&world), [0], "the next room");
+    assert_eq!(cutoffs_set(&world), [0], "the next room");
 }
 
 #[test]
@@ -347,7 +355,7 @@ fn policy_change_during_count_sets_no_cutoff() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
     world.read_done(Rows::Counted(counted(31)));
-    assert_eq!(floors(&world), []);
+    assert_eq!(cutoffs_set(&world), []);
 }
 
 #[test]
@@ -356,8 +364,9 @@ fn count_failure_is_logged_and_other_rooms_continue() {
     world.pass_ms(HOUR_MS + 1000);
     assert_eq!(world.reads.len(), 1);
     world.read_done(Rows::Failed("bad sector".into()));
-    let told = world.logged.iter().filter(|line| line.starts_with("could not apply retention in"));
-    assert_eq!(told.count(), 1, "{:?}", world.logged);
+    let logged =
+        world.logged.iter().filter(|line| line.starts_with("could not apply retention in"));
+    assert_eq!(logged.count(), 1, "{:?}", world.logged);
     assert_eq!(world.reads.len(), 1, "the next room");
 }
 
@@ -368,11 +377,11 @@ fn directory_shows_retention_policy() {
     world.open(ann, "lobby", Mode::Join);
     keep(&mut world, ann, 2 * HOUR_MS, 32);
     let request = world.request();
-    world.ask(ann, Request::from(ListRooms { request }));
-    let told = world.take(ann);
-    let kept = told.iter().find_map(|item| match &**item {
+    world.submit(ann, Request::from(ListRooms { request }));
+    let received = world.take(ann);
+    let retained = received.iter().find_map(|item| match &**item {
         Item::Rooms(list) => Some(list.rooms[0].keep),
         _ => None,
     });
-    assert_eq!(kept, Some(Retention { age_ms: 2 * HOUR_MS, messages: 32 }));
+    assert_eq!(retained, Some(Retention { age_ms: 2 * HOUR_MS, messages: 32 }));
 }

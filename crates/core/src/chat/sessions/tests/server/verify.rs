@@ -27,7 +27,7 @@ fn counting() -> (World, SessionId) {
     world.open(ann, "lobby", Mode::Join);
     world.reads.clear();
     let request = world.request();
-    world.ask(ann, Request::Verify(Plain { request }));
+    world.submit(ann, Request::Verify(Plain { request }));
     piece(
         &mut world,
         ScrubStep {
@@ -86,7 +86,7 @@ fn unchanged_room_with_wrong_summary_is_damaged() {
 #[test]
 fn message_ahead_of_count_does_not_excuse_mismatch() {
     let (mut world, ann) = counting();
-    world.say(ann, room("lobby"), 1, "now");
+    world.send_message(ann, room("lobby"), 1, "now");
     read_to(&mut world, key(5));
     miscounted(&mut world, key(9));
     assert_eq!(verdict(&mut world, ann), Some(Some("another sum".into())));
@@ -97,11 +97,11 @@ fn room_changed_behind_count_is_recounted() {
     for before_the_piece in [true, false] {
         let (mut world, ann) = counting();
         if before_the_piece {
-            world.say(ann, room("lobby"), 1, "now");
+            world.send_message(ann, room("lobby"), 1, "now");
         }
         read_to(&mut world, key(WALL_MS + 1000));
         if !before_the_piece {
-            world.say(ann, room("lobby"), 1, "now");
+            world.send_message(ann, room("lobby"), 1, "now");
         }
         miscounted(&mut world, key(WALL_MS + 2000));
         assert!(is_counted_again(&world), "{:?}", world.reads);
@@ -115,7 +115,7 @@ fn constantly_changing_room_is_eventually_skipped() {
     let (mut world, ann) = counting();
     for nth in 1.. {
         read_to(&mut world, key(WALL_MS + 1000));
-        world.say(ann, room("lobby"), nth, "again");
+        world.send_message(ann, room("lobby"), nth, "again");
         miscounted(&mut world, key(WALL_MS + 2000));
         if !is_counted_again(&world) {
             assert_eq!(nth, 8);
@@ -153,23 +153,23 @@ fn sweep_excuses_only_the_swept_room() {
 fn mismatched_disk_result_is_reported() {
     let (mut world, ann) = counting();
     world.read_done(Rows::Counted(RetentionCount::new(1, 0)));
-    let why = "unexpected response from storage".to_string();
-    assert_eq!(verdict(&mut world, ann), Some(Some(why)));
+    let reason = "unexpected response from storage".to_string();
+    assert_eq!(verdict(&mut world, ann), Some(Some(reason)));
 }
 
 #[test]
 fn damage_names_only_public_rooms() {
-    let (den, person) = (RoomId::public("den"), AccountId::new(1));
+    let (den, user) = (RoomId::public("den"), AccountId::new(1));
     let hidden = "data in a non-public room is corrupt";
-    for room in [lobby(), den, RoomId::direct(person, AccountId::new(2))] {
+    for room in [lobby(), den, RoomId::direct(user, AccountId::new(2))] {
         let (mut world, ann) = counting();
         world.open(ann, "den", Mode::Join);
         let close = SetRoom { room: den, door: Some(Door::Invited), listing: None, writers: None };
         let request = world.request();
-        world.ask(ann, crate::kit::feature_request(request, Mid::at(WALL_MS, 1), &close));
+        world.submit(ann, crate::kit::feature_request(request, Mid::at(WALL_MS, 1), &close));
         let damage = format!("room {room} has no event for its timeline entry 7");
         piece(&mut world, ScrubStep { damage: Some(damage.clone()), ..ScrubStep::default() });
-        let told = if room == lobby() { damage } else { hidden.to_string() };
-        assert_eq!(verdict(&mut world, ann), Some(Some(told)));
+        let expected = if room == lobby() { damage } else { hidden.to_string() };
+        assert_eq!(verdict(&mut world, ann), Some(Some(expected)));
     }
 }

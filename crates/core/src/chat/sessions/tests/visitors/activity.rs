@@ -22,11 +22,11 @@ fn neighbors_hear_of_each_change_once() {
     }
     assert_eq!(cluster.shown(bob), ["entered tea: @ann bob", "entered cake: @ann bob"]);
     cluster.post_nick(bob, "rob");
-    for why in [Some("lunch"), Some("lunch"), None] {
-        cluster.ask(bob, &SetAway { why: why.map(String::from) });
+    for reason in [Some("lunch"), Some("lunch"), None] {
+        cluster.submit(bob, &SetAway { why: reason.map(String::from) });
     }
-    cluster.ask(bob, &SetProfile(Profile { real_name: "Robert".into(), ..Profile::default() }));
-    cluster.ask(bob, &LeaveRoom { room: "cake".into(), reason: "full".into() });
+    cluster.submit(bob, &SetProfile(Profile { real_name: "Robert".into(), ..Profile::default() }));
+    cluster.submit(bob, &LeaveRoom { room: "cake".into(), reason: "full".into() });
     cluster.quit(bob, "bye");
     let expected = [
         "bob joined",
@@ -51,10 +51,10 @@ fn account_has_its_rooms_on_every_device_and_never_quits() {
     cluster.join(web, "tea");
     cluster.post_nick(web, "rob");
     cluster.settle();
-    cluster.ask(irc, &LeaveRoom { room: "tea".into(), reason: "later".into() });
+    cluster.submit(irc, &LeaveRoom { room: "tea".into(), reason: "later".into() });
     assert_eq!(cluster.shown(irc), ["entered tea: @ann bob", "rob was bob", "rob left: later"]);
     assert_eq!(cluster.shown(ann), ["bob joined", "rob was bob", "rob left: later"]);
-    cluster.ask(irc, &LeaveRoom { room: "tea".into(), reason: String::new() });
+    cluster.submit(irc, &LeaveRoom { room: "tea".into(), reason: String::new() });
     assert_eq!(cluster.shown(irc), ["refused: you are not in tea"]);
 
     cluster.join(irc, "tea");
@@ -71,7 +71,7 @@ fn deleted_account_quits() {
     let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
     let (bob, welcome) = cluster.guest(0, "bob");
     cluster.join(bob, "tea");
-    cluster.ask(bob, &DeleteAccount::new(welcome.account, false));
+    cluster.submit(bob, &DeleteAccount::new(welcome.account, false));
     assert_eq!(cluster.shown(ann), ["bob joined", "bob quit: Account deleted"]);
 }
 
@@ -79,12 +79,12 @@ fn deleted_account_quits() {
 fn watcher_hears_of_a_name_and_nothing_of_its_rooms() {
     let mut cluster = Cluster::new();
     let eve = cluster.visitor(0, "eve");
-    cluster.ask(eve, &WatchNicks(vec!["ANN".into(), "bob".into()]));
+    cluster.submit(eve, &WatchNicks(vec!["ANN".into(), "bob".into()]));
     let ann = cluster.visitor(1, "ann");
     cluster.join(ann, "den");
-    let (room, door) = (RoomId::public("den"), Some(Door::Invited));
-    cluster.ask(ann, &SetRoom { room, door, listing: None, writers: None });
-    cluster.ask(ann, &LeaveRoom { room: "den".into(), reason: String::new() });
+    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    cluster.submit(ann, &SetRoom { room, door: join_policy, listing: None, writers: None });
+    cluster.submit(ann, &LeaveRoom { room: "den".into(), reason: String::new() });
     cluster.post_nick(ann, "amy");
     cluster.quit(ann, "");
     cluster.guest(2, "bob");
@@ -92,9 +92,9 @@ fn watcher_hears_of_a_name_and_nothing_of_its_rooms() {
         cluster.shown(eve),
         ["watched ann Online", "watched amy was ann", "watched bob Online"]
     );
-    cluster.ask(eve, &WatchNicks(Vec::new()));
+    cluster.submit(eve, &WatchNicks(Vec::new()));
     cluster.visitor(1, "ann");
-    cluster.ask(eve, &WatchNicks(vec!["x".into(); WATCHED_NICKS_MAX + 1]));
+    cluster.submit(eve, &WatchNicks(vec!["x".into(); WATCHED_NICKS_MAX + 1]));
     assert_eq!(cluster.shown(eve), ["refused: you can watch at most 100 names"]);
 }
 

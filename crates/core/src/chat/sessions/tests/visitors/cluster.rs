@@ -36,7 +36,7 @@ fn sign(privileges: Privileges) -> &'static str {
 }
 
 fn describe_change(UserChanged { user, change, is_neighbor }: UserChanged) -> String {
-    let what = match change {
+    let message = match change {
         UserChange::Joined(_, privileges) => format!("joined{}", sign(privileges)),
         UserChange::Left(_, reason) => format!("left: {reason}"),
         UserChange::Quit(reason) => format!("quit: {reason}"),
@@ -45,14 +45,14 @@ fn describe_change(UserChanged { user, change, is_neighbor }: UserChanged) -> St
         UserChange::RealName => format!("is {}", user.profile.real_name),
         other => format!("{other:?}"),
     };
-    format!("{}{} {what}", if is_neighbor { "" } else { "watched " }, user.nick)
+    format!("{}{} {message}", if is_neighbor { "" } else { "watched " }, user.nick)
 }
 
 /// What a gateway would show of an item.
 fn describe(item: &Arc<Item>) -> Option<String> {
     match &**item {
-        Item::Fact(fact) => UserChanged::read(fact).map(describe_change).or_else(|| {
-            let RoomEntered { name, members, .. } = RoomEntered::read(fact)?;
+        Item::Fact(update) => UserChanged::read(update).map(describe_change).or_else(|| {
+            let RoomEntered { name, members, .. } = RoomEntered::read(update)?;
             let members = members.iter().map(|(user, it)| format!("{}{}", sign(*it), user.nick));
             let mut members = Vec::from_iter(members);
             members.sort();
@@ -110,11 +110,8 @@ impl Cluster {
     }
 
     /// Sends a request without processing its effects.
-    pub(super) fn post(
-        &mut self,
-        (server, id): Client,
-        make: impl FnOnce(RequestId, Mid) -> Request,
-    ) {
+    pub(super) fn post(&mut self, client: Client, make: impl FnOnce(RequestId, Mid) -> Request) {
+        let (server, id) = client;
         self.last_id += 1;
         let mid = Mid::at(self.servers.now.wall_ms, self.last_id.into());
         self.servers.input(server, Input::Request(id, make(RequestId(self.last_id), mid)));
@@ -125,7 +122,7 @@ impl Cluster {
         self.settle();
     }
 
-    pub(super) fn ask(&mut self, client: Client, feature: &impl Feature) {
+    pub(super) fn submit(&mut self, client: Client, feature: &impl Feature) {
         self.request(client, |request, mid| kit::feature_request(request, mid, feature));
     }
 
@@ -153,7 +150,8 @@ impl Cluster {
     }
 
     /// The response to a session's attach.
-    pub(super) fn outcome(&mut self, (_, id): Client) -> Result<Welcome, Refused> {
+    pub(super) fn outcome(&mut self, client: Client) -> Result<Welcome, Refused> {
+        let (_, id) = client;
         self.settle();
         let items = self.received.iter().filter(|(of, _)| *of == id);
         let mut outcomes = items.filter_map(|(_, item)| match &**item {
@@ -205,10 +203,11 @@ impl Cluster {
     }
 
     pub(super) fn quit(&mut self, client: Client, reason: &str) {
-        self.ask(client, &Quit(reason.into()));
+        self.submit(client, &Quit(reason.into()));
     }
 
-    pub(super) fn disconnect(&mut self, (server, id): Client) {
+    pub(super) fn disconnect(&mut self, client: Client) {
+        let (server, id) = client;
         self.servers.input(server, Input::SessionDown(id));
         self.settle();
     }
@@ -216,7 +215,7 @@ impl Cluster {
     /// Sends `Synchronize`, and returns whether it was answered without time passing.
     pub(super) fn synchronizes(&mut self, client: Client) -> bool {
         self.take(client);
-        self.ask(client, &Synchronize);
+        self.submit(client, &Synchronize);
         self.is_done(client)
     }
 
@@ -224,7 +223,8 @@ impl Cluster {
         self.take(client).iter().any(|item| matches!(**item, Item::Done(_)))
     }
 
-    pub(super) fn take(&mut self, (_, id): Client) -> Vec<Arc<Item>> {
+    pub(super) fn take(&mut self, client: Client) -> Vec<Arc<Item>> {
+        let (_, id) = client;
         self.settle();
         self.received.extract_if(.., |(of, _)| *of == id).map(|(_, item)| item).collect()
     }
@@ -234,9 +234,10 @@ impl Cluster {
         self.take(client).iter().filter_map(describe).collect()
     }
 
-    pub(super) fn facts<T: Tell>(&mut self, client: Client) -> Vec<T> {
-        let read =
-            |item: &Arc<Item>| if let Item::Fact(fact) = &**item { T::read(fact) } else { None };
+    pub(super) fn updates<T: Tell>(&mut self, client: Client) -> Vec<T> {
+        let read = |item: &Arc<Item>| {
+            if let Item::Fact(update) = &**item { T::read(update) } else { None }
+        };
         self.take(client).iter().filter_map(read).collect()
     }
 }

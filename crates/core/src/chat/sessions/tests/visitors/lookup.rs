@@ -8,8 +8,8 @@ use crate::types::id::RoomId;
 
 /// The names that a lookup finds, each followed by its rooms.
 fn find(cluster: &mut Cluster, client: Client, lookup: FindUsers) -> Vec<String> {
-    cluster.ask(client, &lookup);
-    let found = cluster.facts::<UserList>(client).into_iter().flat_map(|list| list.users);
+    cluster.submit(client, &lookup);
+    let found = cluster.updates::<UserList>(client).into_iter().flat_map(|list| list.users);
     let mut found = Vec::from_iter(found.map(|found| {
         found.rooms.iter().fold(found.user.nick, |line, (room, _)| format!("{line} {room}"))
     }));
@@ -18,7 +18,7 @@ fn find(cluster: &mut Cluster, client: Client, lookup: FindUsers) -> Vec<String>
 }
 
 fn hide(cluster: &mut Cluster, client: Client) {
-    cluster.ask(client, &SetProfile(Profile { invisible: true, ..Profile::default() }));
+    cluster.submit(client, &SetProfile(Profile { invisible: true, ..Profile::default() }));
 }
 
 #[test]
@@ -43,11 +43,12 @@ fn hidden_and_private_rooms_show_only_to_their_members() {
         (Door::Invited, Listing::Hidden),
         (Door::Invited, Listing::Listed),
     ];
-    for (door, listing) in settings {
+    for (join_policy, listing) in settings {
         let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
         let eve = cluster.visitor(2, "eve");
-        let (room, door, listing) = (RoomId::public("tea"), Some(door), Some(listing));
-        cluster.ask(ann, &SetRoom { room, door, listing, writers: None });
+        let (room, join_policy, listing) =
+            (RoomId::public("tea"), Some(join_policy), Some(listing));
+        cluster.submit(ann, &SetRoom { room, door: join_policy, listing, writers: None });
         let named = FindUsers::Named(vec!["ann".into()]);
         assert_eq!(find(&mut cluster, eve, FindUsers::InRoom("tea".into())), NOTHING);
         assert_eq!(find(&mut cluster, eve, named.clone()), ["ann"]);
@@ -62,10 +63,10 @@ fn former_holders_of_a_name_are_listed_newest_first() {
     cluster.post_nick(bob, "rob");
     cluster.settle();
     let next = cluster.visitor(2, "Bob");
-    cluster.ask(next, &SetProfile(Profile { real_name: "Robert".into(), ..Profile::default() }));
+    cluster.submit(next, &SetProfile(Profile { real_name: "Robert".into(), ..Profile::default() }));
     cluster.quit(next, "");
-    cluster.ask(ann, &FindUsers::Former("BOB".into()));
-    let found = cluster.facts::<UserList>(ann).remove(0).users;
+    cluster.submit(ann, &FindUsers::Former("BOB".into()));
+    let found = cluster.updates::<UserList>(ann).remove(0).users;
     let names = found.iter().map(|it| (it.user.nick.as_str(), it.user.profile.real_name.as_str()));
     assert_eq!(Vec::from_iter(names), [("Bob", "Robert"), ("bob", "")]);
     assert_eq!(Some(found[1].user.account), first);
@@ -79,10 +80,10 @@ fn counts_cover_all_servers_and_drop_at_once() {
     hide(&mut cluster, eve);
     cluster.quit(eve, "");
     cluster.quit(dan, "");
-    cluster.ask(ann, &CountUsers);
+    cluster.submit(ann, &CountUsers);
     let expected = UserCounts { online: 3, invisible: 1, online_peak: 5, rooms: 1, servers: 3 };
-    assert_eq!(cluster.facts::<UserCounts>(ann), [expected]);
+    assert_eq!(cluster.updates::<UserCounts>(ann), [expected]);
     cluster.join(bob, "cake");
-    cluster.ask(ann, &CountUsers);
-    assert_eq!(cluster.facts::<UserCounts>(ann)[0].rooms, 2);
+    cluster.submit(ann, &CountUsers);
+    assert_eq!(cluster.updates::<UserCounts>(ann)[0].rooms, 2);
 }

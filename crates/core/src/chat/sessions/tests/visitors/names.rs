@@ -38,7 +38,7 @@ fn visitor_stores_only_rooms_and_messages_and_gets_no_token() {
     cluster.servers.input(1, Input::Resume);
     cluster.pass_ms(3000);
     assert!(!cluster.take(bob).iter().any(|item| matches!(**item, Item::Token(_))));
-    cluster.ask(bob, &CreateApiToken::new("bot".into()));
+    cluster.submit(bob, &CreateApiToken::new("bot".into()));
     assert_eq!(cluster.shown(bob), ["refused: you need an account for that; register first"]);
     cluster.quit(bob, "");
     let entries = cluster.servers.disks[2].logs.values().flatten();
@@ -88,7 +88,7 @@ fn name_is_taken_on_every_server_until_its_visitor_is_gone() {
 #[test]
 fn one_of_three_racers_gets_a_name_and_the_others_are_never_seen() {
     let (mut cluster, [eve]) = Cluster::in_tea(["eve"]);
-    cluster.ask(eve, &WatchNicks(vec!["ann".into()]));
+    cluster.submit(eve, &WatchNicks(vec!["ann".into()]));
     let racers = [0, 1, 2].map(|server| cluster.start(server, Some("ann"), &[]));
     let winners = Vec::from_iter(racers.into_iter().filter_map(|it| cluster.outcome(it).ok()));
     assert_eq!(winners.len(), 1);
@@ -159,11 +159,12 @@ fn next_holder_of_a_name_has_the_same_host_and_nothing_else() {
 fn owner_can_erase_visitors_but_not_hand_them_the_chat() {
     let (mut cluster, [ann, bob, eve]) = Cluster::in_tea(["ann", "bob", "eve"]);
     let (owner, _) = cluster.guest(0, "olga");
-    cluster.ask(owner, &ClaimOwnership { secret: pass(0) });
+    cluster.submit(owner, &ClaimOwnership { secret: pass(0) });
     cluster.take(owner);
     let ids = ["bob", "eve"].map(|nick| cluster.rooms(0).account(nick).unwrap());
-    cluster.ask(owner, &Appoint { room: RoomId::cluster(), account: ids[0], rank: Rank::Founder });
-    cluster.ask(owner, &MakeResetLink { account: ids[0] });
+    cluster
+        .submit(owner, &Appoint { room: RoomId::cluster(), account: ids[0], rank: Rank::Founder });
+    cluster.submit(owner, &MakeResetLink { account: ids[0] });
     assert_eq!(
         cluster.shown(owner),
         ["refused: bob has no account; ask them to register first"; 2]
@@ -174,7 +175,7 @@ fn owner_can_erase_visitors_but_not_hand_them_the_chat() {
     cluster.quit(eve, "");
     cluster.take(ann);
     for account in ids {
-        cluster.ask(owner, &DeleteAccount::new(account, true));
+        cluster.submit(owner, &DeleteAccount::new(account, true));
     }
     cluster.pass_ms(3000);
     assert_eq!(cluster.shown(ann), ["bob quit: Account deleted"]);
@@ -188,7 +189,7 @@ fn registration_keeps_the_id_rooms_and_session() {
     let (account, tea) = (cluster.rooms(0).account("ann").unwrap(), RoomId::public("tea"));
     let (name, password) = (String::from("ann"), Secret::new("correct horse"));
     let device = String::from("IRC");
-    cluster.ask(
+    cluster.submit(
         ann,
         &RegisterAccount { name: name.clone(), password: password.clone(), device: device.clone() },
     );
@@ -200,8 +201,8 @@ fn registration_keeps_the_id_rooms_and_session() {
     assert!(restarted.is_member(tea, account) && restarted.founder(tea) == Some(account));
 
     let login = cluster.connect(2);
-    cluster.ask(login, &Login { name, password, device });
-    let token = cluster.facts::<LoggedIn>(login).remove(0).token;
+    cluster.submit(login, &Login { name, password, device });
+    let token = cluster.updates::<LoggedIn>(login).remove(0).token;
     let back = cluster.start(2, None, &token);
     assert_eq!(cluster.outcome(back).unwrap().account, account);
     assert_eq!(cluster.shown(back), ["entered tea: @ann bob"]);

@@ -27,32 +27,32 @@ fn bob_and_ann() -> (Cluster, Client, (Client, Welcome)) {
 fn device(cluster: &mut Cluster, server: usize, user: &Welcome) -> Client {
     let client = cluster.connect(server);
     let (profile, device) = (Profile::default(), "IRC".into());
-    cluster.ask(client, &StartGateway { profile, device, fetches_history: false });
+    cluster.submit(client, &StartGateway { profile, device, fetches_history: false });
     let (token, direct) = (user.token.clone(), Direct::Take);
     let attach = Attach { minor: CLIENT_MINOR, nick: None, token, direct, ..guest("") };
     cluster.request(client, |_, _| Request::Attach(attach));
     client
 }
 
-fn say(cluster: &mut Cluster, client: Client, text: &str) {
+fn post_message(cluster: &mut Cluster, client: Client, text: &str) {
     cluster.post_message(client, Target::Room("tea".into()), text);
     cluster.settle();
 }
 
 fn confirm(cluster: &mut Cluster, client: Client) {
-    cluster.ask(client, &GetCursor);
-    let Cursor(cursor) = cluster.facts(client).pop().unwrap();
-    cluster.ask(client, &SaveCursor { device: "IRC".into(), cursor });
+    cluster.submit(client, &GetCursor);
+    let Cursor(cursor) = cluster.updates(client).pop().unwrap();
+    cluster.submit(client, &SaveCursor { device: "IRC".into(), cursor });
 }
 
 /// The events that a session has received, each as its text and its key.
 fn events(cluster: &mut Cluster, client: Client) -> Vec<(String, Key)> {
     let items = cluster.take(client);
-    let lines = items
+    let entries = items
         .iter()
         .filter_map(|it| if let Item::Event(it) = &**it { Some(&it.line) } else { None });
-    lines
-        .map(|line| (line.event.text().unwrap_or("not a message").to_owned(), line.key()))
+    entries
+        .map(|entry| (entry.event.text().unwrap_or("not a message").to_owned(), entry.key()))
         .collect()
 }
 
@@ -73,15 +73,15 @@ fn cursor_survives_its_server_without_a_write_and_a_replay_has_only_messages() {
     let (mut cluster, bob, (native, ann)) = bob_and_ann();
     let irc = device(&mut cluster, 1, &ann);
     let first = last_write(&cluster, DEVICE_CURSOR, &ann).unwrap();
-    say(&mut cluster, bob, "confirmed");
+    post_message(&mut cluster, bob, "confirmed");
     confirm(&mut cluster, irc);
-    say(&mut cluster, bob, "unconfirmed");
+    post_message(&mut cluster, bob, "unconfirmed");
     cluster.servers.kill(1);
     let (room, nick, reason) = ("tea".into(), "ann".into(), String::new());
     cluster.request(bob, |request, _| Kick { request, room, nick, reason }.into());
     cluster.pass_ms(100);
     cluster.join(native, "tea");
-    say(&mut cluster, bob, "missed");
+    post_message(&mut cluster, bob, "missed");
     assert_eq!(replayed(&mut cluster, 2, &ann), ["unconfirmed", "missed"]);
     assert_eq!(last_write(&cluster, DEVICE_CURSOR, &ann), Some(first));
 }
@@ -91,9 +91,9 @@ fn cursor_is_written_once_after_the_wait_and_survives_all_servers() {
     let (mut cluster, bob, (_, ann)) = bob_and_ann();
     let irc = device(&mut cluster, 1, &ann);
     let first = last_write(&cluster, DEVICE_CURSOR, &ann).unwrap();
-    say(&mut cluster, bob, "confirmed");
+    post_message(&mut cluster, bob, "confirmed");
     confirm(&mut cluster, irc);
-    say(&mut cluster, bob, "unconfirmed");
+    post_message(&mut cluster, bob, "unconfirmed");
     cluster.pass_ms(1_801_000);
     let second = last_write(&cluster, DEVICE_CURSOR, &ann).unwrap();
     cluster.pass_ms(30_000);
@@ -111,16 +111,16 @@ fn read_time_reaches_other_servers_never_goes_back_and_follows_other_clients() {
     let [one, other] = [1, 2].map(|server| device(&mut cluster, server, &ann));
     let room = RoomId::public("tea");
     let changed = |time_ms| [ReadTimeChanged { room, peer: None, time_ms }];
-    cluster.ask(one, &ReadTime::Advance(room, WALL_MS - 5));
-    cluster.ask(one, &ReadTime::Advance(room, WALL_MS - 9));
-    assert_eq!(cluster.facts::<ReadTimeChanged>(other), changed(WALL_MS - 5));
+    cluster.submit(one, &ReadTime::Advance(room, WALL_MS - 5));
+    cluster.submit(one, &ReadTime::Advance(room, WALL_MS - 9));
+    assert_eq!(cluster.updates::<ReadTimeChanged>(other), changed(WALL_MS - 5));
 
-    say(&mut cluster, bob, "tea?");
+    post_message(&mut cluster, bob, "tea?");
     let (_, key) = events(&mut cluster, native).pop().unwrap();
     cluster.request(native, |request, _| Mark { request, shown: vec![(room, key)] }.into());
-    assert_eq!(cluster.facts::<ReadTimeChanged>(other), changed(key.hlc.ms()));
-    cluster.ask(one, &ReadTime::List);
-    assert_eq!(cluster.facts::<ReadTimes>(one), [ReadTimes(vec![(room, key.hlc.ms())])]);
+    assert_eq!(cluster.updates::<ReadTimeChanged>(other), changed(key.hlc.ms()));
+    cluster.submit(one, &ReadTime::List);
+    assert_eq!(cluster.updates::<ReadTimes>(one), [ReadTimes(vec![(room, key.hlc.ms())])]);
     assert_eq!(last_write(&cluster, READ_TIME, &ann), None);
 }
 
@@ -130,9 +130,9 @@ fn signal_reaches_only_the_gateway_sessions_of_its_conversation() {
     let (irc, outsider) = (device(&mut cluster, 1, &ann), cluster.visitor(2, "eve"));
     let signal = SendSignal { to: Target::Room("tea".into()), signal: Signal::Tags("+a".into()) };
     cluster.take(bob);
-    cluster.ask(native, &signal);
-    assert_eq!(cluster.facts::<SignalReceived>(bob), []);
-    cluster.ask(bob, &signal);
-    let counts = [bob, irc, native, outsider].map(|it| cluster.facts::<SignalReceived>(it).len());
+    cluster.submit(native, &signal);
+    assert_eq!(cluster.updates::<SignalReceived>(bob), []);
+    cluster.submit(bob, &signal);
+    let counts = [bob, irc, native, outsider].map(|it| cluster.updates::<SignalReceived>(it).len());
     assert_eq!(counts, [1, 1, 0, 0]);
 }

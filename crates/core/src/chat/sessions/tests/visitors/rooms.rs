@@ -17,7 +17,7 @@ fn tea() -> RoomId {
 }
 
 fn leave(cluster: &mut Cluster, client: Client, room: &str) {
-    cluster.ask(client, &LeaveRoom { room: room.into(), reason: String::new() });
+    cluster.submit(client, &LeaveRoom { room: room.into(), reason: String::new() });
 }
 
 fn kick(cluster: &mut Cluster, by: Client, nick: &str) {
@@ -65,29 +65,29 @@ fn kick_that_lost_to_a_later_join_is_followed_by_that_join() {
 #[test]
 fn ban_keeps_out_the_next_visitor_from_that_address() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
-    cluster.ask(ann, &Ban { room: tea(), whom: UserRef::Nick("bob".into()), sentence });
+    let action = BanAction::Banned { for_ms: 0, reason: String::new() };
+    cluster.submit(ann, &Ban { room: tea(), whom: UserRef::Nick("bob".into()), sentence: action });
     cluster.join(bob, "tea");
     assert!(!is_member(&cluster, "bob"));
-    for (nick, address, is_let_in) in [("rob", 1, false), ("cat", 9, true)] {
+    for (nick, address, is_admitted) in [("rob", 1, false), ("cat", 9, true)] {
         cluster.set_address(address);
         let next = cluster.visitor(2, nick);
         cluster.join(next, "tea");
-        assert_eq!(is_member(&cluster, nick), is_let_in);
+        assert_eq!(is_member(&cluster, nick), is_admitted);
     }
 }
 
 #[test]
 fn admission_to_a_private_room_is_good_for_one_join() {
     let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
-    cluster.ask(
+    cluster.submit(
         ann,
         &SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None },
     );
     let bob = cluster.visitor(1, "bob");
     cluster.join(bob, "tea");
     assert!(!is_member(&cluster, "bob"));
-    cluster.ask(ann, &AdmitUser { room: tea(), whom: UserRef::Nick("bob".into()) });
+    cluster.submit(ann, &AdmitUser { room: tea(), whom: UserRef::Nick("bob".into()) });
     cluster.join(bob, "tea");
     assert!(is_member(&cluster, "bob"));
     leave(&mut cluster, bob, "tea");
@@ -108,7 +108,7 @@ fn admission_to_a_private_room_is_good_for_one_join() {
 fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
     let mut cluster = Cluster::new();
     let ((ann, _), bob) = (cluster.guest(0, "ann"), cluster.visitor(1, "bob"));
-    cluster.ask(
+    cluster.submit(
         ann,
         &CreateGroup { name: Some("den".into()), people: vec![UserRef::Nick("bob".into())] },
     );
