@@ -37,7 +37,7 @@ impl Revocation {
                     }
                 }
             }
-            // The other built-in registers revoke nothing, and none can be added.
+            // Messages name no other built-in register, and none can be added.
             _ => None,
         }
     }
