@@ -4,12 +4,11 @@
 //! `web/src/types.ts` is generated from them. A test checks that it is current, and rewrites it if
 //! `CHATTY_TYPES=write` is set.
 
-mod reader;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use reader::read;
 use serde::Deserialize;
+pub(crate) use serde_json::from_str as read;
 
 /// Who opened the web app, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

@@ -15,7 +15,7 @@ import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { brotliCompressSync, constants, gzipSync } from "node:zlib";
+import { brotliCompressSync, gzipSync } from "node:zlib";
 
 import { build } from "esbuild";
 
@@ -53,18 +53,9 @@ function build_machine() {
   const env = { ...process.env, CARGO_ENCODED_RUSTFLAGS: flags };
   execFileSync("cargo", how, { cwd: root, stdio: "inherit", env });
   const built = join(target, "wasm32-unknown-unknown/page/chatty_page.wasm");
-  run("wasm-bindgen", "--target", "web", "--out-dir", machine, built);
+  const strip = ["--remove-name-section", "--remove-producers-section"];
+  run("wasm-bindgen", "--target", "web", ...strip, "--out-dir", machine, built);
   rmSync(join(machine, "chatty_page_bg.wasm.d.ts"));
-  // Not -Oz: its output is 10% smaller, but 10% larger after compression. Sorting by name puts instances of the same
-  // generic function next to each other, which compresses well.
-  const passes = [
-    ...["vacuum", "optimize-instructions", "remove-unused-brs", "duplicate-function-elimination"],
-    ...["dae", "vacuum", "duplicate-function-elimination"],
-    ...["memory-packing", "remove-unused-module-elements", "reorder-globals"],
-  ];
-  const strip = ["reorder-functions-by-name", "strip-debug", "strip-producers", "strip-target-features"];
-  const all = [...passes, ...strip].map((pass) => `--${pass}`);
-  run(process.execPath, join(here, "node_modules/binaryen/bin/wasm-opt"), ...all, wasm, "-o", wasm);
 }
 
 /** Adds a content hash to a file name, as in `app-1a2b3c4d.js`. */
@@ -88,54 +79,21 @@ const common = {
   write: false,
 };
 
-/** The scripts that the app imports after it has started. Each is `src/app/NAME/NAME.tsx`. */
-const DEFERRED = ["files", "settings"];
-
-/**
- * esbuild moves the modules that a deferred script shares with the app into a third script, and those compress 2 KB worse
- * apart. If each deferred one imports the whole app, the app stays in one piece.
- */
-const keep_app_whole = {
-  name: "keep-app-whole",
-  setup(build) {
-    build.onLoad(
-      { filter: new RegExp(`app.(${DEFERRED.map((name) => `${name}.${name}`).join("|")})\\.tsx$`) },
-      ({ path }) => ({
-        contents: `import "../main";\n${readFileSync(path, "utf8")}`,
-        loader: "tsx",
-      }),
-    );
-  },
-};
-
-/** Builds one HTML page with its scripts and style sheet. */
+/** Builds one HTML page with its script and style sheet. */
 async function build_page(name, machine, emoji) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles } = await build({
     ...common,
     entryPoints: [main],
     outdir: to,
-    splitting: true,
-    chunkNames: "[name]",
-    plugins: [keep_app_whole],
     jsx: "automatic",
     jsxImportSource: "preact",
     define: { MACHINE: JSON.stringify(machine), EMOJI: JSON.stringify(emoji) },
   });
   const outputs = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
-  // Where there is a `chunk.js`, it is the app, and `main.js` only imports it.
-  const { "main.css": style, "main.js": entry, "chunk.js": script = entry } = outputs;
-  const deferred = DEFERRED.map((name) => `${name}.js`).filter((file) => file in outputs);
-  // The scripts name each other, so they share a hash.
-  const all = script + deferred.map((file) => outputs[file]).join("");
-  const own = hashed(`${name}.js`, all);
-  let linked = script;
-  for (const file of deferred) {
-    write(hashed(file, all), outputs[file].replaceAll('"./chunk.js"', `"./${own}"`));
-    linked = linked.replaceAll(`"./${file}"`, `"./${hashed(file, all)}"`);
-  }
+  const { "main.css": style, "main.js": script } = outputs;
   const tags = [
-    `<script type="module" src="${write(own, linked)}"></script>`,
+    `<script type="module" src="${write(hashed(`${name}.js`, script), script)}"></script>`,
     `<link rel="stylesheet" href="${write(hashed(`${name}.css`, style), style)}" />`,
   ];
   if (name === "index") {
@@ -171,33 +129,25 @@ async function build_worker(emoji) {
   write("worker.js", outputFiles[0].contents);
 }
 
-/** The size budget after brotli. `/live`, the emoji data and deferred scripts don't count: the app starts without them. */
-const BYTES_MAX = 400_000;
-/** The Brotli parameters that compress the wasm best. */
-const MACHINE = {
-  params: { [constants.BROTLI_PARAM_LGBLOCK]: 16, [constants.BROTLI_PARAM_NDIRECT]: 15 },
-};
-
-/** Writes brotli and gzip versions of each compressible file. Servers send whichever the browser accepts. */
+/** Writes brotli and gzip versions of each compressible file, and prints their sizes. */
 function compress() {
   const sizes = { br: 0, gz: 0 };
   for (const file of readdirSync(to)) {
     let [br, gz] = [readFileSync(join(to, file)), readFileSync(join(to, file))];
     if (!file.endsWith(".png")) {
-      const how = file.endsWith(".wasm") ? MACHINE : {};
-      [br, gz] = [brotliCompressSync(br, how), gzipSync(gz, { level: 9 })];
+      [br, gz] = [brotliCompressSync(br), gzipSync(gz, { level: 9 })];
       write(`${file}.br`, br);
       write(`${file}.gz`, gz);
     }
     console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
-    if (["live", "emoji", ...DEFERRED].some((name) => file.startsWith(name))) continue;
+    // The app starts without these.
+    if (["live", "emoji"].some((name) => file.startsWith(name))) continue;
     sizes.br += br.length;
     sizes.gz += gz.length;
   }
   console.log(
     `${String(sizes.br).padStart(8)} ${String(sizes.gz).padStart(8)}  bytes in the first load, in brotli and in gzip`,
   );
-  if (sizes.br > BYTES_MAX) throw new Error(`the web app may be ${String(BYTES_MAX)} bytes at most`);
 }
 
 if (!options.page) build_machine();

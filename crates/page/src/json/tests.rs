@@ -90,3 +90,27 @@ fn ids_and_links_are_strings_in_json_and_links_are_hidden_from_debug() {
     assert_eq!(serde_json::to_value(&account).unwrap()["links"], serde_json::json!(["horse"]));
     assert!(!format!("{account:?}").contains("horse"));
 }
+
+#[test]
+fn optional_field_may_be_null_or_missing() {
+    let viewport = |last| Viewport::new(9, last);
+    assert_eq!(read::<Viewport>(r#"{"count":9,"last":7}"#).unwrap(), viewport(Some(EntryId(7))));
+    assert_eq!(read::<Viewport>(r#"{"count":9,"last":null}"#).unwrap(), viewport(None));
+    assert_eq!(read::<Viewport>(r#"{"count":9}"#).unwrap(), viewport(None));
+}
+
+#[test]
+fn invalid_action_is_rejected() {
+    let others =
+        ["", "submit", "\"submit", "\"resubmit\"", "\"submit\"\"submit\"", "\"set_draft\""];
+    let more = [
+        r#"{"set_draft":}"#,
+        r#"{"set_draft":7}"#,
+        r#"{"mark_read":-1}"#,
+        r#"{"mark_read":1.5}"#,
+        "[]",
+    ];
+    for json in others.into_iter().chain(more) {
+        assert!(read::<Action>(json).is_err(), "{json}");
+    }
+}

@@ -1,5 +1,1 @@
-declare module "*.css" {
-  /** The style sheet, if it is imported with the type `text`. */
-  const text: string;
-  export default text;
-}
+declare module "*.css";

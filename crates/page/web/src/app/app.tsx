@@ -36,7 +36,8 @@ import { SearchPanel } from "./search/search-panel";
 import { ThreadComposer } from "./thread/thread-composer";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
-import { FilesContext, useFiles } from "./files/slot";
+import { FileLayer } from "./files/file-layer";
+import { Files, FilesContext } from "./files/files";
 import type { ChatSession } from "./chat-session";
 
 interface Props {
@@ -80,7 +81,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
   const selected = open !== null && typeof open === "object" && "entry" in open ? open.entry : null;
-  const files = useFiles(session, connectionState === "connected");
+  const files = useMemo(() => new Files(session), [session]);
   const outage = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 
@@ -228,7 +229,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       redraw={draw}
       onSent={() => timeline.current?.toEnd()}
       onKeys={() => setOpen("keys")}
-      onAttach={(source) => files?.pick(source, false)}
+      onAttach={(source) => files.pick(source, false)}
       onPassword={(intent) => setOpen({ what: "account", intent })}
       onEmptyEdit={(entry) => setOpen({ what: "delete_message", entry, beside: new DOMRect() })}
     />
@@ -323,13 +324,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
               handle={threadField}
               {...{ conversation, session, actions, parent }}
               clearParent={clearThreadParent}
-              onAttach={(source) => files?.pick(source, true)}
+              onAttach={(source) => files.pick(source, true)}
             />
           </div>
         </ThreadPanel>
       )}
-      {files && conversation && (
-        <files.Layer {...{ conversation, threadField, act }} onSent={() => timeline.current?.toEnd()} />
+      {conversation && (
+        <FileLayer {...{ files, conversation, threadField, act }} onSent={() => timeline.current?.toEnd()} />
       )}
       <p class="toast" role="status">
         {toast}

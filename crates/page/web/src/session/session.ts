@@ -51,6 +51,12 @@ const STORAGE_MS = 10_000;
 /** How long one server has to deliver a file that is loaded on demand. */
 const FILE_MS = 15_000;
 
+/** JSON for the state machine. Rust strings can't hold half of a surrogate pair, such as that of a truncated emoji. */
+const to_json = (input: unknown): string =>
+  JSON.stringify(input, (_, value: unknown) =>
+    typeof value === "string" ? value.replace(/\p{Surrogate}/gu, "\ufffd") : value,
+  );
+
 export class Session {
   readonly #env: BrowserEnv;
   readonly #connections: Connections;
@@ -131,13 +137,13 @@ export class Session {
   /** Performs a user action. */
   act(act: Action): void {
     this.#drive((machine, now) => {
-      machine.act(now, JSON.stringify(act));
+      machine.act(now, to_json(act));
     });
   }
 
   /** Returns a snapshot to render. */
   show(viewport: Viewport): Snapshot {
-    return JSON.parse(this.#machine.show(JSON.stringify(viewport))) as Snapshot;
+    return JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot;
   }
 
   /** Returns the results of account and admin requests. */
@@ -249,7 +255,7 @@ export class Session {
     const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#sign_in;
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
-    const visitor = JSON.stringify(this.#sign_in);
+    const visitor = to_json(this.#sign_in);
     this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, visitor);
     this.#pages = pages;
     this.#drive((machine, now) => {
@@ -257,7 +263,7 @@ export class Session {
       if (password !== undefined) {
         const account: AccountAction =
           reset === undefined ? { log_in: [name, password] } : { reset_password: [reset, password] };
-        machine.act(now, JSON.stringify({ account } satisfies Action));
+        machine.act(now, to_json({ account } satisfies Action));
       }
       machine.timeout(now);
     });

@@ -1,12 +1,20 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
-import type { ComponentChildren, ComponentProps } from "preact";
+import type { ComponentChildren } from "preact";
 import type { Action, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { UserCard, RoomCard } from "./user-and-room-cards";
 import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
-import { WithSettings } from "../settings/loader";
+import { BrowseRoomsDialog } from "./browse-rooms";
+import { ChatNameDialog } from "./chat-name";
+import { HomeScreenDialog } from "./home-screen";
+import { InviteDialog } from "./invite";
+import { NewGroupDialog } from "./new-group";
+import { ShortcutsDialog } from "./shortcuts-help";
+import { AdminDialog } from "../settings/admin";
+import { TokensDialog, WebhooksDialog } from "../settings/credentials";
+import { RestrictionsDialog } from "../settings/restrictions";
 import { Dialog } from "../components/dialog";
 import type { MessageActions, MessageDialog } from "../messages/message-actions";
 import { MessageDialogs } from "../messages/message-dialogs";
@@ -59,45 +67,31 @@ export function ActiveDialog(props: Props) {
   const { open, snapshot, session, leave, list, memberList, act, go, command, setOpen } = props;
   const { active: conversation, me, clock_ms: now } = snapshot;
   const onClose = () => setOpen(null);
-  const deferred = (dialog: ComponentProps<typeof WithSettings>["children"]) => (
-    <WithSettings onClose={onClose}>{dialog}</WithSettings>
-  );
   const joined = snapshot.conversations;
   if (open === "jump") {
     const create = (name: string) => setOpen({ what: "browse", name });
     return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
   if (typeof open === "object" && open.what === "browse")
-    return deferred(({ BrowseRoomsDialog }) => (
+    return (
       <BrowseRoomsDialog
         {...{ session, joined, go, onClose }}
         name={open.name}
         startGroup={() => setOpen("group")}
       />
-    ));
-  if (open === "keys") return deferred(({ ShortcutsDialog }) => <ShortcutsDialog onClose={onClose} />);
+    );
+  if (open === "keys") return <ShortcutsDialog onClose={onClose} />;
   if (open === "home_screen")
-    return deferred(({ HomeScreenDialog }) => (
-      <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />
-    ));
-  if (open === "group")
-    return deferred(({ NewGroupDialog }) => <NewGroupDialog {...{ snapshot, command, onClose }} />);
-  if (open === "owner" || open === "tokens" || (typeof open === "object" && open.what === "webhooks")) {
-    const shared = { session, now, onClose };
-    return deferred(({ AdminDialog, TokensDialog, WebhooksDialog }) => {
-      if (open === "owner") return <AdminDialog {...shared} invite={() => setOpen("invite_all")} />;
-      if (open === "tokens") return <TokensDialog {...shared} />;
-      return <WebhooksDialog {...shared} room={open.room} name={open.name} />;
-    });
-  }
+    return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
+  if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
+  if (open === "owner")
+    return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen("invite_all")} />;
+  if (open === "tokens") return <TokensDialog {...{ session, now, onClose }} />;
+  if (typeof open === "object" && open.what === "webhooks")
+    return <WebhooksDialog {...{ session, now, onClose }} room={open.room} name={open.name} />;
   if (open === "invite" || open === "invite_all")
-    return deferred(({ InviteDialog }) => (
-      <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />
-    ));
-  if (open === "chat_name")
-    return deferred(({ ChatNameDialog }) => (
-      <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />
-    ));
+    return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />;
+  if (open === "chat_name") return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
   if (open === "list" || open === "home") {
     return (
       <Dialog name="Conversations" variant="drawer" isHome={open === "home"} onClose={onClose}>
@@ -116,9 +110,9 @@ export function ActiveDialog(props: Props) {
   if (open === "restrictions") {
     const { id, name, role } = conversation;
     if (!("room" in id)) return null;
-    return deferred(({ RestrictionsDialog }) => (
+    return (
       <RestrictionsDialog {...{ session, name, onClose }} room={id.room} isModerator={role !== "member"} />
-    ));
+    );
   }
   if ("entry" in open)
     return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;

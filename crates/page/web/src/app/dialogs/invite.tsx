@@ -1,6 +1,5 @@
 // The "Invite people" dialog: creates a link, and lists and revokes the active invitations.
 
-import "./invite.css";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
 import { ConfirmButton } from "../components/confirm";

@@ -1,21 +1,31 @@
 // A message's file in the timeline: a preview of a photo or a video, or else a card. Its size is known from the
 // message, so nothing moves when the bytes arrive.
 
-import { useState } from "preact/hooks";
-import type { FileSummary } from "../../types";
+import { useContext, useState } from "preact/hooks";
+import type { FileSummary, TimelineEntry } from "../../types";
 import { FileIcon, FileName } from "./file-parts";
 import { DownloadButton, type Status, StatusButtons, StatusText, ticketOf, useStatus } from "./file-status";
-import type { Files } from "./files";
+import { type Files, FilesContext } from "./files";
 import { FileImage, LocalImage, Player } from "./media";
-import { type AttachmentProps, kindOf, previewStyle } from "./slot";
+import { kindOf, previewStyle } from "./preview-size";
 
-type Props = AttachmentProps & { files: Files };
+interface Props {
+  files: Files;
+  entry: TimelineEntry;
+  file: FileSummary;
+  tabIndex: number;
+}
 
 /** Whether the viewer can show the file now. */
 export const isViewable = (file: FileSummary) =>
   (kindOf(file) === "image" || kindOf(file) === "video") && ticketOf(file) !== null;
 
-export function Attachment(props: Props) {
+export function Attachment(props: Omit<Props, "files">) {
+  const files = useContext(FilesContext);
+  return files && <PreviewOrCard {...props} files={files} />;
+}
+
+function PreviewOrCard(props: Props) {
   const { files, entry, file } = props;
   const status = useStatus(files, entry, file);
   // An error needs more space than a preview has.

@@ -13,7 +13,8 @@ import { Viewer, isMedia } from "./viewer";
 /** Browsers repeat `dragover` at least this often (HTML Standard, "Drag-and-drop processing model"). */
 const DRAG_ENDS_MS = 600;
 
-export interface LayerProps {
+interface Props {
+  files: Files;
   conversation: ActiveConversation;
   threadField: { current: MessageField | null };
   act: (action: Action) => void;
@@ -34,8 +35,7 @@ interface Chosen {
   draft: string;
 }
 
-export function FileLayer(props: LayerProps & { files: Files; handle: { current: LayerHandle | null } }) {
-  const { files, handle, conversation, threadField, act, onSent } = props;
+export function FileLayer({ files, conversation, threadField, act, onSent }: Props) {
   const [chosen, setChosen] = useState<Chosen | null>(null);
   const [viewed, setViewed] = useState<EntryId | null>(null);
   const inputs = { files: useRef<HTMLInputElement>(null), camera: useRef<HTMLInputElement>(null) };
@@ -45,7 +45,7 @@ export function FileLayer(props: LayerProps & { files: Files; handle: { current:
     isPickingForThread.current = isInThread;
     inputs[source].current?.click();
   };
-  handle.current = { pick, view: setViewed };
+  files.layer.current = { pick, view: setViewed };
   useLayoutEffect(() => files.session.onPickFile(() => pick("files", false)), []);
 
   const attach = (list: File[], isInThread: boolean) => {

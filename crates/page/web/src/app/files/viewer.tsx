@@ -8,7 +8,7 @@ import { FileIcon, FileName } from "./file-parts";
 import { DownloadButton, StatusButtons, StatusText, useStatus } from "./file-status";
 import type { Files } from "./files";
 import { FileImage, Player } from "./media";
-import { kindOf } from "./slot";
+import { kindOf } from "./preview-size";
 
 /** How far a finger must move to swipe. */
 const SWIPE_PX = 60;

@@ -4,7 +4,7 @@ import { Component, createRef } from "preact";
 import type { TimelineEntry, Author, Quote } from "../../types";
 import { AuthorName, labelOf, nickOf } from "../components/author-name";
 import { ConfirmButton } from "../components/confirm";
-import { AttachmentSlot } from "../files/slot";
+import { Attachment } from "../files/attachment";
 import { longPress } from "../input/long-press";
 import { ActionBar } from "../messages/action-bar";
 import {
@@ -115,7 +115,7 @@ export class MessageRow extends Component<Props, State> {
             <DeliveryStatus entry={entry} actions={actions} />
           </div>
         )}
-        {file && <AttachmentSlot entry={entry} file={file} tabIndex={tabIndex} />}
+        {file && <Attachment entry={entry} file={file} tabIndex={tabIndex} />}
         <Reactions entry={entry} actions={actions} showsReplies={!isInThread} tabIndex={tabIndex} />
         {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}
       </div>

@@ -205,11 +205,17 @@ test("a restarted session knows that its tab is hidden", async () => {
   expect(hidden).toHaveBeenCalledTimes(2);
 });
 
-test("room names are normalized with the browser's Unicode tables", async () => {
+test("room names are normalized", async () => {
   const session = await open(browser.open(S1));
   for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ open_by_name: name });
   await until(() => expect(session.show(viewport).active?.name).toBe("Cafe\u0301"));
   expect(session.show(viewport).conversations).toHaveLength(2);
+});
+
+test("any text reaches the state machine, and half of an emoji is replaced", async () => {
+  const session = await open(browser.open(S1));
+  session.act({ set_draft: '"a\\b"\n🦀 שלום \ud83d!' });
+  expect(session.show(viewport).active?.draft).toBe('"a\\b"\n🦀 שלום \ufffd!');
 });
 
 test("the app opens even if storage is blocked", async () => {
