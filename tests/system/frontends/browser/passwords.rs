@@ -50,7 +50,7 @@ fn password_reset_by_owner_is_attributed_in_old_browser() {
     laptop.wait_for_text("at least 8 characters\n");
     sets_password(&laptop, NEW_PASSWORD);
     laptop.wait_for_text("▏");
-    assert_eq!(laptop.evaluate("location.hash"), "");
+    assert_eq!(laptop.evaluate("/^(#.room.[0-9a-f-]{36})?$/.test(location.hash)"), true);
     laptop.click("Zoë profile and settings");
     laptop.click("My account");
     laptop.wait_for_text("Your password was reset with a link from ann");

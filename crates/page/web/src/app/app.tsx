@@ -3,7 +3,8 @@
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Action, ActiveConversation, Snapshot } from "../types";
-import { useBack } from "./input/back-button";
+import { router } from "./routing/router";
+import { useRouting } from "./routing/use-routing";
 import { Composer } from "./composer/composer";
 import { showMentionCount } from "./notifications";
 import { useNotifications } from "./use-notifications";
@@ -61,7 +62,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const searchField = useRef<HTMLInputElement>(null);
   /** Whether the search is shown. While it is hidden, the session keeps its results. */
   const [isSearching, setSearching] = useState(false);
-  const [open, setOpen] = useState<DialogState | null>(null);
+  const [requestedDialog, setOpen] = useState<DialogState | null>(null);
   const hasSidebar = useMedia("(min-width: 641px)");
   const isWide = useMedia("(min-width: 1001px)");
   const hasKeys = useMedia("(hover: hover)");
@@ -77,10 +78,17 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const thread = conversation?.thread ?? null;
   const hasPanel = isSearching || thread !== null;
   const hasMemberPanel = isWide && !hasPanel;
+  const isRoom = conversation !== null && "room" in conversation.id;
+  // A drawer is hidden while there is space for its content.
+  const isHidden = ({ kind }: DialogState) =>
+    kind === "members"
+      ? hasMemberPanel || !isRoom
+      : hasSidebar && (kind === "conversations" || kind === "home");
+  const open = requestedDialog && !isHidden(requestedDialog) ? requestedDialog : null;
   const isCovered = hasPanel && !isWide;
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
-  const selected = open !== null && typeof open === "object" && "entry" in open ? open.entry : null;
+  const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
   const files = useMemo(() => new Files(session), [session]);
   const outage = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
@@ -111,7 +119,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     timeline.current?.toEnd();
   };
   const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
-    setOpen({ what: "person", beside: beside.getBoundingClientRect(), account, nick });
+    setOpen({ kind: "person", beside: beside.getBoundingClientRect(), account, nick });
   const { actions, toast, threadParent, clearThreadParent } = useMessageActions({
     conversation,
     act,
@@ -133,6 +141,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     });
   };
   const closePanel = () => {
+    router.dismissPanel();
     if (isEditingInThread) act("cancel_composer_mode");
     act(isSearching ? "close_search" : "close_thread");
     setSearching(false);
@@ -150,8 +159,6 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   };
 
   useOnScreenKeyboard();
-  // On a phone, Back leads from a conversation to the list, and only from there out of the app.
-  useBack(hasSidebar || open === "home" ? null : () => setOpen("home"), "bottom");
   useEffect(() => {
     localSettings.name = me;
   }, [me]);
@@ -164,7 +171,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     [mentions, conversation?.name, chatName],
   );
   useEffect(() => {
-    if (isNewOwner && isOwner && chatName === null) setOpen("chat_name");
+    if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
   const hasOffer = useNotifications(session, snapshot, go);
   // A slash command can start a search or open a thread, too.
@@ -179,10 +186,22 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadField.current?.focus();
     wasEditingInThread.current = isEditingInThread;
   }, [isEditingInThread]);
+  useRouting({
+    session,
+    snapshot,
+    dialog: open,
+    isSearching,
+    hasSidebar,
+    act,
+    setDialog: setOpen,
+    setSearching,
+    redraw: draw,
+    onSwitched: () => afterRender(focusComposer),
+  });
   useShortcuts((what) => runShortcut(what, snapshot));
 
   function runShortcut(what: Shortcut, { conversations: list }: Snapshot) {
-    if (what === "jump") setOpen("jump");
+    if (what === "jump") setOpen({ kind: "switcher" });
     else if (what === "next_unread") act("next_unread");
     else if (what === "first_unread") timeline.current?.toFirstUnread();
     else if (what === "newest") timeline.current?.toNewest();
@@ -228,24 +247,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       {...{ handle, id, conversation, session, onMount }}
       redraw={draw}
       onSent={() => timeline.current?.toEnd()}
-      onKeys={() => setOpen("keys")}
+      onKeys={() => setOpen({ kind: "shortcuts" })}
       onAttach={(source) => files.pick(source, false)}
-      onPassword={(intent) => setOpen({ what: "account", intent })}
-      onEmptyEdit={(entry) => setOpen({ what: "delete_message", entry, beside: new DOMRect() })}
+      onPassword={(intent) => setOpen({ kind: "account", intent })}
+      onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
     />
   );
   const rooms = (
     <Sidebar
       snapshot={snapshot}
       go={(conversationId) => go({ open: conversationId })}
-      jump={() => setOpen("jump")}
-      browse={() => setOpen({ what: "browse", name: "" })}
-      invite={() => setOpen("invite_all")}
-      rename={() => setOpen("chat_name")}
-      me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}
+      jump={() => setOpen({ kind: "switcher" })}
+      browse={() => setOpen({ kind: "browse" })}
+      invite={() => setOpen({ kind: "invite" })}
+      rename={() => setOpen({ kind: "chat_name" })}
+      me={(beside) => setOpen({ kind: "profile", beside: beside.getBoundingClientRect() })}
     />
   );
-  const memberList = conversation && "room" in conversation.id && (
+  const memberList = isRoom && (
     <MemberPanel
       memberList={conversation.members}
       me={me}
@@ -263,20 +282,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             conversation={conversation}
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             list={list}
-            openSidebar={() => setOpen("list")}
-            openMembers={hasMemberPanel ? null : () => setOpen("members")}
+            openSidebar={() => setOpen({ kind: "conversations" })}
+            openMembers={hasMemberPanel ? null : () => setOpen({ kind: "members" })}
             openSearch={openSearch}
-            openRoom={(beside) => setOpen({ what: "room", beside: beside.getBoundingClientRect() })}
+            openRoom={(beside) => setOpen({ kind: "room", beside: beside.getBoundingClientRect() })}
             pins={() => run("/pins")}
           />
         )}
         <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
         <HealthBanner problems={snapshot.problems} />
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
-          <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
+          <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ kind: "account" })} />
         )}
         {hasOffer && (
-          <NotificationBanner session={session} explain={() => setOpen("home_screen")} onDone={draw} />
+          <NotificationBanner
+            session={session}
+            explain={() => setOpen({ kind: "home_screen" })}
+            onDone={draw}
+          />
         )}
         {conversation && (
           <Timeline
@@ -330,19 +353,22 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         </ThreadPanel>
       )}
       {conversation && (
-        <FileLayer {...{ files, conversation, threadField, act }} onSent={() => timeline.current?.toEnd()} />
+        <FileLayer
+          {...{ files, conversation, threadField, act }}
+          viewed={open?.kind === "viewer" ? open.entry : null}
+          setViewed={(entry) => setOpen(entry === null ? null : { kind: "viewer", entry })}
+          onSent={() => timeline.current?.toEnd()}
+        />
       )}
       <p class="toast" role="status">
         {toast}
       </p>
-      {open &&
-        !((open === "list" || open === "home") && hasSidebar) &&
-        !(open === "members" && (hasMemberPanel || !memberList)) && (
-          <ActiveDialog
-            {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
-            messageActions={actions}
-          />
-        )}
+      {open && (
+        <ActiveDialog
+          {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
+          messageActions={actions}
+        />
+      )}
     </div>
   );
   return <FilesContext.Provider value={files}>{app}</FilesContext.Provider>;

@@ -12,6 +12,8 @@ import { areGuestsDisallowed } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { onLogout, localSettings } from "./local-settings";
+import { parseRoute } from "./routing/route";
+import { router } from "./routing/router";
 import { endPush } from "./push";
 import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
@@ -36,7 +38,7 @@ async function begin(signInOptions: SignIn): Promise<Session> {
   const how = {
     ...signInOptions,
     device: localSettings.device,
-    link: location.hash.slice(1),
+    link: parseRoute(location.hash) ? "" : location.hash.slice(1),
     checks_name: true,
   };
   isNameTaken = false;
@@ -141,6 +143,8 @@ async function leave(session: Session): Promise<void> {
   await session.forget();
   localSettings.name = "";
   localSettings.passwordSnoozedAt = 0;
+  // This also clears the route.
+  render(null, document.body);
   location.reload();
 }
 
@@ -173,7 +177,7 @@ async function showLogin(reason = ""): Promise<void> {
 /** Returns the link in the address bar and removes it, because it may contain a secret. */
 function takeLink(): Link | null {
   const link = linkOf(location.hash);
-  history.replaceState(history.state, "", location.pathname);
+  if (!parseRoute(location.hash)) router.clearAddress();
   return link;
 }
 

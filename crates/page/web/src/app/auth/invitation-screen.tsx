@@ -134,7 +134,7 @@ export function InvitationScreen({ link, isInviteOnly, name: known = "", reason 
           <small>No password? Open this link in the browser where you already use the chat.</small>
         )}
         {!valid && !isInviteOnly && (
-          <button type="button" class="link" onClick={() => (location.hash = "")}>
+          <button type="button" class="link" onClick={() => location.replace("#")}>
             Continue without this link
           </button>
         )}

@@ -3,7 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { useBack } from "../input/back-button";
+import { router } from "../routing/router";
 import { Icon } from "./icon";
 
 interface Props {
@@ -23,7 +23,9 @@ interface Props {
 export function Dialog({ name, variant, beside, role, isHome = false, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const isBackdropPress = useRef(false);
-  useBack(isHome ? null : onClose);
+  const close = useRef(onClose);
+  close.current = onClose;
+  useLayoutEffect(() => (isHome ? undefined : router.addDialog(() => close.current())), [isHome]);
   useLayoutEffect(() => {
     const dialog = ref.current;
     if (!dialog) return;

@@ -1,21 +1,19 @@
 // The panel next to the conversation, for a thread or a search. In a narrow window it covers the conversation.
 
 import type { ComponentChildren } from "preact";
-import { useBack } from "../input/back-button";
 import { IconButton } from "./icon";
 
 interface Props {
   /** The accessible name. */
   name: string;
   title: ComponentChildren;
-  /** Whether it covers the conversation. It is then the page's main content, and Back closes it. */
+  /** Whether it covers the conversation. It is then the page's main content. */
   isCovering: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
 export function SidePanel({ name, title, isCovering, onClose, children }: Props) {
-  useBack(isCovering ? onClose : null);
   return (
     <div class="panel" role={isCovering ? "main" : "complementary"} aria-label={name}>
       <div class="panel-head">

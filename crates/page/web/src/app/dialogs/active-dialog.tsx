@@ -1,7 +1,7 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
-import type { Action, Snapshot } from "../../types";
+import type { Action, EntryId, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { UserCard, RoomCard } from "./user-and-room-cards";
 import { QuickSwitcher } from "./quick-switcher";
@@ -18,33 +18,28 @@ import { RestrictionsDialog } from "../settings/restrictions";
 import { Dialog } from "../components/dialog";
 import type { MessageActions, MessageDialog } from "../messages/message-actions";
 import { MessageDialogs } from "../messages/message-dialogs";
+import type { DialogName } from "../routing/route";
 import type { ChatSession } from "../chat-session";
 
+/** What the user has typed before a dialog opens. */
+interface Prefill {
+  browse: { name?: string };
+  account: { intent?: PasswordIntent };
+}
+
+/** Only the `kind` goes into the address and the history, and only if it is a `DialogName`. */
 export type DialogState =
-  | "jump"
-  | "keys"
-  | "group"
-  | "owner"
-  | "tokens"
-  | "chat_name"
-  /** Those of the active room. */
-  | "restrictions"
-  | "home_screen"
-  /** `invite` preselects the active room; `invite_all` doesn't. */
-  | "invite"
-  | "invite_all"
-  /** The sidebar and the member list as drawers, on narrow screens. */
-  | "list"
-  | "members"
-  /** The list of conversations, reached by Back. */
-  | "home"
-  /** `name` is proposed for a new room. */
-  | { what: "browse"; name: string }
-  | { what: "webhooks"; room: string; name: string }
-  | { what: "account"; intent?: PasswordIntent }
-  | { what: "me"; beside: DOMRect }
-  | { what: "room"; beside: DOMRect }
-  | { what: "person"; beside: DOMRect; account: string; nick: string }
+  | {
+      [Name in DialogName]: { kind: Name } & (Name extends keyof Prefill ? Prefill[Name] : unknown);
+    }[DialogName]
+  | { kind: "chat_name" }
+  /** A phone's list of conversations, reached by Back. */
+  | { kind: "home" }
+  /** `FileLayer` renders this one. */
+  | { kind: "viewer"; entry: EntryId }
+  | { kind: "profile"; beside: DOMRect }
+  | { kind: "room"; beside: DOMRect }
+  | { kind: "person"; beside: DOMRect; account: string; nick: string }
   | MessageDialog;
 
 interface Props {
@@ -68,67 +63,68 @@ export function ActiveDialog(props: Props) {
   const { active: conversation, me, clock_ms: now } = snapshot;
   const onClose = () => setOpen(null);
   const joined = snapshot.conversations;
-  if (open === "jump") {
-    const create = (name: string) => setOpen({ what: "browse", name });
+  if (open.kind === "switcher") {
+    const create = (name: string) => setOpen({ kind: "browse", name });
     return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
-  if (typeof open === "object" && open.what === "browse")
+  if (open.kind === "browse")
     return (
       <BrowseRoomsDialog
         {...{ session, joined, go, onClose }}
-        name={open.name}
-        startGroup={() => setOpen("group")}
+        name={open.name ?? ""}
+        startGroup={() => setOpen({ kind: "group" })}
       />
     );
-  if (open === "keys") return <ShortcutsDialog onClose={onClose} />;
-  if (open === "home_screen")
-    return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ what: "account" })} />;
-  if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
-  if (open === "owner")
-    return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen("invite_all")} />;
-  if (open === "tokens") return <TokensDialog {...{ session, now, onClose }} />;
-  if (typeof open === "object" && open.what === "webhooks")
-    return <WebhooksDialog {...{ session, now, onClose }} room={open.room} name={open.name} />;
-  if (open === "invite" || open === "invite_all")
-    return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />;
-  if (open === "chat_name") return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
-  if (open === "list" || open === "home") {
+  if (open.kind === "shortcuts") return <ShortcutsDialog onClose={onClose} />;
+  if (open.kind === "home_screen")
+    return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
+  if (open.kind === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
+  if (open.kind === "admin")
+    return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen({ kind: "invite" })} />;
+  if (open.kind === "tokens") return <TokensDialog {...{ session, now, onClose }} />;
+  if (open.kind === "invite_to_room" || open.kind === "invite")
+    return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open.kind === "invite_to_room"} />;
+  if (open.kind === "chat_name")
+    return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
+  if (open.kind === "conversations" || open.kind === "home") {
     return (
-      <Dialog name="Conversations" variant="drawer" isHome={open === "home"} onClose={onClose}>
+      <Dialog name="Conversations" variant="drawer" isHome={open.kind === "home"} onClose={onClose}>
         {list}
       </Dialog>
     );
   }
-  if (!conversation) return null;
-  if (open === "members") {
+  if (!conversation || open.kind === "viewer") return null;
+  if (open.kind === "members") {
     return (
       <Dialog name={`Members of ${conversation.name}`} variant="drawer right" onClose={onClose}>
         {memberList}
       </Dialog>
     );
   }
-  if (open === "restrictions") {
+  if (open.kind === "restrictions" || open.kind === "webhooks") {
     const { id, name, role } = conversation;
     if (!("room" in id)) return null;
+    if (open.kind === "webhooks")
+      return <WebhooksDialog {...{ session, now, name, onClose }} room={id.room} />;
     return (
       <RestrictionsDialog {...{ session, name, onClose }} room={id.room} isModerator={role !== "member"} />
     );
   }
   if ("entry" in open)
     return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;
-  if (open.what === "account")
+  if (open.kind === "account")
     return (
       <AccountDialog
         {...{ session, me, now, leave, onClose }}
         intent={open.intent}
-        openTokens={() => setOpen("tokens")}
+        openTokens={() => setOpen({ kind: "tokens" })}
       />
     );
   const { people } = conversation.members;
   const mine = people.find((person) => person.nick === me);
   const card = { beside: open.beside, onClose, command };
-  const isMe = open.what === "person" && (mine ? mine.account === open.account : open.nick === me);
-  if (open.what === "me" || isMe) {
+  const isMe = open.kind === "person" && (mine ? mine.account === open.account : open.nick === me);
+  if (open.kind === "profile" || isMe) {
     return (
       <ProfileMenu
         {...card}
@@ -136,12 +132,12 @@ export function ActiveDialog(props: Props) {
         push={snapshot.push}
         me={me}
         isAway={mine !== undefined && mine.presence !== "online"}
-        open={setOpen}
+        open={(kind) => setOpen({ kind })}
       />
     );
   }
   // In a direct conversation, the other user's card is the conversation's card.
-  if (open.what === "room" || "person" in conversation.id) {
+  if (open.kind === "room" || "person" in conversation.id) {
     const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
     const mute = () => {
       onClose();
@@ -155,12 +151,9 @@ export function ActiveDialog(props: Props) {
         isMuted={isMuted}
         mute={mute}
         leave={() => go({ leave: conversation.id })}
-        invite={() => setOpen("invite")}
-        openRestrictions={() => setOpen("restrictions")}
-        openWebhooks={() => {
-          if ("room" in conversation.id)
-            setOpen({ what: "webhooks", room: conversation.id.room, name: conversation.name });
-        }}
+        invite={() => setOpen({ kind: "invite_to_room" })}
+        openRestrictions={() => setOpen({ kind: "restrictions" })}
+        openWebhooks={() => setOpen({ kind: "webhooks" })}
       />
     );
   }

@@ -7,6 +7,7 @@ import { NotificationSetting } from "./notification-setting";
 import { type CardProps, Switch, closeAndRun } from "./user-and-room-cards";
 import { type Theme, localSettings } from "../local-settings";
 import { Dialog } from "../components/dialog";
+import type { DialogName } from "../routing/route";
 import type { ChatSession } from "../chat-session";
 
 const THEMES: [Theme, string][] = [
@@ -21,7 +22,7 @@ interface ProfileMenuProps extends CardProps {
   isAway: boolean;
   push: PushState;
   /** Replaces this menu with another dialog. */
-  open: (what: "keys" | "owner" | "home_screen" | { what: "account" }) => void;
+  open: (dialog: DialogName) => void;
 }
 
 /** The user's own card, with this device's preferences. */
@@ -57,9 +58,9 @@ export function ProfileMenu(props: ProfileMenuProps) {
         <button onClick={runs(isAway ? "/back" : "/away")}>
           {isAway ? "Set yourself as active" : "Set yourself as away"}
         </button>
-        <button onClick={() => open({ what: "account" })}>My account</button>
+        <button onClick={() => open("account")}>My account</button>
         {session.accountState().is_owner && (
-          <button onClick={() => open("owner")}>Manage people and rooms</button>
+          <button onClick={() => open("admin")}>Manage people and rooms</button>
         )}
         <NotificationSetting {...{ session, push }} explainHomeScreen={() => open("home_screen")} />
         <Switch
@@ -90,7 +91,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
         ))}
       </fieldset>
       <div class="menu">
-        <button onClick={() => open("keys")}>Keyboard shortcuts</button>
+        <button onClick={() => open("shortcuts")}>Keyboard shortcuts</button>
       </div>
     </Dialog>
   );

@@ -17,6 +17,9 @@ interface Props {
   files: Files;
   conversation: ActiveConversation;
   threadField: { current: MessageField | null };
+  /** The entry that is in the viewer. */
+  viewed: EntryId | null;
+  setViewed: (entry: EntryId | null) => void;
   act: (action: Action) => void;
   /** Called after files were sent to the conversation. */
   onSent: () => void;
@@ -35,9 +38,8 @@ interface Chosen {
   draft: string;
 }
 
-export function FileLayer({ files, conversation, threadField, act, onSent }: Props) {
+export function FileLayer({ files, conversation, threadField, viewed, setViewed, act, onSent }: Props) {
   const [chosen, setChosen] = useState<Chosen | null>(null);
-  const [viewed, setViewed] = useState<EntryId | null>(null);
   const inputs = { files: useRef<HTMLInputElement>(null), camera: useRef<HTMLInputElement>(null) };
   const isPickingForThread = useRef(false);
 
@@ -72,18 +74,15 @@ export function FileLayer({ files, conversation, threadField, act, onSent }: Pro
   };
 
   // A notification or a link can switch conversations while a dialog is open.
-  useLayoutEffect(() => {
-    setChosen(null);
-    setViewed(null);
-  }, [conversationKey(conversation.id)]);
+  useLayoutEffect(() => setChosen(null), [conversationKey(conversation.id)]);
   const media = [conversation.entries, threadEntries(conversation)]
     .map((entries) => entries.filter(isMedia))
     .find((entries) => entries.some(({ id }) => id === viewed));
   const entry = media?.find(({ id }) => id === viewed);
-  // Its message may have been deleted.
+  // Its message may have been deleted, or be in another conversation.
   useLayoutEffect(() => {
-    if (!entry) setViewed(null);
-  }, [entry === undefined]);
+    if (viewed !== null && !entry) setViewed(null);
+  }, [viewed, entry === undefined]);
 
   return (
     <>

@@ -8,7 +8,7 @@ import type { MessageActions, MessageDialog } from "./message-actions";
 interface Props {
   entry: TimelineEntry;
   actions: MessageActions;
-  open: (what: MessageDialog["what"], beside: Element) => void;
+  open: (kind: MessageDialog["kind"], beside: Element) => void;
 }
 
 export function ActionBar({ entry, actions, open }: Props) {

@@ -4,7 +4,7 @@ import type { Action, ActiveConversation, Author, EntryId, TimelineEntry } from 
 
 /** A dialog about one message. */
 export interface MessageDialog {
-  what: "message_menu" | "add_reaction" | "reactions" | "delete_message";
+  kind: "message_menu" | "add_reaction" | "reactions" | "delete_message";
   entry: EntryId;
   beside: DOMRect;
 }

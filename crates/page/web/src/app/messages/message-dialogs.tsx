@@ -30,7 +30,7 @@ export function MessageDialogs(props: Props) {
     if (!entry) onClose();
   }, [entry === undefined]);
   if (!entry) return null;
-  switch (open.what) {
+  switch (open.kind) {
     case "message_menu":
       return <MessageMenu {...props} entry={entry} />;
     case "add_reaction": {
@@ -72,7 +72,7 @@ export function MessageDialogs(props: Props) {
 
 /** A card next to the message, or a sheet at the bottom of a phone's screen. */
 function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { entry: TimelineEntry }) {
-  const next = (what: MessageDialog["what"]) => () => actions.openDialog({ ...open, what });
+  const next = (kind: MessageDialog["kind"]) => () => actions.openDialog({ ...open, kind });
   const item = (icon: IconName, label: string, run: (entry: TimelineEntry) => void) => (
     <button
       // The first item gets the focus instead of a reaction, which a stray Enter would send.

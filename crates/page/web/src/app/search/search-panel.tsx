@@ -8,7 +8,7 @@ import { SidePanel } from "../components/side-panel";
 import { MessageText } from "../timeline/message-text";
 import { nickColorClass } from "../util/nick-color";
 import { formatDateTime, formatIso, formatShortDay } from "../util/time-format";
-import { type Filter, filterOf, withFilter } from "./search-query";
+import { type Filter, filterOf, searchActions, withFilter } from "./search-query";
 
 interface Props {
   field: RefObject<HTMLInputElement | null>;
@@ -25,10 +25,7 @@ export function SearchPanel({ field, snapshot, act, isCovering, onClose }: Props
   useLayoutEffect(() => {
     if (search) setQuery(search.query);
   }, [search?.query]);
-  const run = (query: string) => {
-    act({ set_utc_offset: -new Date().getTimezoneOffset() });
-    act({ search: query });
-  };
+  const run = (query: string) => searchActions(query).forEach(act);
   const title = search ? (
     <>
       Results for “<bdi>{search.query}</bdi>”

@@ -1,5 +1,7 @@
 // Reads and changes the filters in a search query, such as `from:ann`. The session interprets them.
 
+import type { Action } from "../../types";
+
 export type Filter = "in" | "from" | "after" | "before";
 
 /** The query's words. A quoted phrase is one word, so that nothing in it counts as a filter. */
@@ -22,3 +24,9 @@ export function withFilter(query: string, filter: Filter, value: string): string
   const name = value.replace(/[\s"]/g, "");
   return [...closed, ...(name ? [`${filter}:${name}`] : [])].join(" ");
 }
+
+/** The actions that start a search. Its dates are in the user's time zone. */
+export const searchActions = (query: string): Action[] => [
+  { set_utc_offset: -new Date().getTimezoneOffset() },
+  { search: query },
+];

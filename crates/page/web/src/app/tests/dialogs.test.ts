@@ -21,7 +21,7 @@ test.each(["Conversations", "About deck"])("Back closes %s and stays in the app"
   await page.getByRole("dialog").waitFor();
   await page.goBack();
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  expect(page.url()).toBe(`${chatty.address}/`);
+  expect(page.url()).toBe(`${chatty.address}/#/room/room-deck`);
 });
 
 test("dialogs that were closed by their button don't make Back need more steps", async () => {

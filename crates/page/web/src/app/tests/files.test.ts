@@ -300,6 +300,13 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await viewer("one.jpg").waitFor();
   await page.goBack();
   await viewer("one.jpg").waitFor({ state: "detached" });
+  await page.goForward();
+  await viewer("one.jpg").waitFor();
+  await page.keyboard.press("ArrowRight");
+  await viewer("two.jpg").waitFor();
+  await page.goBack();
+  await viewer("two.jpg").waitFor({ state: "detached" });
+  await viewer("one.jpg").waitFor({ state: "detached" });
 
   await button(page, "View two.jpg").click();
   await viewer("two.jpg").waitFor();

@@ -99,7 +99,10 @@ test("a reply shows its parent in the composer, and its quote leads there", asyn
     .getByRole("link", { name: /^In reply to cook/ })
     .click();
   expect(await page.locator(".target .text").textContent()).toBe("@bosun dinner is at seven.");
-  expect([await page.getByText("Replying to").count(), new URL(page.url()).hash]).toEqual([0, ""]);
+  expect([await page.getByText("Replying to").count(), new URL(page.url()).hash]).toEqual([
+    0,
+    "#/room/room-deck",
+  ]);
 });
 
 test("a reaction shows who reacted, and a click toggles it", async () => {

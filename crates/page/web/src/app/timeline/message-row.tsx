@@ -47,8 +47,8 @@ export class MessageRow extends Component<Props, State> {
     );
   }
 
-  #open = (what: MessageDialog["what"], beside: Element) => {
-    const dialog = { what, entry: this.props.entry.id, beside: beside.getBoundingClientRect() };
+  #open = (kind: MessageDialog["kind"], beside: Element) => {
+    const dialog = { kind, entry: this.props.entry.id, beside: beside.getBoundingClientRect() };
     // The action bar is gone when the dialog closes, so the focus must return to the row.
     if (this.state.hasKeyboardFocus) this.#row.current?.focus();
     this.props.actions.openDialog(dialog);
@@ -214,12 +214,12 @@ function DeliveryStatus({
       </span>
     );
   }
-  const [what, reason] =
+  const [kind, reason] =
     "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
   return (
     <span class="state unsaid">
       <span>
-        {what}
+        {kind}
         {reason && ": "}
         <bdi>{reason}</bdi>
       </span>

@@ -1,10 +1,13 @@
 // Parses and builds links. The URL fragment names a room, a user's account, a message, an invitation or an owner's
 // secret. Browsers don't send fragments, so they never appear in server logs.
 
+import { parseRoute } from "../routing/route";
+
 export type Link =
   { room: string } | { person: string } | { message: string } | { join: string } | { own: string };
 
 export function linkOf(hash: string): Link | null {
+  if (parseRoute(hash)) return null;
   if (hash.startsWith("#message/")) return { message: hash.slice(1) };
   const [, person] = /^#person\/([\w-]+)$/.exec(hash) ?? [];
   if (person !== undefined) return { person };

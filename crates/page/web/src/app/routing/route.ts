@@ -1,0 +1,70 @@
+// What the app shows, and its address: `#/room/ID?thread=LINK&dialog=NAME`. A route holds no secrets, and opening one
+// never joins a room. Fragments without the leading slash are links: see `util/links.ts`.
+
+import type { ConversationId } from "../../types";
+
+/** The dialogs that have an address. To add one, name it here and render it in `ActiveDialog`. */
+const DIALOGS = [
+  "account",
+  "admin",
+  "browse",
+  "conversations",
+  "group",
+  "home_screen",
+  "invite",
+  "invite_to_room",
+  "members",
+  "restrictions",
+  "shortcuts",
+  "switcher",
+  "tokens",
+  "webhooks",
+] as const;
+
+/** The side panels. To add one, name it here and open it in `useRouting`. */
+const PANELS = ["search", "thread"] as const;
+
+export type DialogName = (typeof DIALOGS)[number];
+
+export interface Panel {
+  kind: (typeof PANELS)[number];
+  /** The search query, or the link of the thread's first message. Empty if there is none. */
+  value: string;
+}
+
+export interface Route {
+  /** Absent for a phone's list of conversations. */
+  conversation?: ConversationId | undefined;
+  panel?: Panel | undefined;
+  dialog?: DialogName | undefined;
+  /** The link of the message whose photo or video is in the viewer. */
+  viewer?: string | undefined;
+}
+
+export const dialogNamed = (name: unknown): DialogName | undefined => DIALOGS.find((known) => known === name);
+
+/** The route's URL fragment. */
+export function formatRoute({ conversation: id, panel, dialog, viewer }: Route): string {
+  const path = !id ? "" : "room" in id ? `room/${id.room}` : `person/${id.person}`;
+  const parameters = new URLSearchParams();
+  if (panel) parameters.set(panel.kind, panel.value);
+  if (dialog) parameters.set("dialog", dialog);
+  if (viewer) parameters.set("viewer", viewer);
+  const query = parameters.toString();
+  return `#/${path}${query && `?${query}`}`;
+}
+
+/** The route in a URL fragment, or null if it isn't one. Unknown parts are ignored. */
+export function parseRoute(hash: string): Route | null {
+  const [, path, query] = /^#\/([^?]*)(.*)$/.exec(hash) ?? [];
+  if (path === undefined) return null;
+  const [, type, id] = /^(room|person)\/([\w-]+)$/.exec(path) ?? [];
+  const parameters = new URLSearchParams(query);
+  const kind = PANELS.find((kind) => parameters.has(kind));
+  return {
+    conversation: id === undefined ? undefined : type === "room" ? { room: id } : { person: id },
+    panel: kind && { kind, value: parameters.get(kind) ?? "" },
+    dialog: dialogNamed(parameters.get("dialog")),
+    viewer: parameters.get("viewer") ?? undefined,
+  };
+}
