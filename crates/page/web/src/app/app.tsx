@@ -2,7 +2,7 @@
 // holds only view state.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Action, ActiveConversation, Snapshot } from "../types";
+import type { Action, ActiveConversation, Request, Snapshot } from "../types";
 import { router } from "./routing/router";
 import { useRouting } from "./routing/use-routing";
 import { Composer } from "./composer/composer";
@@ -114,8 +114,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     act(to);
     afterRender(focusComposer);
   };
-  const run = (text: string) => {
-    act({ run_command: text });
+  const send = (request: Request) => {
+    act({ request });
     timeline.current?.toEnd();
   };
   const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
@@ -286,7 +286,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             openMembers={hasMemberPanel ? null : () => setOpen({ kind: "members" })}
             openSearch={openSearch}
             openRoom={(beside) => setOpen({ kind: "room", beside: beside.getBoundingClientRect() })}
-            pins={() => run("/pins")}
+            pins={() => send("list_pins")}
           />
         )}
         <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
@@ -365,7 +365,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       </p>
       {open && (
         <ActiveDialog
-          {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
+          {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, send, setOpen }}
           messageActions={actions}
         />
       )}

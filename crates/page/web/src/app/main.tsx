@@ -190,11 +190,14 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
     if (isListed()) session.act({ open: link });
     return;
   }
-  // Commands only work once the first conversation is open.
+  // Requests only work once the first conversation is open.
   await until(session, () => snapshot().active !== null);
   if ("room" in link) session.act({ open_by_name: link.room });
   else if ("message" in link) session.act({ open_message: link.message });
-  else session.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
+  else
+    session.act({
+      request: "own" in link ? { claim_ownership: link.own } : { accept_invitation: link.join },
+    });
 }
 
 /** Resolves when `predicate` holds, or after `ms`. */

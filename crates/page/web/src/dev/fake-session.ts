@@ -13,6 +13,7 @@ import type {
   TimelineEntry,
   Viewport,
   Quote,
+  Request,
   Role,
   Snapshot,
   ConnectionState,
@@ -141,7 +142,7 @@ export class FakeSession implements ChatSession {
     else if ("set_draft" in act) {
       if (conversation) conversation.draft = act.set_draft;
       return;
-    } else if ("run_command" in act) this.#execute(act.run_command);
+    } else if ("request" in act) this.#handleRequest(act.request);
     else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
       // A direct conversation can be opened before it has any messages.
@@ -370,6 +371,12 @@ export class FakeSession implements ChatSession {
       return false;
     }
     return true;
+  }
+
+  #handleRequest(request: Request): void {
+    if (typeof request === "string") return;
+    if ("set_nick" in request) this.me = request.set_nick;
+    else if ("set_topic" in request && this.#active) this.#active.topic = request.set_topic;
   }
 
   #handleAccountAction(request: AccountAction): void {

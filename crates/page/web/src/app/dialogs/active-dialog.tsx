@@ -1,7 +1,7 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
-import type { Action, EntryId, Snapshot } from "../../types";
+import type { Action, EntryId, Request, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { UserCard, RoomCard } from "./user-and-room-cards";
 import { QuickSwitcher } from "./quick-switcher";
@@ -54,12 +54,12 @@ interface Props {
   /** Closes the dialog and performs an action that switches conversations. */
   go: (act: Action) => void;
   messageActions: MessageActions;
-  command: (text: string) => void;
+  send: (request: Request) => void;
   setOpen: (open: DialogState | null) => void;
 }
 
 export function ActiveDialog(props: Props) {
-  const { open, snapshot, session, leave, list, memberList, act, go, command, setOpen } = props;
+  const { open, snapshot, session, leave, list, memberList, act, go, send, setOpen } = props;
   const { active: conversation, me, clock_ms: now } = snapshot;
   const onClose = () => setOpen(null);
   const joined = snapshot.conversations;
@@ -78,7 +78,7 @@ export function ActiveDialog(props: Props) {
   if (open.kind === "shortcuts") return <ShortcutsDialog onClose={onClose} />;
   if (open.kind === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
-  if (open.kind === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
+  if (open.kind === "group") return <NewGroupDialog {...{ snapshot, send, onClose }} />;
   if (open.kind === "admin")
     return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen({ kind: "invite" })} />;
   if (open.kind === "tokens") return <TokensDialog {...{ session, now, onClose }} />;
@@ -122,7 +122,7 @@ export function ActiveDialog(props: Props) {
     );
   const { people } = conversation.members;
   const mine = people.find((person) => person.nick === me);
-  const card = { beside: open.beside, onClose, command };
+  const card = { beside: open.beside, onClose, send };
   const isMe = open.kind === "person" && (mine ? mine.account === open.account : open.nick === me);
   if (open.kind === "profile" || isMe) {
     return (

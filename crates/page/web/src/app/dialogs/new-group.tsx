@@ -1,21 +1,20 @@
 // The dialog that creates a private group from a list of users.
 
 import { useState } from "preact/hooks";
-import type { Snapshot } from "../../types";
+import type { Request, Snapshot } from "../../types";
 import { Avatar } from "../timeline/message-row";
 import { Dialog } from "../components/dialog";
 
 interface Props {
   snapshot: Snapshot;
-  /** Runs a slash command. */
-  command: (text: string) => void;
+  send: (request: Request) => void;
   onClose: () => void;
 }
 
 /** The most users that are suggested. Others can be typed. */
 const SUGGESTIONS_MAX = 40;
 
-export function NewGroupDialog({ snapshot, command, onClose }: Props) {
+export function NewGroupDialog({ snapshot, send, onClose }: Props) {
   const [chosen, setChosen] = useState<string[]>([]);
   const [typed, setTyped] = useState("");
   const there = snapshot.active?.members.people.map((person) => person.nick) ?? [];
@@ -35,7 +34,7 @@ export function NewGroupDialog({ snapshot, command, onClose }: Props) {
           event.preventDefault();
           if (!people.length) return;
           onClose();
-          command(`/group ${people.join(" ")}`);
+          send({ create_group: people });
         }}
       >
         <div class="chips">

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { PushState } from "../../types";
 import { playSound } from "../notifications";
 import { NotificationSetting } from "./notification-setting";
-import { type CardProps, Switch, closeAndRun } from "./user-and-room-cards";
+import { type CardProps, Switch, closeAndSend } from "./user-and-room-cards";
 import { type Theme, localSettings } from "../local-settings";
 import { Dialog } from "../components/dialog";
 import type { DialogName } from "../routing/route";
@@ -27,19 +27,19 @@ interface ProfileMenuProps extends CardProps {
 
 /** The user's own card, with this device's preferences. */
 export function ProfileMenu(props: ProfileMenuProps) {
-  const { beside, onClose, command, session, me, isAway, push, open } = props;
+  const { beside, onClose, send, session, me, isAway, push, open } = props;
   const [nick, setNick] = useState(me);
   const [theme, setTheme] = useState(localSettings.theme);
   const [hasSound, setSound] = useState(localSettings.hasSound);
   useEffect(() => session.act({ account: "load_account" }), [session]);
-  const runs = closeAndRun(onClose, command);
+  const handlerFor = closeAndSend(onClose, send);
   return (
     <Dialog name="Profile and settings" variant="card" beside={beside} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault();
           onClose();
-          if (nick.trim()) command(`/nick ${nick.trim()}`);
+          if (nick.trim()) send({ set_nick: nick.trim() });
         }}
       >
         <label>
@@ -55,7 +55,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
         {nick !== me && <button class="strong">Save nickname</button>}
       </form>
       <div class="menu">
-        <button onClick={runs(isAway ? "/back" : "/away")}>
+        <button onClick={handlerFor({ set_away: isAway ? null : "" })}>
           {isAway ? "Set yourself as active" : "Set yourself as away"}
         </button>
         <button onClick={() => open("account")}>My account</button>

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ActiveConversation, Member } from "../../types";
+import type { ActiveConversation, Member, Request } from "../../types";
 import { Confirm, ConfirmButton } from "../components/confirm";
 import { absenceOf } from "../layout/member-list";
 import { Avatar } from "../timeline/message-row";
@@ -11,11 +11,13 @@ import { ReleaseName } from "./release-name";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
 
+const DAY_MS = 86_400_000;
+
 export interface CardProps {
   beside: DOMRect;
   onClose: () => void;
-  /** Runs a slash command. */
-  command: (text: string) => void;
+  /** Sends a request. Its result appears in the timeline. */
+  send: (request: Request) => void;
 }
 
 interface UserCardProps extends CardProps {
@@ -32,18 +34,19 @@ interface UserCardProps extends CardProps {
   write: () => void;
 }
 
-/** Makes click handlers that close the card and run a command. */
-export const closeAndRun = (close: () => void, command: (text: string) => void) => (text: string) => () => {
-  close();
-  command(text);
-};
+/** Makes click handlers that close the card and send a request. */
+export const closeAndSend =
+  (close: () => void, send: (request: Request) => void) => (request: Request) => () => {
+    close();
+    send(request);
+  };
 
 /** The card of another user. */
 export function UserCard(props: UserCardProps) {
-  const { beside, onClose, command, session, account, nick, person, room, role, now, write } = props;
+  const { beside, onClose, send, session, account, nick, person, room, role, now, write } = props;
   // Loads whether the current user is the owner.
   useEffect(() => session.act({ account: "load_account" }), [session]);
-  const runs = closeAndRun(onClose, command);
+  const handlerFor = closeAndSend(onClose, send);
   const isGone = !person || (person.presence !== "online" && "offline" in person.presence);
   return (
     <Dialog name={nick} variant="card" beside={beside} onClose={onClose}>
@@ -61,13 +64,13 @@ export function UserCard(props: UserCardProps) {
           Message <bdi>{nick}</bdi>
         </button>
         {person && (
-          <button onClick={runs(`/ignore ${nick}`)}>
+          <button onClick={handlerFor({ ignore: nick })}>
             Block <bdi>{nick}</bdi>
           </button>
         )}
       </div>
       {role !== "member" && person && person.role !== "founder" && (
-        <Moderation {...{ session, room, person, runs }} />
+        <Moderation {...{ session, room, person, handlerFor }} />
       )}
       {isGone && session.accountState().is_owner && (
         <More name="Owner actions">
@@ -80,20 +83,20 @@ export function UserCard(props: UserCardProps) {
 
 interface ModerationProps extends Pick<UserCardProps, "session" | "room"> {
   person: Member;
-  runs: (text: string) => () => void;
+  handlerFor: (request: Request) => () => void;
 }
 
 /** What a moderator can do about a member of the room. */
-function Moderation({ session, room, person: { account, nick, role }, runs }: ModerationProps) {
+function Moderation({ session, room, person: { account, nick, role }, handlerFor }: ModerationProps) {
   useEffect(() => session.act({ account: { load_read_only: { room, account } } }), [session, room, account]);
   const known = session.accountState().read_only;
   return (
     <More name="Moderate">
-      <button onClick={runs(role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
+      <button onClick={handlerFor({ set_moderator: [nick, role !== "moderator"] })}>
         {role === "moderator" ? "Remove moderator role" : "Make moderator"}
       </button>
       {known?.room === room && known.account === account && (
-        <button onClick={runs(known.is_read_only ? `/unquiet ${nick}` : `/quiet ${nick}`)}>
+        <button onClick={handlerFor({ set_read_only: [nick, !known.is_read_only] })}>
           {known.is_read_only ? "Allow posting again" : "Make read-only"}
         </button>
       )}
@@ -101,21 +104,21 @@ function Moderation({ session, room, person: { account, nick, role }, runs }: Mo
       <ConfirmButton
         title={`Remove ${nick} from this room?`}
         action="Remove from room"
-        onConfirm={runs(`/kick ${nick}`)}
+        onConfirm={handlerFor({ kick: { nick, reason: "" } })}
       >
         They can rejoin a public room. To return to a private room, they need a new invitation.
       </ConfirmButton>
       <ConfirmButton
         title={`Ban ${nick} for a day?`}
         action="Ban for a day"
-        onConfirm={runs(`/ban ${nick} 1d`)}
+        onConfirm={handlerFor({ ban: { nick, duration_ms: DAY_MS, reason: "" } })}
       >
         They are removed from this room and can't rejoin for 24 hours.
       </ConfirmButton>
       <ConfirmButton
         title={`Ban ${nick} permanently?`}
         action="Ban permanently"
-        onConfirm={runs(`/ban ${nick}`)}
+        onConfirm={handlerFor({ ban: { nick, duration_ms: 0, reason: "" } })}
       >
         They are removed from this room and can't rejoin unless a moderator lifts the ban with /unban.
       </ConfirmButton>
@@ -166,9 +169,9 @@ interface RoomProps extends CardProps {
 
 /** The card of a room or direct conversation. */
 export function RoomCard(props: RoomProps) {
-  const { beside, onClose, command, conversation, rules, isMuted, mute, leave, invite, openWebhooks } = props;
+  const { beside, onClose, send, conversation, rules, isMuted, mute, leave, invite, openWebhooks } = props;
   const [topic, setTopic] = useState(conversation.topic);
-  const runs = closeAndRun(onClose, command);
+  const handlerFor = closeAndSend(onClose, send);
   const isRoom = "room" in conversation.id;
   const isModerator = isRoom && conversation.role !== "member";
   return (
@@ -182,7 +185,7 @@ export function RoomCard(props: RoomProps) {
           onSubmit={(event) => {
             event.preventDefault();
             onClose();
-            command(topic.trim() ? `/topic ${topic.trim()}` : "/topic -delete");
+            send({ set_topic: topic.trim() });
           }}
         >
           <label>
@@ -198,7 +201,7 @@ export function RoomCard(props: RoomProps) {
         </form>
       )}
       <div class="menu">
-        {isRoom && <button onClick={runs("/pins")}>Pinned messages</button>}
+        {isRoom && <button onClick={handlerFor("list_pins")}>Pinned messages</button>}
         {isRoom && (
           <button aria-haspopup="dialog" onClick={props.openRestrictions}>
             Key, limit and bans
@@ -210,7 +213,7 @@ export function RoomCard(props: RoomProps) {
           <Switch
             name="Notify me of all messages"
             isOn={conversation.notifies_all}
-            toggle={runs(conversation.notifies_all ? "/notify mentions" : "/notify all")}
+            toggle={handlerFor({ set_notify_all: !conversation.notifies_all })}
           />
         )}
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
@@ -224,56 +227,56 @@ export function RoomCard(props: RoomProps) {
           </button>
         )}
       </div>
-      {isModerator && <RoomSettings {...{ conversation, rules, command, runs, openWebhooks }} />}
+      {isModerator && <RoomSettings {...{ conversation, rules, send, handlerFor, openWebhooks }} />}
     </Dialog>
   );
 }
 
-interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "command" | "openWebhooks"> {
-  runs: (text: string) => () => void;
+interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "send" | "openWebhooks"> {
+  handlerFor: (request: Request) => () => void;
 }
 
 /** The room's settings, for moderators. */
-function RoomSettings({ conversation, rules, command, runs, openWebhooks }: RoomSettingsProps) {
+function RoomSettings({ conversation, rules, send, handlerFor, openWebhooks }: RoomSettingsProps) {
   const [name, setName] = useState(conversation.name);
   // Servers report settings at most once a second, so switches update optimistically.
   const [toggled, setToggled] = useState<string[]>([]);
   useEffect(() => setToggled([]), [rules.join()]);
   const [isOpening, setOpening] = useState(false);
   const isOn = (rule: string) => rules.includes(rule) !== toggled.includes(rule);
-  const toggle = (rule: string, to: string) => {
+  const toggle = (rule: string, request: Request) => {
     setToggled(toggled.includes(rule) ? toggled.filter((one) => one !== rule) : [...toggled, rule]);
-    command(`/room ${to}`);
+    send(request);
   };
-  const rule = (title: string, on: string, off: string) => (
-    <Switch name={title} isOn={isOn(on)} toggle={() => toggle(on, isOn(on) ? off : on)} />
+  const rule = (title: string, name: string, request: (isOn: boolean) => Request) => (
+    <Switch name={title} isOn={isOn(name)} toggle={() => toggle(name, request(!isOn(name)))} />
   );
   return (
     <More name="Room settings">
       <Switch
         name="Private room"
         isOn={isOn("invited")}
-        toggle={() => (isOn("invited") ? setOpening(true) : toggle("invited", "invited"))}
+        toggle={() => (isOn("invited") ? setOpening(true) : toggle("invited", { set_private: true }))}
       />
       {isOpening && (
         <Confirm
           title={`Make ${conversation.name} public?`}
           action="Make public"
-          onConfirm={() => toggle("invited", "open")}
+          onConfirm={() => toggle("invited", { set_private: false })}
           onClose={() => setOpening(false)}
         >
           Everyone in this chat will be able to read it, including all earlier messages.
         </Confirm>
       )}
-      {rule("Hide from the room directory", "hidden", "listed")}
-      {rule("Only moderators can post", "ops", "all")}
+      {rule("Hide from the room directory", "hidden", (isOn) => ({ set_hidden: isOn }))}
+      {rule("Only moderators can post", "ops", (isOn) => ({ set_moderated: isOn }))}
       <button aria-haspopup="dialog" onClick={openWebhooks}>
         Webhooks
       </button>
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          runs(`/rename ${name.trim()}`)();
+          handlerFor({ rename_room: name.trim() })();
         }}
       >
         <label>
@@ -286,7 +289,7 @@ function RoomSettings({ conversation, rules, command, runs, openWebhooks }: Room
         <ConfirmButton
           title={`Delete ${conversation.name}?`}
           action="Delete room"
-          onConfirm={runs(`/delete ${conversation.name}`)}
+          onConfirm={handlerFor({ delete_room: conversation.name })}
         >
           The room and all its messages are deleted for everyone. This can't be undone.
         </ConfirmButton>

@@ -2,7 +2,7 @@
 // change them.
 
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { RoomRestrictions } from "../../types";
+import type { RestrictionKind, RoomRestrictions } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { Field, RequestForm } from "../components/request-form";
@@ -10,8 +10,7 @@ import { Switch } from "../dialogs/user-and-room-cards";
 
 /** A kind of restriction that has values. */
 interface Kind {
-  /** Its name in the arguments of `/room`. */
-  name: string;
+  name: RestrictionKind;
   title: string;
   effect: string;
   /** The label of the field for a new value. */
@@ -44,21 +43,21 @@ const KINDS: Kind[] = [
     values: ({ voiced }) => voiced,
   },
   {
-    name: "ban-mask",
+    name: "ban_mask",
     title: "Ban",
     effect: "People who match can't join or read the room. Members who match can't post.",
     field: MASK_FIELD,
     values: ({ ban_masks }) => ban_masks,
   },
   {
-    name: "except-mask",
+    name: "except_mask",
     title: "Ban exception",
     effect: "Ban masks don't apply to people who match.",
     field: MASK_FIELD,
     values: ({ except_masks }) => except_masks,
   },
   {
-    name: "invite-mask",
+    name: "invite_mask",
     title: "Standing invitation",
     effect: "Anyone who takes a matching name can join, even if the room is private.",
     field: MASK_FIELD,
@@ -86,9 +85,9 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
   const state = isRequested ? session.accountState() : undefined;
   const all = state?.restrictions?.room === room ? state.restrictions : undefined;
   const error = !isAdding && typeof state?.status === "object" ? state.status.failed : undefined;
-  const change = (setting: string) => {
+  const change = (kind: RestrictionKind, value: string, on: boolean) => {
     setAdding(false);
-    session.act({ account: { restrict: [room, setting] } });
+    session.act({ account: { set_restriction: { room, kind, value, on } } });
   };
   const rows = all ? KINDS.flatMap((kind) => kind.values(all).map((value) => ({ kind, value }))) : [];
   const title = `Restrictions of ${name}`;
@@ -108,7 +107,7 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
               name="Only moderators can set the topic"
               isOn={all.is_topic_locked}
               isOff={!isModerator}
-              toggle={() => change(all.is_topic_locked ? "no topic-lock" : "topic-lock")}
+              toggle={() => change("topic_lock", "", !all.is_topic_locked)}
             />
           </div>
           <section aria-label="Current restrictions">
@@ -123,7 +122,7 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
                   {isModerator && (
                     <button
                       aria-label={`Remove ${kind.title.toLowerCase()} ${value}`}
-                      onClick={() => change(`no ${kind.name} ${value}`)}
+                      onClick={() => change(kind.name, value, false)}
                     >
                       Remove
                     </button>
@@ -149,9 +148,9 @@ function AddRestriction(props: Pick<Props, "session" | "room"> & { onRequest: ()
         session={props.session}
         submitLabel="Save"
         request={() => {
-          if (!value.trim()) return null;
+          if (!kind || !value.trim()) return null;
           props.onRequest();
-          return { restrict: [props.room, `${name} ${value.trim()}`] };
+          return { set_restriction: { room: props.room, kind: kind.name, value: value.trim(), on: true } };
         }}
         onDone={() => setValue("")}
       >

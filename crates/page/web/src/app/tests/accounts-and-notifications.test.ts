@@ -64,9 +64,9 @@ test("making a room public first warns that its history becomes readable", async
   await page.getByText("Room settings").click();
   await page.getByRole("switch", { name: "Private room" }).click();
   await page.getByText("including all earlier messages").waitFor();
-  expect(await sentActions(page)).not.toContainEqual({ run_command: "/room open" });
+  expect(await sentActions(page)).not.toContainEqual({ request: { set_private: false } });
   await page.getByRole("button", { name: "Make public" }).click();
-  expect(await sentActions(page)).toContainEqual({ run_command: "/room open" });
+  expect(await sentActions(page)).toContainEqual({ request: { set_private: false } });
 });
 
 test("the owner can release the name of an offline user", async () => {
@@ -99,7 +99,7 @@ test("a private group includes both selected and typed users", async () => {
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
   await page.getByLabel("Add others by nickname").fill("ann, @bob");
   await page.keyboard.press("Enter");
-  expect(await sentActions(page)).toContainEqual({ run_command: "/group cook ann @bob" });
+  expect(await sentActions(page)).toContainEqual({ request: { create_group: ["cook", "ann", "@bob"] } });
 });
 
 test("a user's card opens a direct conversation by account, not by nickname", async () => {

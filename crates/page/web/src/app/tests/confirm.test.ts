@@ -12,10 +12,14 @@ test.each<[string, string, Action]>([
   ["Transfer ownership", `${PEOPLE} > cook`, { account: { set_cluster_role: ["account-cook", "founder"] } }],
   ["Suspend", `${PEOPLE} > cook`, { account: { suspend: ["account-cook", ""] } }],
   ["Release name", `${PEOPLE} > skipper`, { account: { release_name: "account-skipper" } }],
-  ["Remove from room", "cook > Moderate", { run_command: "/kick cook" }],
-  ["Ban for a day", "cook > Moderate", { run_command: "/ban cook 1d" }],
-  ["Ban permanently", "cook > Moderate", { run_command: "/ban cook" }],
-  ["Delete room", "About deck > Room settings", { run_command: "/delete deck" }],
+  ["Remove from room", "cook > Moderate", { request: { kick: { nick: "cook", reason: "" } } }],
+  [
+    "Ban for a day",
+    "cook > Moderate",
+    { request: { ban: { nick: "cook", duration_ms: 86_400_000, reason: "" } } },
+  ],
+  ["Ban permanently", "cook > Moderate", { request: { ban: { nick: "cook", duration_ms: 0, reason: "" } } }],
+  ["Delete room", "About deck > Room settings", { request: { delete_room: "deck" } }],
   ["Leave room", "watch-plan > About watch-plan", { leave: { room: "room-watch-plan" } }],
 ])("%s happens only after a confirmation", async (name, path, action) => {
   const page = await chatty.open("/?scene=owner");
@@ -44,15 +48,15 @@ test("an unsent message is discarded only after a confirmation", async () => {
 
 test("a moderator is offered either read-only or posting, whichever would be a change", async () => {
   const page = await chatty.open("/?scene=owner");
-  for (const [nick, offer, command] of [
-    ["cook", "Make read-only", "/quiet cook"],
-    ["radio", "Allow posting again", "/unquiet radio"],
+  for (const [nick, offer, isReadOnly] of [
+    ["cook", "Make read-only", true],
+    ["radio", "Allow posting again", false],
   ] as const) {
     await page.getByRole("complementary").getByRole("button", { name: nick }).click();
     await page.getByText("Moderate").click();
     const buttons = page.getByRole("button", { name: /read-only|posting/ });
     await expect.poll(() => buttons.allTextContents()).toEqual([offer]);
     await buttons.click();
-    expect(await sentActions(page)).toContainEqual({ run_command: command });
+    expect(await sentActions(page)).toContainEqual({ request: { set_read_only: [nick, isReadOnly] } });
   }
 });

@@ -138,7 +138,7 @@ test("the room menu turns on notifications for all messages", async () => {
   const page = await chatty.open();
   await button(page, "About deck").click();
   await page.getByRole("switch", { name: "Notify me of all messages" }).click();
-  expect(await sentActions(page)).toContainEqual({ run_command: "/notify all" });
+  expect(await sentActions(page)).toContainEqual({ request: { set_notify_all: true } });
 });
 
 test("an iPhone explains the Home Screen, and has a guest set a password first", async () => {

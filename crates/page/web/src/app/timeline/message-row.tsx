@@ -214,12 +214,12 @@ function DeliveryStatus({
       </span>
     );
   }
-  const [kind, reason] =
+  const [label, reason] =
     "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
   return (
     <span class="state unsaid">
       <span>
-        {kind}
+        {label}
         {reason && ": "}
         <bdi>{reason}</bdi>
       </span>
