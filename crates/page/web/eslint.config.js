@@ -2,6 +2,12 @@ import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import tseslint from "typescript-eslint";
 
+/** Declares global variables, separated by spaces, for the files that match. */
+export const globals = (files, names) => ({
+  files: [files],
+  languageOptions: { globals: Object.fromEntries(names.split(" ").map((name) => [name, "readonly"])) },
+});
+
 export default defineConfig(
   globalIgnores(["machine", "src/types.ts"]),
   js.configs.recommended,
@@ -16,19 +22,6 @@ export default defineConfig(
     },
     rules: { "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }] },
   },
-  {
-    files: ["static/*.js"],
-    languageOptions: {
-      globals: {
-        addEventListener: "readonly",
-        document: "readonly",
-        localStorage: "readonly",
-        matchMedia: "readonly",
-      },
-    },
-  },
-  {
-    files: ["*.js"],
-    languageOptions: { globals: { console: "readonly", process: "readonly" } },
-  },
+  globals("static/*.js", "addEventListener document localStorage matchMedia"),
+  globals("*.js", "console process"),
 );

@@ -10,6 +10,7 @@ import { build } from "esbuild";
 import { type BrowserContextOptions, type Page, type ViewportSize, chromium } from "playwright-core";
 import { inject } from "vitest";
 import { emojiData } from "../../emoji-data.js";
+import { WAIT_MS } from "./timeouts";
 
 const WEB = fileURLToPath(new URL("../..", import.meta.url));
 const POLICY =
@@ -99,6 +100,11 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   const newPage = async (options: BrowserContextOptions) => {
     // Disable animations, so that tests don't wait for them.
     const page = await browser.newPage({ reducedMotion: "reduce", ...options });
+    page.setDefaultTimeout(WAIT_MS);
+    // A request fails when the test drops it, and never because the machine is slow.
+    await page.addInitScript(() => {
+      AbortSignal.timeout = () => new AbortController().signal;
+    });
     page.on("console", (said) => said.type() === "error" && complaints.push(said.text()));
     page.on("pageerror", (error) => complaints.push(String(error)));
     return page;

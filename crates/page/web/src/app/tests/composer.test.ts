@@ -74,6 +74,9 @@ test("a 100 KB draft is not synced on every keystroke, and is sent in full", asy
   const before = await drafts();
   await page.evaluate(() => {
     const field = document.querySelector("textarea");
+    // The keystrokes come at the same instant, however slow the machine is.
+    const now = performance.now();
+    performance.now = () => now;
     for (let nth = 0; nth < 20; nth++) {
       field?.setRangeText("!", field.selectionStart, field.selectionEnd, "end");
       field?.dispatchEvent(new InputEvent("input", { bubbles: true }));

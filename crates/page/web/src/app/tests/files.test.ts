@@ -11,7 +11,17 @@ import { fileSummary } from "../../dev/fake-files";
 import type { FileSummary } from "../../types";
 import { formatSize } from "../files/file-parts";
 import { PIECE_BYTES } from "../files/upload";
-import { PHONE, button, clickAction, composer, message, sentActions, site, timeline } from "./helpers";
+import {
+  PHONE,
+  button,
+  clickAction,
+  composer,
+  message,
+  sentActions,
+  site,
+  timeline,
+  suspendLongTimers,
+} from "./helpers";
 
 const chatty = await site();
 const servers = await FakeFileServers.start();
@@ -25,7 +35,6 @@ afterAll(() => {
 
 /** The place that `jpeg` puts in a photo's metadata. */
 const LOCATION = "54.3233N 10.1228E";
-const POLL = { timeout: 20_000 };
 
 /** Each page gets its own storage, so that no test resumes another's upload. */
 async function open(options = {}, scene = ""): Promise<Page> {
@@ -153,8 +162,8 @@ test("a photo that can't be stripped is sent only as the original, and a GIF sta
   expect((await sentFiles(page)).map(({ file }) => file.name)).toEqual(["dot.gif"]);
   await dialog(page).getByLabel("Send the original").check();
   await button(dialog(page), "Send").click();
-  await expect.poll(() => servers.content("deck.heic"), POLL).toEqual(heic);
-  await expect.poll(() => servers.content("dot.gif"), POLL).toEqual(gif);
+  await expect.poll(() => servers.content("deck.heic")).toEqual(heic);
+  await expect.poll(() => servers.content("dot.gif")).toEqual(gif);
 });
 
 test("a file over the limit is refused before anything is sent", async () => {
@@ -210,7 +219,7 @@ test("an upload continues on another server, and after a reload, without sending
   servers.fault = ({ server, part }) =>
     Number(part) >= 4 ? "hang" : server === 0 && Number(part) >= 2 && "drop";
   await send(page, file("log.pdf", bytes));
-  await expect.poll(() => putParts().sort(), POLL).toEqual(["0", "1", "2", "3", "hashes"]);
+  await expect.poll(() => putParts().sort()).toEqual(["0", "1", "2", "3", "hashes"]);
   await page.getByText(/^Uploading, .* of 3.1 MB$/).waitFor();
   page.on("dialog", (question) => void question.accept());
   servers.fault = () => false;
@@ -225,7 +234,7 @@ test("an upload continues on another server, and after a reload, without sending
       const database = await done(indexedDB.open("chatty uploads"));
       return done(database.transaction("kept").objectStore("kept").count());
     });
-  await expect.poll(stored, POLL).toBe(0);
+  await expect.poll(stored).toBe(0);
 });
 
 test("a refused upload says why and can be retried, and cancelling removes the message", async () => {
@@ -292,7 +301,7 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await viewer("one.jpg").waitFor();
   await loaded(page, ".viewer img");
   await page.locator(".viewer img").click();
-  await expect.poll(async () => (await page.locator(".viewer img").boundingBox())?.height, POLL).toBe(1200);
+  await expect.poll(async () => (await page.locator(".viewer img").boundingBox())?.height).toBe(1200);
   await page.keyboard.press("Escape");
   await viewer("one.jpg").waitFor({ state: "detached" });
 
@@ -350,18 +359,19 @@ test("audio seeks, and continues at the same position on another server", async 
   const audio = page.locator("audio");
   await audio.click({ position: { x: 24, y: 19 } });
   const time = () => audio.evaluate((audio: HTMLAudioElement) => audio.currentTime);
-  await expect.poll(time, POLL).toBeGreaterThan(0);
+  await expect.poll(time).toBeGreaterThan(0);
   await audio.evaluate((audio: HTMLAudioElement) => (audio.currentTime = 500));
-  await expect.poll(time, POLL).toBeGreaterThan(500.1);
+  await expect.poll(time).toBeGreaterThan(500.1);
   expect(await audio.getAttribute("src")).toContain(servers.origins[1]);
 });
 
 test("a video gets a thumbnail, and plays in the viewer", async () => {
   const page = await open();
+  await suspendLongTimers(page);
   await send(page, file("waves.webm", await readFile("src/dev/waves.webm"), "video/webm"));
   await button(page, "Play waves.webm").click();
   const time = () => page.locator("video").evaluate((video: HTMLVideoElement) => video.currentTime);
-  await expect.poll(time, POLL).toBeGreaterThan(0);
+  await expect.poll(time).toBeGreaterThan(0);
   expect((await sentFiles(page))[0]?.file).toMatchObject({
     dimensions: [64, 48],
     thumbnail: expect.any(Array) as unknown,

@@ -53,3 +53,11 @@ export const receive = (page: Page, text: string, conversationId?: ConversationI
 /** Waits until pending changes are rendered. */
 export const rendered = (page: Page) =>
   page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
+/** Keeps new timers of two seconds or more from firing, so that a slow machine misses no toast or deadline. */
+export const suspendLongTimers = (page: Page): Promise<void> =>
+  page.evaluate(() => {
+    const start = window.setTimeout.bind(window);
+    const setTimeout = (handler: TimerHandler, ms = 0, ...rest: unknown[]) =>
+      ms < 2000 ? start(handler, ms, ...rest) : 0;
+    Object.assign(window, { setTimeout });
+  });

@@ -13,6 +13,7 @@ import {
   sentActions,
   site,
   texts,
+  suspendLongTimers,
 } from "./helpers";
 
 const chatty = await site();
@@ -162,6 +163,7 @@ test("a long press opens a message's menu or its reactions, and a tap does not",
 
 test("a message's text and link can be copied, and the link opens in the same tab", async () => {
   const page = await chatty.open(DISCUSSION, { permissions: ["clipboard-read", "clipboard-write"] });
+  await suspendLongTimers(page);
   const copy = async (what: string, confirmation: string) => {
     await clickAction(message(page, "Gale warning"), "More actions");
     await button(page, what).click();

@@ -68,8 +68,7 @@ async function open(options = {}, answer: NotificationPermission = "granted"): P
 }
 
 const subscribed = (nth: number) => ({ subscribe_push: [`endpoint-${String(nth)}`, "04ff", "0a"] });
-const sends = (page: Page, action: object) =>
-  expect.poll(() => sentActions(page), { timeout: 20_000 }).toContainEqual(action);
+const sends = (page: Page, action: object) => expect.poll(() => sentActions(page)).toContainEqual(action);
 const notificationSwitch = (page: Page) => page.getByRole("switch", { name: /^Notify me of mentions/ });
 const openSettings = (page: Page) => button(page, "bosun profile and settings").click();
 

@@ -8,6 +8,7 @@ import { Database, UPLOADS_DATABASE } from "../database.js";
 import { Session } from "../session.js";
 import { Browser, type Page } from "../../dev/fake-browser.js";
 import { NO_GUESTS, FakeServers } from "../../dev/fake-servers.js";
+import { WAIT_MS } from "../../dev/timeouts.js";
 
 const [S1, S2] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
 const viewport = { count: 20, last: null };
@@ -15,10 +16,17 @@ let servers: FakeServers;
 let browser: Browser;
 
 beforeAll(() => {
+  // This clock only advances while the process runs, so a stalled machine trips none of the session's timeouts.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"], shouldAdvanceTime: true });
   initSync({ module: readFileSync("machine/chatty_page_bg.wasm") });
 });
 
 beforeEach(() => {
+  vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), ms);
+    return controller.signal;
+  });
   servers = new FakeServers();
   browser = new Browser(servers);
 });
@@ -28,8 +36,8 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Waits for an assertion to pass. The long timeout allows for busy machines. */
-const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: 30_000 });
+/** Waits for an assertion to pass. */
+const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: WAIT_MS });
 
 async function open(page: Page): Promise<Session> {
   const session = await Session.open({}, page);

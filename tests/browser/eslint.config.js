@@ -1,0 +1,12 @@
+// `scripts/page test` lints this folder with the web app's rules.
+
+import rules, { globals } from "../../crates/page/web/eslint.config.js";
+
+export default [
+  ...rules,
+  globals("*.js", "Buffer URL"),
+  // Parts of the driver run in a page or a service worker.
+  globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),
+  globals("driver.js", "document localStorage MutationObserver PushManager ServiceWorkerRegistration window"),
+  globals("driver.js", "clients dispatchEvent NotificationEvent registration WindowClient"),
+];
