@@ -18,9 +18,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import { chromium } from "playwright-core";
 
 /** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
-const PATIENCE_MS = 20_000;
+const WAIT_MS = 20_000;
 /** How long an expression may take: some scroll back through thousands of messages. */
-const RUNS_MS = 60_000;
+const EVALUATE_MS = 60_000;
 
 // The browser connects only to the test servers.
 const args = [
@@ -40,31 +40,31 @@ const browser = await chromium.launch({
   args,
 });
 /** Each user has their own browser profile. */
-const people = new Map();
+const users = new Map();
 const tabs = [];
 /** The device that new profiles emulate. */
 let device = { viewport: { width: 1280, height: 800 } };
 
-async function profile_of(who) {
-  if (!people.has(who)) {
+async function profile_of(user) {
+  if (!users.has(user)) {
     const profile = await browser.newContext({
       ...device,
       // The cluster page animates constantly and would be redrawn 60 times a second.
       reducedMotion: "reduce",
     });
-    profile.setDefaultTimeout(PATIENCE_MS);
-    people.set(who, profile);
+    profile.setDefaultTimeout(WAIT_MS);
+    users.set(user, profile);
   }
-  return people.get(who);
+  return users.get(user);
 }
 
-const deeds = {
+const commands = {
   phones() {
     device = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
   },
   /** Opens a tab and returns its number. */
-  async open(who, address) {
-    const tab = await (await profile_of(who)).newPage();
+  async open(user, address) {
+    const tab = await (await profile_of(user)).newPage();
     await tab.goto(address);
     return tabs.push(tab) - 1;
   },
@@ -81,12 +81,12 @@ const deeds = {
   },
   /** Clicks a button that opens the file picker, and chooses a file. */
   async choose_file(tab, button, path) {
-    const [picker] = await Promise.all([tabs[tab].waitForEvent("filechooser"), deeds.clicks(tab, button)]);
+    const [picker] = await Promise.all([tabs[tab].waitForEvent("filechooser"), commands.clicks(tab, button)]);
     await picker.setFiles(path);
   },
   /** Clicks a button that downloads a file, and returns where it was saved. */
   async download(tab, button) {
-    const [saved] = await Promise.all([tabs[tab].waitForEvent("download"), deeds.clicks(tab, button)]);
+    const [saved] = await Promise.all([tabs[tab].waitForEvent("download"), commands.clicks(tab, button)]);
     return saved.path();
   },
   reloads: (tab) => tabs[tab].reload().then(() => null),
@@ -103,9 +103,9 @@ const deeds = {
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
   /** Returns the page's content once it differs from `before`. */
   async look(tab, before) {
-    for (const deadline = Date.now() + PATIENCE_MS; ; await pause(20)) {
+    for (const deadline = Date.now() + WAIT_MS; ; await pause(20)) {
       try {
-        return await tabs[tab].evaluate(look, { before, patience: PATIENCE_MS });
+        return await tabs[tab].evaluate(look, { before, wait_ms: WAIT_MS });
       } catch (error) {
         // If the page reloads meanwhile, read it again. One reload can interrupt several attempts.
         if (!String(error).includes("context was destroyed") || Date.now() > deadline) throw error;
@@ -113,7 +113,7 @@ const deeds = {
     }
   },
   /** Evaluates an expression, with a timeout so that it cannot outlive its test. */
-  runs: (tab, script) => Promise.race([tabs[tab].evaluate(script), late()]),
+  runs: (tab, script) => Promise.race([tabs[tab].evaluate(script), timeout()]),
   /** Returns a page's memory use in bytes, after garbage collection. */
   async weighs(tab) {
     const session = await tabs[tab].context().newCDPSession(tabs[tab]);
@@ -136,27 +136,27 @@ const deeds = {
   },
   /** Serves an empty page from an unrelated origin and returns its URL. */
   async site() {
-    const site = createServer((_, answer) => answer.setHeader("content-type", "text/html").end());
+    const site = createServer((_, response) => response.setHeader("content-type", "text/html").end());
     await once(site.listen(0, "127.0.0.1").unref(), "listening");
     return `http://127.0.0.1:${site.address().port}/`;
   },
   /** Acts as this machine's DNS server, resolving every name to these addresses. */
   async names(...addresses) {
     const socket = createSocket("udp4");
-    socket.on("message", (asked, { port, address }) => socket.send(told(asked, addresses), port, address));
+    socket.on("message", (query, { port, address }) => socket.send(dns_response(query, addresses), port, address));
     socket.bind(53, "127.0.0.1").unref();
     await once(socket, "listening");
   },
   /** Allows notifications, and replaces the push service with one that hands out this subscription. */
-  async allows_push(who, subscription) {
-    const profile = await profile_of(who);
+  async allows_push(user, subscription) {
+    const profile = await profile_of(user);
     await profile.addInitScript(stub_push_manager, subscription);
     await profile.addInitScript(lock_while_showing);
     await profile.grantPermissions(["notifications"]);
   },
   /** Delivers a decrypted push to the user's service worker. */
-  async delivers_push(who, data) {
-    const profile = await profile_of(who);
+  async delivers_push(user, data) {
+    const profile = await profile_of(user);
     // DevTools needs a tab, but not one of the app.
     const blank = await profile.newPage();
     const session = await profile.newCDPSession(blank);
@@ -164,18 +164,18 @@ const deeds = {
       session.on("ServiceWorker.workerRegistrationUpdated", ({ registrations: [one] }) => one && done(one)),
     );
     await session.send("ServiceWorker.enable");
-    const { registrationId, scopeURL } = await Promise.race([registered, late()]);
+    const { registrationId, scopeURL } = await Promise.race([registered, timeout()]);
     const { origin } = new URL(scopeURL);
-    await worker_of(who).evaluate(lock_while_showing);
+    await worker_of(user).evaluate(lock_while_showing);
     await session.send("ServiceWorker.deliverPushMessage", { origin, registrationId, data });
   },
-  notifications: (who) =>
-    worker_of(who).evaluate(async () => {
+  notifications: (user) =>
+    worker_of(user).evaluate(async () => {
       const shown = await navigator.locks.request("showing", () => registration.getNotifications());
       return shown.map(({ title, body, renotify }) => ({ title, body, renotify }));
     }),
   /** Clicks the user's notification. Returns the address of the window that this would open, if any. */
-  clicks_notification: (who) => worker_of(who).evaluate(click_notification),
+  clicks_notification: (user) => worker_of(user).evaluate(click_notification),
   /** Returns the browser's process ids. */
   async processes() {
     const session = await browser.newBrowserCDPSession();
@@ -184,7 +184,7 @@ const deeds = {
   },
 };
 
-const worker_of = (who) => people.get(who).serviceWorkers().at(-1);
+const worker_of = (user) => users.get(user).serviceWorkers().at(-1);
 
 /** Runs in a page. Without it, the browser would contact its maker's push service. */
 function stub_push_manager({ endpoint, ...keys }) {
@@ -231,77 +231,77 @@ async function click_notification() {
 }
 
 /** Rejects when an expression times out. The timer does not keep the driver running. */
-async function late() {
-  await pause(RUNS_MS, null, { ref: false });
-  throw new Error(`no value after ${RUNS_MS / 1000} s`);
+async function timeout() {
+  await pause(EVALUATE_MS, null, { ref: false });
+  throw new Error(`no value after ${EVALUATE_MS / 1000} s`);
 }
 
 /** Builds the response to a DNS query (RFC 1035, section 4). It only contains IPv4 addresses. */
-function told(asked, addresses) {
-  const end = asked.indexOf(0, 12) + 5;
-  const found = asked.readUInt16BE(end - 4) === 1 ? addresses : [];
+function dns_response(query, addresses) {
+  const end = query.indexOf(0, 12) + 5;
+  const found = query.readUInt16BE(end - 4) === 1 ? addresses : [];
   const head = Buffer.from("000081800001000000000000", "hex");
-  asked.copy(head, 0, 0, 2);
+  query.copy(head, 0, 0, 2);
   head[7] = found.length;
   // A pointer to the name at offset 12, type A, a TTL of one minute, and four bytes of data.
   const record = (address) => [
     Buffer.from("c00c000100010000003c0004", "hex"),
     Buffer.from(address.split(".")),
   ];
-  return Buffer.concat([head, asked.subarray(12, end), ...found.flatMap(record)]);
+  return Buffer.concat([head, query.subarray(12, end), ...found.flatMap(record)]);
 }
 
 /**
  * Returns the page's content as rows comparable to a terminal screen: see `tests/src/recording.rs`. If it still equals
- * `before`, waits until it changes or `patience` runs out, so that the caller can give up.
+ * `before`, waits until it changes or `wait_ms` runs out, so that the caller can give up.
  */
-function look({ before, patience }) {
+function look({ before, wait_ms }) {
   const all = (what, within = document) => [...(within?.querySelectorAll(what) ?? [])];
   const text = (what, within = document) => within?.querySelector(what)?.textContent ?? "";
   const row = (...parts) => parts.filter(Boolean).join(" ");
   const entry = (button) => {
     const count = (kind) => button.querySelector(`b.${kind}`)?.firstChild.textContent;
-    const calls = count("call");
+    const mentions = count("mention-count");
     return row(
       text("bdi", button),
-      button.querySelector(".closed") && "◇",
-      calls ? `@${calls}` : count("quiet"),
+      button.querySelector(".private") && "◇",
+      mentions ? `@${mentions}` : count("subtle"),
     );
   };
   const line = (line) => {
-    if (line.matches(".new")) return "new";
+    if (line.matches(".unread-marker")) return "new";
     const state = text(".state", line);
-    const says = row(text(".text", line).slice(0, -state.length || undefined), state && ` ${state}`);
-    return line.matches(".done") ? `${line.matches(".told") ? "-" : "*"} ${says}` : row(text(".who, .unseen", line).replace(/: $/, ""), says);
+    const content = row(text(".text", line).slice(0, -state.length || undefined), state && ` ${state}`);
+    return line.matches(".inline") ? `${line.matches(".notice") ? "-" : "*"} ${content}` : row(text(".nickname, .visually-hidden", line).replace(/: $/, ""), content);
   };
   const person = (button) => row(text("bdi", button), text("small", button) === "you" && "you");
-  const people = (part) => [text("h2", part).toLowerCase(), ...all("button", part).map(person)];
+  const users = (part) => [text("h2", part).toLowerCase(), ...all("button", part).map(person)];
   const screen = () => {
     // Dialogs, the screens shown before the chat, and the cluster page.
-    const over = document.querySelector("dialog[open], .enter, .live");
+    const over = document.querySelector("dialog[open], .login, .live");
     if (over) return over.innerText;
-    const box = document.querySelector(".box textarea");
-    const dots = all(".list .mark g").map((server) =>
-      server.querySelector(".mine") ? "◉" : server.querySelector(".up") ? "●" : "○",
+    const box = document.querySelector(".composer textarea");
+    const dots = all(".sidebar .logo g").map((server) =>
+      server.querySelector(".current") ? "◉" : server.querySelector(".up") ? "●" : "○",
     );
     return [
-      [row(text(".list .me bdi"), ...dots.sort()), ...all(".list .rooms li button").map(entry)],
+      [row(text(".sidebar .me bdi"), ...dots.sort()), ...all(".sidebar .rooms li button").map(entry)],
       [
-        row(text(".head h1"), text(".head .closed") && "◇"),
-        ...all(".notice, .log .new, .log .line").map(line),
+        row(text(".conversation-header h1"), text(".conversation-header .private") && "◇"),
+        ...all(".banner, .log .unread-marker, .log .entry").map(line),
         ...(box ? [`▏${box.value || box.placeholder}`] : []),
       ],
-      all("aside section").flatMap(people),
+      all("aside section").flatMap(users),
     ]
       .map((part) => part.map((row) => `${row}\n`).join(""))
       .join("\n");
   };
-  return new Promise((tell) => {
+  return new Promise((resolve) => {
     const end = (now) => {
       changes.disconnect();
       clearInterval(rest);
-      clearTimeout(late);
-      tell(now);
+      clearTimeout(timeout);
+      resolve(now);
     };
     const compare = () => {
       const now = screen();
@@ -311,17 +311,17 @@ function look({ before, patience }) {
     changes.observe(document, { attributes: true, characterData: true, childList: true, subtree: true });
     // Field values and delayed CSS changes do not mutate any DOM node.
     const rest = setInterval(compare, 100);
-    const late = setTimeout(() => end(before), patience);
+    const timeout = setTimeout(() => end(before), wait_ms);
     compare();
   });
 }
 
-for await (const said of createInterface({ input: process.stdin })) {
-  const [deed, ...needs] = JSON.parse(said);
-  const answer = await Promise.resolve(deeds[deed](...needs)).then(
+for await (const input of createInterface({ input: process.stdin })) {
+  const [command, ...parameters] = JSON.parse(input);
+  const response = await Promise.resolve(commands[command](...parameters)).then(
     (done) => ({ done: done ?? null }),
     (error) => ({ failed: String(error) }),
   );
-  console.log(JSON.stringify(answer));
+  console.log(JSON.stringify(response));
 }
 await browser.close();

@@ -94,7 +94,7 @@ is_at ''
 [[ $answer =~ s([123]) ]]
 mine=${BASH_REMATCH[1]}
 on $((mine % 3 + 1)) chatty-server remove "s$mine"
-does '["taps",0,".box textarea"]'
+does '["taps",0,".composer textarea"]'
 says 'Still here.'
 shows 'ann Still here.\n'
 "#;
@@ -122,7 +122,7 @@ does '["fills",0,"Choose a nickname","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 does '["runs",0,"navigator.serviceWorker.ready.then(() => null)"]'
-does '["taps",0,".box textarea"]'
+does '["taps",0,".composer textarea"]'
 does '["types",0,"Half a sen"]'
 on 2 chatty-server join <links
 on 3 chatty-server join <links

@@ -80,7 +80,7 @@ fn since(began: Instant) -> u64 {
 /// Milliseconds from page load until a message is drawn. The page is then closed, since open pages
 /// would slow down the next one and the failover.
 fn time_to_first_message(page: Page<'_>) -> u64 {
-    let took = drawn(&page, "document.querySelector('.log .said')");
+    let took = drawn(&page, "document.querySelector('.log .with-author')");
     page.close();
     took
 }

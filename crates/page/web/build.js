@@ -32,8 +32,8 @@ const { values: options } = parseArgs({
 const to = resolve(options.to);
 const machine = join(here, "machine");
 const wasm = join(machine, "chatty_page_bg.wasm");
-const run = (program, ...how) =>
-  execFileSync(program, how, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
+const run = (program, ...args) =>
+  execFileSync(program, args, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
 
 /** Compiles the Rust client to wasm, and generates its JavaScript bindings and types. */
 function build_machine() {
@@ -46,12 +46,12 @@ function build_machine() {
     readdirSync(at).map((name) => join(at, name)),
   );
   const flags = [`--remap-path-prefix=${registry}=.`, `--remap-path-prefix=${root}=.`].join("\x1f");
-  const how = "build --locked -p chatty-page --target wasm32-unknown-unknown --profile page".split(" ");
+  const args = "build --locked -p chatty-page --target wasm32-unknown-unknown --profile page".split(" ");
   // Set for toolchains that have only the standard library's sources. See scripts/page.
   const { CHATTY_BUILD_STD: parts } = process.env;
-  if (parts) how.push(`-Zbuild-std=${parts}`);
+  if (parts) args.push(`-Zbuild-std=${parts}`);
   const env = { ...process.env, CARGO_ENCODED_RUSTFLAGS: flags };
-  execFileSync("cargo", how, { cwd: root, stdio: "inherit", env });
+  execFileSync("cargo", args, { cwd: root, stdio: "inherit", env });
   const built = join(target, "wasm32-unknown-unknown/page/chatty_page.wasm");
   const strip = ["--remove-name-section", "--remove-producers-section"];
   run("wasm-bindgen", "--target", "web", ...strip, "--out-dir", machine, built);

@@ -266,7 +266,7 @@ fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
                 const log = document.querySelector('.log');
                 const up = () => {{
                     log.scrollTop = 0;
-                    const lines = [...log.querySelectorAll('.line .text')];
+                    const lines = [...log.querySelectorAll('.entry .text')];
                     if (lines.some((line) => line.textContent === '{nth} bottles')) done(lines.length);
                     else requestAnimationFrame(up);
                 }};

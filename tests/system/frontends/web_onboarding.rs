@@ -37,7 +37,7 @@ fn set_up_a_chat(screen: Screen) {
     let owner_link = printed.split_whitespace().find(is_owner_link).expect("the owner's link");
     let sidebar = |page: &Page<'_>, button: &str| {
         if screen == Screen::Phone {
-            page.click_selector(".to-list");
+            page.click_selector(".open-sidebar");
         }
         page.click(button);
     };
@@ -124,7 +124,7 @@ fn create_link(page: &Page<'_>) -> String {
 /// Sends a message, and waits until it is replicated.
 #[track_caller]
 fn send(page: &Page<'_>, text: &str) {
-    page.click_selector(".box textarea");
+    page.click_selector(".composer textarea");
     page.send(text);
     page.wait_for_text(&format!(" {text}\n"));
 }

@@ -54,7 +54,7 @@ fn webhook_and_token_work_until_they_are_revoked() {
     assert_eq!(post(), 404);
     ann.press("Escape");
 
-    ann.click_selector(".list .me");
+    ann.click_selector(".sidebar .me");
     ann.click("My account");
     ann.click("API tokens");
     ann.fill("What it is for", "weather bot");

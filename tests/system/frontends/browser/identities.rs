@@ -23,7 +23,7 @@ fn owner_reads_imported_history_and_assigns_an_identity() {
 
     olga.send("/join general");
     olga.wait_for_text("ann imported Who has the tide tables?");
-    olga.click_selector(".list .me");
+    olga.click_selector(".sidebar .me");
     olga.click("Manage people and rooms");
     olga.click_selector("fieldset span:has-text('Imported')");
     olga.fill("Search imported", "U0ANN");

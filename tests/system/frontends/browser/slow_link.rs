@@ -124,7 +124,7 @@ fn reads_back(ann: &Page<'_>) -> u64 {
     let script = "new Promise((done) => {
         const [log, seen] = [document.querySelector('.log'), new Set()];
         const up = () => {
-            for (const line of log.querySelectorAll('.line .text')) {
+            for (const line of log.querySelectorAll('.entry .text')) {
                 const [nth] = /^\\d+(?= word)/.exec(line.textContent) ?? [];
                 if (nth) seen.add(nth);
             }

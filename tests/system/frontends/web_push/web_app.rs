@@ -101,7 +101,7 @@ fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
         laptop.click(button);
     }
     // Unlike reading the screen, waiting for an element survives the reload.
-    laptop.wait_for_selector("main.enter");
+    laptop.wait_for_selector("main.login");
     for nth in 1..=2 {
         bob.say("lobby", "anyone?");
         assert_eq!(test.wait_for("/accept/phone", nth)["payload"]["body"], "anyone?");

@@ -198,20 +198,21 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     redraw: draw,
     onSwitched: () => afterRender(focusComposer),
   });
-  useShortcuts((what) => runShortcut(what, snapshot));
+  useShortcuts((shortcut) => runShortcut(shortcut, snapshot));
 
-  function runShortcut(what: Shortcut, { conversations: list }: Snapshot) {
-    if (what === "jump") setOpen({ kind: "switcher" });
-    else if (what === "next_unread") act("next_unread");
-    else if (what === "first_unread") timeline.current?.toFirstUnread();
-    else if (what === "newest") timeline.current?.toNewest();
-    else if (what === "search") openSearch();
-    else if (what === "select_message") selectMessage();
-    else if (what === "escape") escape();
-    else if (what === "write") focusField(isCovered || isEditingInThread);
-    else if ("scroll" in what) timeline.current?.scroll(what.scroll);
+  function runShortcut(shortcut: Shortcut, { conversations: list }: Snapshot) {
+    if (shortcut === "jump") setOpen({ kind: "switcher" });
+    else if (shortcut === "next_unread") act("next_unread");
+    else if (shortcut === "first_unread") timeline.current?.toFirstUnread();
+    else if (shortcut === "newest") timeline.current?.toNewest();
+    else if (shortcut === "search") openSearch();
+    else if (shortcut === "select_message") selectMessage();
+    else if (shortcut === "escape") escape();
+    else if (shortcut === "write") focusField(isCovered || isEditingInThread);
+    else if ("scroll" in shortcut) timeline.current?.scroll(shortcut.scroll);
     else {
-      const to = "nth" in what ? what.nth - 1 : list.findIndex((entry) => entry.is_active) + what.by;
+      const to =
+        "nth" in shortcut ? shortcut.nth - 1 : list.findIndex((entry) => entry.is_active) + shortcut.by;
       const conversationId = list[to]?.id;
       if (conversationId) act({ open: conversationId });
     }

@@ -18,11 +18,11 @@ export interface ChatSession {
   /** A file's hash, from the joined hashes of its pieces. */
   hashFile(hashes: Uint8Array): string;
   /** Calls back when the user submits `/upload`. */
-  onPickFile(then: () => void): () => void;
+  onPickFile(callback: () => void): () => void;
   /** Downloads one of the web app's JSON files from any server. */
   fetchJson(path: string): Promise<unknown>;
-  onChange(then: () => void): () => void;
-  onNotification(then: (notification: ChatNotification) => void): () => void;
+  onChange(callback: () => void): () => void;
+  onNotification(callback: (notification: ChatNotification) => void): () => void;
 }
 
 /** A unique string key for a conversation. */

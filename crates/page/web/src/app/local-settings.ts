@@ -44,9 +44,9 @@ export function browserName(agent: string): string {
 }
 
 /** Calls back when the user logs out in another tab, unless someone has logged in since. */
-export function onLogout(then: () => void): void {
+export function onLogout(callback: () => void): void {
   addEventListener("storage", ({ key }) => {
-    if (key === "chatty.name" && !localSettings.name) then();
+    if (key === "chatty.name" && !localSettings.name) callback();
   });
 }
 

@@ -35,7 +35,7 @@ let resetLink = resetLinkOf(location.hash);
 let isNameTaken = false;
 
 async function begin(signInOptions: SignIn): Promise<Session> {
-  const how = {
+  const options = {
     ...signInOptions,
     device: localSettings.device,
     link: parseRoute(location.hash) ? "" : location.hash.slice(1),
@@ -43,18 +43,18 @@ async function begin(signInOptions: SignIn): Promise<Session> {
   };
   isNameTaken = false;
   if (currentSession) {
-    await currentSession.signIn(how);
+    await currentSession.signIn(options);
     return currentSession;
   }
-  currentSession = await Session.open(how);
-  currentSession.onLoginRequired((reason, lock) => {
-    if (lock === "deleted" && currentSession) {
+  currentSession = await Session.open(options);
+  currentSession.onLoginRequired((reason, code) => {
+    if (code === "deleted" && currentSession) {
       localSettings.logoutReason = `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
       void leave(currentSession);
       return;
     }
-    isNameTaken = lock === "name_taken";
-    if (lock === "locked") localSettings.logoutReason = reason;
+    isNameTaken = code === "name_taken";
+    if (code === "locked") localSettings.logoutReason = reason;
     if (!resetLink) void showLogin(localSettings.logoutReason || reason);
   });
   return currentSession;

@@ -25,7 +25,7 @@ export function showMentionCount(mentions: number, where: string, chat: string |
 
 export const canNotify = () => "Notification" in window && Notification.permission !== "denied";
 
-export const mayNotify = () =>
+export const isNotifyingEnabled = () =>
   "Notification" in window &&
   Notification.permission === "granted" &&
   !localSettings.hasDisabledNotifications;
@@ -45,7 +45,8 @@ let last = -MIN_INTERVAL_MS;
 
 /** Notifies the user, at most once per `MIN_INTERVAL_MS`. A click on the notification calls `go`. */
 export function notify(message: ChatNotification, go: (conversationId: ConversationId) => void): void {
-  const shouldNotify = mayNotify() && !(document.visibilityState === "visible" && document.hasFocus());
+  const shouldNotify =
+    isNotifyingEnabled() && !(document.visibilityState === "visible" && document.hasFocus());
   const now = performance.now();
   if ((!shouldNotify && !localSettings.hasSound) || now - last < MIN_INTERVAL_MS) return;
   last = now;
@@ -86,7 +87,7 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
 
 /** Removes the notification of a conversation that the user is looking at. */
 export function clearNotifications(conversationId: ConversationId): void {
-  if (!mayNotify() || !("serviceWorker" in navigator)) return;
+  if (!isNotifyingEnabled() || !("serviceWorker" in navigator)) return;
   void navigator.serviceWorker.ready
     .then((worker) => worker.getNotifications({ tag: conversationKey(conversationId) }))
     .then((shown) => shown.forEach((notification) => notification.close()));

@@ -2,7 +2,7 @@
 
 import type { ChatSession } from "./chat-session";
 import { localSettings } from "./local-settings";
-import { mayNotify } from "./notifications";
+import { isNotifyingEnabled } from "./notifications";
 
 /** How long a logout waits for the browser's push service. */
 const LOGOUT_WAIT_MS = 2000;
@@ -25,7 +25,7 @@ export async function syncPush(session: ChatSession): Promise<boolean> {
     const { pushManager } = await navigator.serviceWorker.ready;
     // All tabs share the subscription.
     await navigator.locks.request("chatty push", () =>
-      mayNotify() ? subscribe(session, pushManager) : unsubscribe(session, pushManager),
+      isNotifyingEnabled() ? subscribe(session, pushManager) : unsubscribe(session, pushManager),
     );
     return true;
   } catch {

@@ -153,7 +153,7 @@ const CREW: Member[] = [
   { ...here("mate"), presence: { offline: { since_ms: NOW - 190 * MINUTE } } },
 ];
 
-export function place(
+export function fakeConversation(
   conversationId: ConversationId,
   name: string,
   more: Partial<FakeConversation> = {},
@@ -189,7 +189,7 @@ export function sampleConversations(): FakeConversation[] {
   const forecast =
     "New forecast, more at https://example.org/gale:```\n18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m\n06:00  W 5, falling\n```";
   return [
-    place(room("deck"), "deck", {
+    fakeConversation(room("deck"), "deck", {
       topic: "Anchor watch from eight. Harnesses on.",
       pins: 2,
       entries: [
@@ -220,7 +220,7 @@ export function sampleConversations(): FakeConversation[] {
         { ...entry("message", "bosun", "It holds.", 1), delivery: "sending" },
       ],
     }),
-    place(room("engine-room"), "engine-room", {
+    fakeConversation(room("engine-room"), "engine-room", {
       topic: "Oil, heat, noise",
       unread: 12,
       entries: Array.from({ length: 12 }, (_, n) => {
@@ -228,7 +228,7 @@ export function sampleConversations(): FakeConversation[] {
         return n ? one : first(one);
       }),
     }),
-    place(room("watch-plan"), "watch-plan", {
+    fakeConversation(room("watch-plan"), "watch-plan", {
       isPrivate: true,
       readOnlyReason: "Only moderators can post in watch-plan",
       unread: 3,
@@ -239,17 +239,17 @@ export function sampleConversations(): FakeConversation[] {
         entry("message", "mate", "I can, if bosun can't.", 11),
       ],
     }),
-    place(room("galley"), "galley", {
+    fakeConversation(room("galley"), "galley", {
       entries: [entry("emote", "cook", "stirs the soup", 30)],
       draft: "is there any coffee",
     }),
-    place(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
-    place(person("radio"), "radio", {
+    fakeConversation(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
+    fakeConversation(person("radio"), "radio", {
       unread: 1,
       mentions: 1,
       entries: [first(entry("message", "radio", "Your mother called. She says: socks.", 8))],
     }),
-    place(person("cook"), "cook", {
+    fakeConversation(person("cook"), "cook", {
       entries: [
         entry("message", "bosun", "Is there bread?", 300),
         entry("message", "cook", "There was.", 299),

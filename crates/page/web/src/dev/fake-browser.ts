@@ -11,16 +11,21 @@ type Held = (lock: Lock | null) => unknown;
 class Locks {
   readonly #held = new Map<string, Promise<unknown>>();
 
-  async request(name: string, how: LockOptions, then: Held, ended: Promise<unknown>): Promise<unknown> {
+  async request(
+    name: string,
+    options: LockOptions,
+    callback: Held,
+    ended: Promise<unknown>,
+  ): Promise<unknown> {
     while (this.#held.has(name)) {
-      if (how.ifAvailable === true) return then(null);
-      const { signal } = how;
-      const gives_up = new Promise((_, reject) => {
+      if (options.ifAvailable === true) return callback(null);
+      const { signal } = options;
+      const aborted = new Promise((_, reject) => {
         signal?.addEventListener("abort", () => reject(new Error("given up")));
       });
-      await Promise.race([this.#held.get(name), gives_up]);
+      await Promise.race([this.#held.get(name), aborted]);
     }
-    const held = Promise.race([then({ name, mode: "exclusive" }), ended]);
+    const held = Promise.race([callback({ name, mode: "exclusive" }), ended]);
     this.#held.set(
       name,
       held.then(() => this.#held.delete(name)),
@@ -89,7 +94,8 @@ export class Page implements BrowserEnv {
       },
     } as unknown as IDBFactory;
     this.locks = {
-      request: (name: string, how: LockOptions, then: Held) => locks.request(name, how, then, ended),
+      request: (name: string, options: LockOptions, callback: Held) =>
+        locks.request(name, options, callback, ended),
     } as unknown as LockManager;
   }
 
@@ -136,7 +142,7 @@ export class Page implements BrowserEnv {
     this.reloads += 1;
   }
 
-  next_frame(then: () => void): void {
-    setImmediate(then);
+  next_frame(callback: () => void): void {
+    setImmediate(callback);
   }
 }

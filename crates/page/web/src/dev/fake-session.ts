@@ -25,7 +25,7 @@ import {
   entry,
   olderMessages,
   person,
-  place,
+  fakeConversation,
   room,
   sampleConversations,
   spansOf,
@@ -114,7 +114,7 @@ export class FakeSession implements ChatSession {
   #conversations = sampleConversations();
   #active = this.#conversations[0];
   #changeListeners = new Set<() => void>();
-  #notificationListeners = new Set<(call: ChatNotification) => void>();
+  #notificationListeners = new Set<(notification: ChatNotification) => void>();
   #isChangePending = false;
   #seeksNew = false;
   #delay: number;
@@ -146,17 +146,18 @@ export class FakeSession implements ChatSession {
     else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
       // A direct conversation can be opened before it has any messages.
-      if ("person" in act.open && !this.place(act.open)) this.#find(act.open.person.replace("account-", "@"));
-      else this.#go(this.place(act.open));
+      if ("person" in act.open && !this.conversation(act.open))
+        this.#find(act.open.person.replace("account-", "@"));
+      else this.#go(this.conversation(act.open));
     } else if ("open_by_name" in act) this.#find(act.open_by_name);
     else if ("leave" in act) {
       this.#conversations = this.#conversations.filter(
-        (place) => conversationKey(place.conversationId) !== conversationKey(act.leave),
+        (target) => conversationKey(target.conversationId) !== conversationKey(act.leave),
       );
       if (conversation && !this.#conversations.includes(conversation)) this.#go(this.#conversations[0]);
     } else if ("mute" in act || "unmute" in act) {
-      const place = this.place("mute" in act ? act.mute : act.unmute);
-      if (place) place.isMuted = "mute" in act;
+      const target = this.conversation("mute" in act ? act.mute : act.unmute);
+      if (target) target.isMuted = "mute" in act;
     } else if ("mark_read" in act) {
       if (conversation) conversation.unread = conversation.mentions = 0;
       if (!conversation || !this.messages.loadNewer(conversation, act.mark_read)) return;
@@ -176,7 +177,7 @@ export class FakeSession implements ChatSession {
       connection: this.connectionState,
       servers: this.servers,
       problems: this.problems,
-      conversations: this.#conversations.map((place) => this.#entry(place)),
+      conversations: this.#conversations.map((target) => this.#entry(target)),
       active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
       search: this.messages.search(),
       clock_ms: NOW,
@@ -223,8 +224,8 @@ export class FakeSession implements ChatSession {
     return checksum(hashes).toString(16);
   }
 
-  onPickFile(then: () => void): () => void {
-    this.#onPickFile = then;
+  onPickFile(callback: () => void): () => void {
+    this.#onPickFile = callback;
     return () => (this.#onPickFile = undefined);
   }
 
@@ -232,30 +233,30 @@ export class FakeSession implements ChatSession {
     return (await fetch(path)).json();
   }
 
-  onChange(then: () => void): () => void {
-    this.#changeListeners.add(then);
-    return () => this.#changeListeners.delete(then);
+  onChange(callback: () => void): () => void {
+    this.#changeListeners.add(callback);
+    return () => this.#changeListeners.delete(callback);
   }
 
-  onNotification(then: (call: ChatNotification) => void): () => void {
-    this.#notificationListeners.add(then);
-    return () => this.#notificationListeners.delete(then);
+  onNotification(callback: (notification: ChatNotification) => void): () => void {
+    this.#notificationListeners.add(callback);
+    return () => this.#notificationListeners.delete(callback);
   }
 
   // Methods with which tests simulate events.
 
   /** Delivers a message from another user. */
   receive(nick: string, text: string, conversationId: ConversationId = room("deck")): void {
-    const place = this.place(conversationId);
-    if (!place) return;
+    const target = this.conversation(conversationId);
+    if (!target) return;
     const sent = entry("message", nick, text);
-    place.entries.push(sent);
+    target.entries.push(sent);
     const mentions = sent.mentions_me || "person" in conversationId;
-    if (place !== this.#active || document.hidden) {
-      place.unread += 1;
-      place.mentions += Number(mentions);
-      for (const then of mentions ? this.#notificationListeners : [])
-        then({ conversation: conversationId, name: place.name, author: nick, text, time_ms: NOW });
+    if (target !== this.#active || document.hidden) {
+      target.unread += 1;
+      target.mentions += Number(mentions);
+      for (const callback of mentions ? this.#notificationListeners : [])
+        callback({ conversation: conversationId, name: target.name, author: nick, text, time_ms: NOW });
     }
     this.changed();
   }
@@ -266,9 +267,9 @@ export class FakeSession implements ChatSession {
     this.changed();
   }
 
-  place(conversationId: ConversationId): FakeConversation | undefined {
+  conversation(conversationId: ConversationId): FakeConversation | undefined {
     return this.#conversations.find(
-      (place) => conversationKey(place.conversationId) === conversationKey(conversationId),
+      (target) => conversationKey(target.conversationId) === conversationKey(conversationId),
     );
   }
 
@@ -276,51 +277,51 @@ export class FakeSession implements ChatSession {
   changed(): void {
     if (this.#isChangePending) return;
     this.#isChangePending = true;
-    const tell = () => {
+    const notify = () => {
       this.#isChangePending = false;
-      for (const then of this.#changeListeners) then();
+      for (const callback of this.#changeListeners) callback();
     };
-    if (document.hidden) setTimeout(tell, 50);
-    else requestAnimationFrame(tell);
+    if (document.hidden) setTimeout(notify, 50);
+    else requestAnimationFrame(notify);
   }
 
-  #entry(place: FakeConversation): ConversationSummary {
-    const isSeen = place === this.#active;
-    const isStill = place.isMuted && "person" in place.conversationId;
+  #entry(target: FakeConversation): ConversationSummary {
+    const isSeen = target === this.#active;
+    const isStill = target.isMuted && "person" in target.conversationId;
     return {
-      id: place.conversationId,
-      name: place.name,
-      unread: isSeen || place.isMuted ? 0 : Math.min(place.unread, 100),
-      mentions: isSeen || isStill ? 0 : place.mentions,
-      is_muted: place.isMuted,
+      id: target.conversationId,
+      name: target.name,
+      unread: isSeen || target.isMuted ? 0 : Math.min(target.unread, 100),
+      mentions: isSeen || isStill ? 0 : target.mentions,
+      is_muted: target.isMuted,
       is_active: isSeen,
-      has_draft: place.draft !== "",
-      is_private: place.isPrivate,
-      is_new: this.added.includes(place.name),
+      has_draft: target.draft !== "",
+      is_private: target.isPrivate,
+      is_new: this.added.includes(target.name),
     };
   }
 
-  #go(place: FakeConversation | undefined): void {
-    if (!place || place === this.#active) return;
+  #go(target: FakeConversation | undefined): void {
+    if (!target || target === this.#active) return;
     if (this.#active) Object.assign(this.#active, { focus: null, threadRoot: null });
-    this.#active = place;
+    this.#active = target;
   }
 
   #find(name: string): void {
     const conversationId = name.startsWith("@") ? person(name.slice(1)) : room(name.replace(/^#/, ""));
-    if (!this.place(conversationId)) {
+    if (!this.conversation(conversationId)) {
       const bare = name.replace(/^[#@]/, "");
       const entries = "room" in conversationId ? [entry("event", "bosun", "bosun joined")] : [];
-      const made = place(conversationId, bare, { entries, people: [] });
+      const created = fakeConversation(conversationId, bare, { entries, people: [] });
       this.#conversations.splice(
         "room" in conversationId
           ? this.#conversations.findIndex((p) => "person" in p.conversationId)
           : this.#conversations.length,
         0,
-        made,
+        created,
       );
     }
-    this.#go(this.place(conversationId));
+    this.#go(this.conversation(conversationId));
   }
 
   #older(): void {
@@ -421,7 +422,7 @@ export class FakeSession implements ChatSession {
 
   #invite(roomId: string | null, people: number): void {
     const accountState = this.#accountState;
-    const room = roomId === null ? null : (this.place({ room: roomId })?.name ?? null);
+    const room = roomId === null ? null : (this.conversation({ room: roomId })?.name ?? null);
     const created = {
       id: String(this.sentActions.length).padStart(12, "0"),
       creator: this.me,
@@ -475,42 +476,42 @@ export class FakeSession implements ChatSession {
   }
 }
 
-function activeConversationOf(place: FakeConversation, viewport: Viewport, role: Role): ActiveConversation {
+function activeConversationOf(target: FakeConversation, viewport: Viewport, role: Role): ActiveConversation {
   const found =
     viewport.last === null
       ? -1
-      : place.entries.findIndex((entry) => entry.id === viewport.last && entry.delivery !== "sending");
-  const end = found < 0 ? place.entries.length : found + 1;
+      : target.entries.findIndex((entry) => entry.id === viewport.last && entry.delivery !== "sending");
+  const end = found < 0 ? target.entries.length : found + 1;
   const start = Math.max(0, end - viewport.count);
-  const { conversationId, name, topic, pins, people, draft, readOnlyReason } = place;
+  const { conversationId, name, topic, pins, people, draft, readOnlyReason } = target;
   const here = people.filter((one) => one.presence === "online").length;
-  const firstUnread = place.entries.findIndex((entry) => entry.is_first_unread);
+  const firstUnread = target.entries.findIndex((entry) => entry.is_first_unread);
   return {
     id: conversationId,
     name,
     topic,
     pins,
     draft,
-    entries: place.entries.slice(start, end),
+    entries: target.entries.slice(start, end),
     history:
-      start > 0 ? "loaded" : place.isLoading ? "loading" : place.unloaded.length ? "unloaded" : "complete",
-    newer: place.entries.length - end,
-    has_unloaded_newer: place.unloadedNewer.length > 0,
-    focus: place.focus,
-    thread: threadOf(place),
-    typing: place.typing,
-    composer_mode: place.mode,
-    first_unread: place.entries[firstUnread]?.id ?? null,
+      start > 0 ? "loaded" : target.isLoading ? "loading" : target.unloaded.length ? "unloaded" : "complete",
+    newer: target.entries.length - end,
+    has_unloaded_newer: target.unloadedNewer.length > 0,
+    focus: target.focus,
+    thread: threadOf(target),
+    typing: target.typing,
+    composer_mode: target.mode,
+    first_unread: target.entries[firstUnread]?.id ?? null,
     has_unread_above:
-      place.unloaded.some((entry) => entry.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
+      target.unloaded.some((entry) => entry.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
     members: { total: people.length, online: here, people },
-    is_private: place.isPrivate,
+    is_private: target.isPrivate,
     role: "room" in conversationId ? role : null,
     read_only_reason: readOnlyReason,
     draft_has_password: false,
     is_draft_pending: false,
     notifies_all: false,
-    rules: [place.isPrivate ? "invited" : "open", "listed", "all"],
+    rules: [target.isPrivate ? "invited" : "open", "listed", "all"],
   };
 }
 

@@ -12,12 +12,12 @@ import { InvitationScreen } from "../app/auth/invitation-screen";
 import { linkOf } from "../app/util/links";
 
 guardComposition();
-const asked = new URLSearchParams(location.search);
+const parameters = new URLSearchParams(location.search);
 const fake = new FakeSession({
-  history: Number(asked.get("history") ?? 0),
-  delay: Number(asked.get("delay") ?? 40),
+  history: Number(parameters.get("history") ?? 0),
+  delay: Number(parameters.get("delay") ?? 40),
 });
-fake.fileOrigins = asked.getAll("files");
+fake.fileOrigins = parameters.getAll("files");
 Object.assign(window, { fake });
 
 const open = () => {
@@ -25,14 +25,14 @@ const open = () => {
   return Promise.resolve();
 };
 
-switch (asked.get("scene")) {
-  case "enter":
+switch (parameters.get("scene")) {
+  case "login":
     render(<LoginScreen link={{ room: "deck" }} signIn={open} />, document.body);
     break;
   case "welcome":
     render(<LoginScreen link={null} signIn={open} />, document.body);
     break;
-  case "shut":
+  case "invite_only":
     render(<LoginScreen link={linkOf(location.hash)} isInviteOnly signIn={open} />, document.body);
     break;
   case "invitation":
@@ -54,7 +54,7 @@ switch (asked.get("scene")) {
     void open();
     break;
   case "discussion":
-    Object.assign(fake.place(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
+    Object.assign(fake.conversation(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
     void open();
     break;
   case "integrations": {
@@ -72,7 +72,7 @@ switch (asked.get("scene")) {
     void open();
     break;
   }
-  case "trouble":
+  case "errors":
     fake.connectionState = {
       connecting: { elapsed_ms: 25_000, errors: ["s1: connection refused", "s2: no response"] },
     };

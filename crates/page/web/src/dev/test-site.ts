@@ -31,21 +31,21 @@ const TYPES: Record<string, string> = {
 export const EMOJI = "/emoji.json";
 
 /** The default viewport. */
-const DESK = { width: 1280, height: 800 };
+const DESKTOP = { width: 1280, height: 800 };
 
 /** Options for opening a page. Any option except viewport and color scheme needs a new browser context. */
 type Options = BrowserContextOptions & { viewport?: ViewportSize; colorScheme?: "light" | "dark" };
 
 export interface Site {
   address: string;
-  /** Opens a page, reusing the previous one if possible. Console errors are collected in `complaints`. */
+  /** Opens a page, reusing the previous one if possible. Console errors are collected in `errors`. */
   open(path?: string, options?: Options): Promise<Page>;
   /** Handles requests for `path`. `body` gets the query string, and returns null to drop the connection. */
   answer(path: string, body: (query: string) => string | null): void;
   /** Closes the pages that have their own context, or all pages, so that the next test can't get a hung one. */
   leave(what: "own" | "all"): Promise<void>;
   /** Console errors and uncaught exceptions. */
-  complaints: string[];
+  errors: string[];
   close(): Promise<void>;
 }
 
@@ -67,16 +67,16 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   );
   const tags = `<link rel="stylesheet" href="/${script}.css" /><script type="module" src="/${script}.js"></script>`;
   files.set("/", (await readFile(join(WEB, "static", html), "utf8")).replace("<!-- files -->", tags));
-  const answers = new Map<string, (query: string) => string | null>();
+  const responses = new Map<string, (query: string) => string | null>();
   const respond = async ({ url = "/" }: IncomingMessage, response: ServerResponse) => {
     const { pathname: path, search } = new URL(url, "http://localhost");
     if (path === EMOJI && !files.has(path)) files.set(path, emojiData());
-    const said = answers.get(path)?.(search);
-    if (said === null) {
+    const output = responses.get(path)?.(search);
+    if (output === null) {
       response.destroy();
       return;
     }
-    const body = said ?? files.get(path) ?? (await readFile(join(WEB, "static", path)).catch(() => null));
+    const body = output ?? files.get(path) ?? (await readFile(join(WEB, "static", path)).catch(() => null));
     if (body === null) {
       response.writeHead(404).end();
       return;
@@ -85,7 +85,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
       .writeHead(200, {
         "access-control-allow-origin": "*",
         // Static files don't change during a run, so the next test can use the cache.
-        "cache-control": said === undefined ? "max-age=3600" : "no-store",
+        "cache-control": output === undefined ? "max-age=3600" : "no-store",
         "content-type": TYPES[extname(path) || ".html"] ?? "text/plain",
         "content-security-policy": POLICY,
       })
@@ -96,7 +96,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   // Vitest numbers the files that run at the same time, from 1.
   const nth = Number(process.env.VITEST_POOL_ID) - 1;
   const browser = await chromium.connect(inject("browsers")[nth] ?? "");
-  const complaints: string[] = [];
+  const errors: string[] = [];
   const newPage = async (options: BrowserContextOptions) => {
     // Disable animations, so that tests don't wait for them.
     const page = await browser.newPage({ reducedMotion: "reduce", ...options });
@@ -105,8 +105,8 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
     await page.addInitScript(() => {
       AbortSignal.timeout = () => new AbortController().signal;
     });
-    page.on("console", (said) => said.type() === "error" && complaints.push(said.text()));
-    page.on("pageerror", (error) => complaints.push(String(error)));
+    page.on("console", (output) => output.type() === "error" && errors.push(output.text()));
+    page.on("pageerror", (error) => errors.push(String(error)));
     return page;
   };
   let shared: Page | undefined;
@@ -128,9 +128,9 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   };
   return {
     address: addressOf(server),
-    complaints,
-    answer: (path, body) => answers.set(path, body),
-    async open(path = "/", { viewport = DESK, colorScheme = "light", ...others } = {}) {
+    errors,
+    answer: (path, body) => responses.set(path, body),
+    async open(path = "/", { viewport = DESKTOP, colorScheme = "light", ...others } = {}) {
       const page = await (Object.keys(others).length
         ? newPage({ viewport, colorScheme, ...others })
         : samePage(viewport, colorScheme));

@@ -29,7 +29,7 @@ export function ClusterDiagram({ all }: { all: Status[] }) {
   const each = Math.max(1, Math.ceil(Math.max(...all.map((one) => one.sessions ?? 0)) / DOTS));
   return (
     <svg
-      class="picture"
+      class="diagram"
       viewBox={`0 ${String(top)} ${String(WIDTH)} ${String(height)}`}
       role="img"
       aria-label={words}
@@ -49,7 +49,7 @@ function Line({ a, b, hasTime }: { a: Position; b: Position; hasTime: boolean })
   const isLinked = link?.state === "up";
   const path = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
   return (
-    <g class={isLinked ? "link" : "cut"}>
+    <g class={isLinked ? "link" : "disconnected"}>
       <line {...path} />
       {isLinked && <line class="packets" {...path} />}
       {isLinked && <line class="packets inner" {...path} />}
@@ -66,13 +66,13 @@ function Server({ position: { status, x, y, out }, each }: { position: Position;
   const count = status.sessions ?? 0;
   const dots = Array.from({ length: Math.ceil(count / each) }, (_, at) => {
     // Start on the outer side, so that the dots don't cover the links.
-    const turn = out + (at % 2 ? 1 : -1) * Math.ceil(at / 2) * 0.19;
+    const angle = out + (at % 2 ? 1 : -1) * Math.ceil(at / 2) * 0.19;
     return (
       <circle
         key={at}
         class="person"
-        cx={x + (RADIUS + 12) * Math.cos(turn)}
-        cy={y + (RADIUS + 12) * Math.sin(turn)}
+        cx={x + (RADIUS + 12) * Math.cos(angle)}
+        cy={y + (RADIUS + 12) * Math.sin(angle)}
         r="3"
       />
     );
@@ -80,7 +80,7 @@ function Server({ position: { status, x, y, out }, each }: { position: Position;
   const isAbove = Math.sin(out) < -0.5;
   const at = isAbove ? y - RADIUS - 38 : y + RADIUS + 34;
   return (
-    <g class={isUp(status) ? (status.state === "ready" ? "up" : "up odd") : "gone"}>
+    <g class={isUp(status) ? (status.state === "ready" ? "up" : "up not-ready") : "down"}>
       {dots}
       <circle class="server" cx={x} cy={y} r={RADIUS} />
       <text class="name" x={x} y={at}>

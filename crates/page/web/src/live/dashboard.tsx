@@ -117,7 +117,7 @@ function Row({ status, since, now }: { status: Status; since: number; now: numbe
 }
 
 function Bars({ clusterHistory: { seconds } }: { clusterHistory: ClusterHistory }) {
-  const most = Math.max(1, ...seconds.map((second) => second.messages));
+  const max = Math.max(1, ...seconds.map((second) => second.messages));
   const height = 64;
   return (
     <svg
@@ -127,7 +127,7 @@ function Bars({ clusterHistory: { seconds } }: { clusterHistory: ClusterHistory 
       aria-hidden="true"
     >
       {seconds.map(({ messages, areAllUp }, at) => {
-        const high = Math.max(2, (messages / most) * height);
+        const high = Math.max(2, (messages / max) * height);
         return (
           <rect
             key={at}

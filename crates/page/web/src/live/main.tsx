@@ -12,7 +12,7 @@ const [client, clusterHistory] = [new StatusClient(), new ClusterHistory()];
 
 async function poll(): Promise<void> {
   const began = performance.now();
-  const all = await client.ask();
+  const all = await client.fetchStatus();
   if (all) clusterHistory.update(all, Date.now());
   else clusterHistory.markUnreachable(client.name, Date.now());
   render(<Dashboard clusterHistory={clusterHistory} now={Date.now()} />, document.body);
@@ -21,10 +21,10 @@ async function poll(): Promise<void> {
 
 function again(): void {
   poll().catch((error: unknown) => {
-    const why = error instanceof Error ? error.message : String(error);
+    const reason = error instanceof Error ? error.message : String(error);
     render(
       <main class="live">
-        <p>{why}</p>
+        <p>{reason}</p>
       </main>,
       document.body,
     );

@@ -28,7 +28,7 @@ export class StatusClient {
     write(ACCESS_KEY, this.#accessKey);
     // Remove the access key from the address bar, so that it isn't shown or shared.
     history.replaceState(null, "", location.pathname);
-    const cluster = await ask("/cluster.json").catch(
+    const cluster = await fetchJson("/cluster.json").catch(
       () => JSON.parse(read(CLUSTER_KEY) || "null") as unknown,
     );
     if (cluster === null) return;
@@ -37,11 +37,11 @@ export class StatusClient {
   }
 
   /** Returns the status of all servers, or null if none responds. */
-  async ask(): Promise<Status[] | null> {
+  async fetchStatus(): Promise<Status[] | null> {
     const query = this.#accessKey && `?key=${this.#accessKey}`;
     for (const page of ["", ...this.#pages]) {
       try {
-        return (await ask(`${page}/live.json${query}`)) as Status[];
+        return (await fetchJson(`${page}/live.json${query}`)) as Status[];
       } catch (error) {
         // If another server refuses, the next one may still answer.
         if (error instanceof AccessDenied && !page) throw error;
@@ -72,9 +72,9 @@ function write(name: string, value: string): void {
   }
 }
 
-async function ask(address: string): Promise<unknown> {
-  const answer = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
-  if (answer.status === 403) throw new AccessDenied(await answer.text());
-  if (!answer.ok) throw new Error(String(answer.status));
-  return answer.json();
+async function fetchJson(address: string): Promise<unknown> {
+  const response = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (response.status === 403) throw new AccessDenied(await response.text());
+  if (!response.ok) throw new Error(String(response.status));
+  return response.json();
 }

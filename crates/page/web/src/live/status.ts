@@ -38,11 +38,11 @@ export const messageCount = (all: Status[]) =>
 
 /** The link between two servers. If their reports differ, the worse one is returned. */
 export function linkOf(a: Status, b: Status): Link | null {
-  const told = [a, b].flatMap((one) =>
+  const reported = [a, b].flatMap((one) =>
     (one.links ?? []).filter((link) => link.server === (one === a ? b : a).server),
   );
   if (!isUp(a) || !isUp(b)) return null;
-  return told.find((link) => link.state !== "up") ?? told[0] ?? null;
+  return reported.find((link) => link.state !== "up") ?? reported[0] ?? null;
 }
 
 /** Lists the servers' names: `s1, s2 and s3`. */
@@ -70,7 +70,7 @@ export function summarize(all: Status[]): Summary {
     return { title: "All servers are down.", more: "Messages are queued on users' devices.", isBad: true };
   const hasQuorum = 2 * up.length > all.length;
   const more = `${replicationOf(up)} ${formatUsers(sessionCount(all))} ${sessionCount(all) === 1 ? "is" : "are"} connected.`;
-  const odd = up.find((one) => one.state !== "ready");
+  const notReady = up.find((one) => one.state !== "ready");
   const cut = pairsOf(up).find(([a, b]) => linkOf(a, b)?.state !== "up");
   if (down.length) {
     const others = hasQuorum
@@ -82,7 +82,7 @@ export function summarize(all: Status[]): Summary {
       isBad: !hasQuorum,
     };
   }
-  if (odd) return { title: `${odd.server}: ${odd.state}.`, more, isBad: false };
+  if (notReady) return { title: `${notReady.server}: ${notReady.state}.`, more, isBad: false };
   if (cut)
     return {
       title: `${namesOf(cut)} can't reach each other.`,

@@ -38,12 +38,12 @@ async function cache_files(files: string[]): Promise<void> {
   const page_of = (file: string) => Object.keys(PAGES).find((page) => PAGES[page] === file);
   const cache_file = async (file: string) => {
     // Revalidate, so that the HTTP cache can't supply a file of another build.
-    const answer = await fetch(page_of(file) ?? file, { cache: "no-cache" });
-    if (!answer.ok) throw new Error(`${file}: ${String(answer.status)}`);
+    const response = await fetch(page_of(file) ?? file, { cache: "no-cache" });
+    if (!response.ok) throw new Error(`${file}: ${String(response.status)}`);
     // During an upgrade, another server may respond at the same address with another build's page.
-    const named = page_of(file) === undefined ? [] : ((await answer.clone().text()).match(HASHED) ?? []);
+    const named = page_of(file) === undefined ? [] : ((await response.clone().text()).match(HASHED) ?? []);
     if (!named.every((name) => files.includes(name))) throw new Error(`${file} belongs to another build`);
-    await cache.put(file, answer);
+    await cache.put(file, response);
   };
   await Promise.all(files.filter((file) => page_of(file) === undefined).map(cache_file));
   await Promise.all(files.filter((file) => page_of(file) !== undefined).map(cache_file));
@@ -76,32 +76,33 @@ self.addEventListener("fetch", (event) => {
 async function serve_page(event: FetchEvent, page: string): Promise<Response> {
   const cached = await (await caches.open(NAME + BUILD)).match(page);
   if (cached === undefined) {
-    const answer = await fetch(event.request);
+    const response = await fetch(event.request);
     // The page still opens if caching fails.
     event.waitUntil(cache_files(LIVE).catch(() => undefined));
-    return answer;
+    return response;
   }
-  const asked = fetch(event.request).then(async (answer) => {
+  const fetching = fetch(event.request).then(async (response) => {
     // The page still opens if this fails.
-    await update_policy(page, answer).catch(() => undefined);
-    return answer;
+    await update_policy(page, response).catch(() => undefined);
+    return response;
   });
-  const late = new Promise<Response>((resolve) => {
+  const timeout = new Promise<Response>((resolve) => {
     setTimeout(resolve, TIMEOUT_MS, cached);
   });
-  const answer = await Promise.race([asked, late]).catch(() => cached);
-  return answer.ok || answer.type === "opaqueredirect" ? answer : cached;
+  const response = await Promise.race([fetching, timeout]).catch(() => cached);
+  return response.ok || response.type === "opaqueredirect" ? response : cached;
 }
 
 /**
  * Updates the cached page's content security policy, which changes with the servers' addresses. Otherwise the cached
  * page couldn't connect to the new addresses when its own server is down.
  */
-async function update_policy(page: string, answer: Response): Promise<void> {
+async function update_policy(page: string, response: Response): Promise<void> {
   const cache = await caches.open(NAME + BUILD);
   const cached = await cache.match(page);
-  if (!answer.ok || cached === undefined || cached.headers.get(POLICY) === answer.headers.get(POLICY)) return;
-  if ((await cached.text()) === (await answer.clone().text())) await cache.put(page, answer.clone());
+  if (!response.ok || cached === undefined || cached.headers.get(POLICY) === response.headers.get(POLICY))
+    return;
+  if ((await cached.text()) === (await response.clone().text())) await cache.put(page, response.clone());
 }
 
 /** Serves a file cache-first, since most names contain a hash. The previous build's cache is searched too. */
@@ -115,10 +116,10 @@ async function serve_on_demand(event: FetchEvent): Promise<Response> {
   const cache = await caches.open(NAME + BUILD);
   const cached = await cache.match(event.request);
   if (cached !== undefined) return cached;
-  const answer = await serve_file(event.request);
+  const response = await serve_file(event.request);
   // The file is still served if caching fails.
-  if (answer.ok) event.waitUntil(cache.put(event.request, answer.clone()).catch(() => undefined));
-  return answer;
+  if (response.ok) event.waitUntil(cache.put(event.request, response.clone()).catch(() => undefined));
+  return response;
 }
 
 /**

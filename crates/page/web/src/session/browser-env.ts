@@ -31,7 +31,7 @@ export interface BrowserEnv extends Network, StorageEnv {
   /** Reloads the app. Stored data is kept. */
   reload(): void;
   /** Calls back before the next frame, or after a short delay if no frames are rendered. */
-  next_frame(then: () => void): void;
+  next_frame(callback: () => void): void;
 }
 
 /** After a second crash within this time, the app isn't reloaded, so that the error can be inspected. */
@@ -62,15 +62,15 @@ export async function browser(): Promise<BrowserEnv> {
     get page() {
       return sessionStorage;
     },
-    fetch: (url, how) => fetch(url, how),
+    fetch: (url, options) => fetch(url, options),
     socket: (url, protocol) => new WebSocket(url, protocol),
     offline(signal) {
       if (navigator.onLine) return undefined;
       return new Promise((resolve) => {
-        const then = () => {
+        const callback = () => {
           resolve();
         };
-        addEventListener("online", then, { once: true, signal });
+        addEventListener("online", callback, { once: true, signal });
       });
     },
     seed: () => crypto.getRandomValues(new BigUint64Array(1))[0] ?? 0n,
@@ -114,12 +114,12 @@ export async function browser(): Promise<BrowserEnv> {
 }
 
 /** See `BrowserEnv.next_frame`. The timer is needed because the tab may be hidden before the next frame. */
-export function next_frame(then: () => void): void {
-  const tell = () => {
+export function next_frame(callback: () => void): void {
+  const fire = () => {
     clearTimeout(timer);
-    cancelAnimationFrame(picture);
-    then();
+    cancelAnimationFrame(frame);
+    callback();
   };
-  const timer = setTimeout(tell, NO_FRAME_MS);
-  const picture = requestAnimationFrame(tell);
+  const timer = setTimeout(fire, NO_FRAME_MS);
+  const frame = requestAnimationFrame(fire);
 }

@@ -15,7 +15,7 @@ export interface ConnectionListener {
 
 /** The browser's network APIs. */
 export interface Network {
-  fetch(url: string, how: RequestInit): Promise<Response>;
+  fetch(url: string, options: RequestInit): Promise<Response>;
   socket(url: string, protocol: string): WebSocket;
   /** Resolves when the browser is back online. Returns undefined if it is online now. */
   offline(signal: AbortSignal): Promise<void> | undefined;
@@ -23,7 +23,7 @@ export interface Network {
 
 const PROTOCOL = "chatty-c.1";
 /** How long the next server waits for its turn, unless the previous attempt fails sooner. */
-const TURN_MS = 1000;
+const QUEUE_MS = 1000;
 
 export class Connections {
   readonly #listener: ConnectionListener;
@@ -31,7 +31,7 @@ export class Connections {
   /** The connections that are open or opening. */
   readonly #open = new Map<number, { stop: AbortController; socket?: WebSocket }>();
   /** Resolves when the next socket may be opened. */
-  #turn: Promise<void> = Promise.resolve();
+  #queue: Promise<void> = Promise.resolve();
 
   constructor(callbacks: ConnectionListener, network: Network) {
     this.#listener = callbacks;
@@ -43,7 +43,7 @@ export class Connections {
     const stop = new AbortController();
     this.#open.set(conn, { stop });
     this.#ready(page, stop.signal)
-      .then(() => this.#take_turn())
+      .then(() => this.#wait_in_queue())
       .then((next) => {
         this.#connect(conn, page, next);
       })
@@ -78,27 +78,27 @@ export class Connections {
 
   /** Resolves if the server accepts clients, and rejects otherwise. */
   async #ready(page: string, signal: AbortSignal): Promise<void> {
-    const ask = () =>
+    const probe = () =>
       this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
     const fail = () => {
       throw new Error("the server is unreachable");
     };
-    const answer = await ask().catch(async () => {
+    const response = await probe().catch(async () => {
       const offline = this.#network.offline(signal);
       if (offline === undefined) return fail();
       // Wait until the browser is online. Failed attempts would only increase the backoff.
       await offline;
-      return ask().catch(fail);
+      return probe().catch(fail);
     });
     // Read the body to its end, or the browser won't release the connection.
-    await answer.text();
-    if (!answer.ok) throw new Error("the server is not accepting connections");
+    await response.text();
+    if (!response.ok) throw new Error("the server is not accepting connections");
   }
 
-  async #take_turn(): Promise<() => void> {
-    const before = this.#turn;
+  async #wait_in_queue(): Promise<() => void> {
+    const before = this.#queue;
     let next: () => void = () => undefined;
-    this.#turn = new Promise((resolve) => {
+    this.#queue = new Promise((resolve) => {
       next = resolve;
     });
     await before;
@@ -113,7 +113,7 @@ export class Connections {
     }
     // Do this first: creating the socket may throw, and that must not block the other servers.
     connection.stop.signal.addEventListener("abort", next);
-    setTimeout(next, TURN_MS);
+    setTimeout(next, QUEUE_MS);
     const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);
     connection.socket = socket;
     socket.binaryType = "arraybuffer";

@@ -4,10 +4,10 @@
 export function acquire_lock(
   locks: LockManager,
   name: string,
-  how: LockOptions,
+  options: LockOptions,
 ): Promise<(() => void) | undefined> {
   return new Promise((resolve) => {
-    const held = locks.request(name, how, (lock) => {
+    const held = locks.request(name, options, (lock) => {
       if (lock === null) {
         resolve(undefined);
         return undefined;

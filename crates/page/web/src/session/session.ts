@@ -61,8 +61,8 @@ export class Session {
   readonly #env: BrowserEnv;
   readonly #connections: Connections;
   readonly #change_listeners = new Set<() => void>();
-  readonly #notification_listeners = new Set<(call: ChatNotification) => void>();
-  readonly #login_listeners = new Set<(reason: string, lock: LoginReason) => void>();
+  readonly #notification_listeners = new Set<(notification: ChatNotification) => void>();
+  readonly #login_listeners = new Set<(reason: string, code: LoginReason) => void>();
   readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
@@ -126,12 +126,12 @@ export class Session {
   /** Ends the session and deletes the stored account and its unfinished uploads. An account without a password is lost. */
   async forget(): Promise<void> {
     this.act("quit");
-    const kept = this.#store;
+    const store = this.#store;
     this.#store = undefined;
-    if (kept === undefined) return;
-    await kept.forget();
+    if (store === undefined) return;
+    await store.forget();
     const uploads = await Database.open(this.#env.database, UPLOADS_DATABASE);
-    await uploads.transact("readwrite", (store) => store.clear(), "default");
+    await uploads.transact("readwrite", (files) => files.clear(), "default");
   }
 
   /** Performs a user action. */
@@ -177,17 +177,17 @@ export class Session {
   readonly hashFile = hash_file;
 
   /** Calls back when the user submits `/upload`. Returns a function that unsubscribes. */
-  onPickFile(then: () => void): () => void {
-    this.#pick_listeners.add(then);
-    return () => this.#pick_listeners.delete(then);
+  onPickFile(callback: () => void): () => void {
+    this.#pick_listeners.add(callback);
+    return () => this.#pick_listeners.delete(callback);
   }
 
   /** Downloads one of the web app's JSON files. If this tab's own server fails, the others are tried. */
   async fetchJson(path: string): Promise<unknown> {
     for (const page of this.#pages) {
       try {
-        const answer = await this.#env.fetch(page + path, { signal: AbortSignal.timeout(FILE_MS) });
-        if (answer.ok) return await answer.json();
+        const response = await this.#env.fetch(page + path, { signal: AbortSignal.timeout(FILE_MS) });
+        if (response.ok) return await response.json();
       } catch {
         // Try the next server.
       }
@@ -196,24 +196,24 @@ export class Session {
   }
 
   /** Calls back when the snapshot has changed, at most once per frame. Returns a function that unsubscribes. */
-  onChange(then: () => void): () => void {
-    this.#change_listeners.add(then);
-    return () => this.#change_listeners.delete(then);
+  onChange(callback: () => void): () => void {
+    this.#change_listeners.add(callback);
+    return () => this.#change_listeners.delete(callback);
   }
 
   /** Calls back for a mention or direct message that isn't on screen. Returns a function that unsubscribes. */
-  onNotification(then: (call: ChatNotification) => void): () => void {
-    this.#notification_listeners.add(then);
-    return () => this.#notification_listeners.delete(then);
+  onNotification(callback: (notification: ChatNotification) => void): () => void {
+    this.#notification_listeners.add(callback);
+    return () => this.#notification_listeners.delete(callback);
   }
 
   /**
    * Calls back when the user has to log in: their password changed, this device was logged out, or they have no account
    * and can't join as a guest. Returns a function that unsubscribes.
    */
-  onLoginRequired(then: (reason: string, lock: LoginReason) => void): () => void {
-    this.#login_listeners.add(then);
-    return () => this.#login_listeners.delete(then);
+  onLoginRequired(callback: (reason: string, code: LoginReason) => void): () => void {
+    this.#login_listeners.add(callback);
+    return () => this.#login_listeners.delete(callback);
   }
 
   async #start(): Promise<void> {
@@ -277,28 +277,28 @@ export class Session {
 
   async #open_storage(): Promise<SessionStore | undefined> {
     const callbacks = {
-      kept: (batch: number) => {
+      saved: (batch: number) => {
         this.#drive((machine, now) => {
           machine.kept(now, batch);
         });
       },
-      unkept: (reason: string) => {
+      save_failed: (reason: string) => {
         this.#drive((machine, now) => {
           machine.unkept(now, reason);
         });
       },
     };
-    const late = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
+    const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
     // A private window may have no storage. The account then lasts until the window is closed.
-    return Promise.race([SessionStore.open(this.#env, callbacks), late]).catch(() => undefined);
+    return Promise.race([SessionStore.open(this.#env, callbacks), timeout]).catch(() => undefined);
   }
 
   /** Fetches all servers' web addresses from one of them, and stores them. Returns an empty list on failure. */
   async #fetch_pages(from: string): Promise<string[]> {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
-      const answer = await this.#env.fetch(`${from}/cluster.json`, { signal });
-      const { pages, guests } = (await answer.json()) as { pages: string[]; guests?: string };
+      const response = await this.#env.fetch(`${from}/cluster.json`, { signal });
+      const { pages, guests } = (await response.json()) as { pages: string[]; guests?: string };
       if (from === this.#env.origin) this.#allows_guests = guests !== "no";
       this.#store?.save_pages(pages);
       return pages;
@@ -333,17 +333,17 @@ export class Session {
   }
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */
-  #drive(happens: (machine: Machine, now: number) => void): void {
+  #drive(handle: (machine: Machine, now: number) => void): void {
     try {
-      this.#turn(happens);
+      this.#step(handle);
     } catch (error) {
       if (error instanceof WebAssembly.RuntimeError) this.#env.restart();
       throw error;
     }
   }
 
-  #turn(happens: (machine: Machine, now: number) => void): void {
-    happens(this.#machine, performance.now());
+  #step(handle: (machine: Machine, now: number) => void): void {
+    handle(this.#machine, performance.now());
     for (let step = this.#machine.poll(); step !== undefined; step = this.#machine.poll()) {
       this.#execute(step);
     }
@@ -388,11 +388,11 @@ export class Session {
         this.#change();
         break;
       case "pick_file":
-        for (const then of this.#pick_listeners) then();
+        for (const callback of this.#pick_listeners) callback();
         break;
       case "call": {
-        const call = JSON.parse(step[1]) as ChatNotification;
-        for (const then of this.#notification_listeners) then(call);
+        const notification = JSON.parse(step[1]) as ChatNotification;
+        for (const callback of this.#notification_listeners) callback(notification);
         break;
       }
       case "ended":
@@ -425,8 +425,8 @@ export class Session {
     else this.#require_login(reason, "locked");
   }
 
-  #require_login(reason: string, lock: LoginReason): void {
-    for (const then of this.#login_listeners) then(reason, lock);
+  #require_login(reason: string, code: LoginReason): void {
+    for (const callback of this.#login_listeners) callback(reason, code);
   }
 
   /** Saves everything now, because the tab may be about to close. */
@@ -442,7 +442,7 @@ export class Session {
     this.#is_drawing = true;
     this.#env.next_frame(() => {
       this.#is_drawing = false;
-      for (const then of this.#change_listeners) then();
+      for (const callback of this.#change_listeners) callback();
     });
   }
 }

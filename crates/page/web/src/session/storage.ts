@@ -19,8 +19,8 @@ export interface StorageEnv {
 
 /** Is told whether the outbox was written. */
 export interface OutboxListener {
-  kept(batch: number): void;
-  unkept(reason: string): void;
+  saved(batch: number): void;
+  save_failed(reason: string): void;
 }
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -76,11 +76,11 @@ export class SessionStore {
   static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
     const { locks } = env;
     const slot = await take_slot(locks, env.page);
-    const kept = new SessionStore(await Database.open(env.database), locks, callbacks, slot);
-    kept.pages = (await kept.#get<string[]>("pages")) ?? [];
-    await kept.read();
-    await kept.#take_over();
-    return kept;
+    const stored = new SessionStore(await Database.open(env.database), locks, callbacks, slot);
+    stored.pages = (await stored.#get<string[]>("pages")) ?? [];
+    await stored.read();
+    await stored.#take_over();
+    return stored;
   }
 
   /** Reads this slot's drafts and outbox, for a new or restarted session. */
@@ -123,9 +123,9 @@ export class SessionStore {
       return;
     }
     const renewing = this.#database.transact_or_retry("readwrite", (store) => {
-      const kept = store.get("token") as IDBRequest<Bytes | undefined>;
-      kept.onsuccess = () => {
-        if (kept.result && account_of(kept.result) === account_of(token)) store.put(token, "token");
+      const stored = store.get("token") as IDBRequest<Bytes | undefined>;
+      stored.onsuccess = () => {
+        if (stored.result && account_of(stored.result) === account_of(token)) store.put(token, "token");
       };
     });
     // Without storage the old token stays.
@@ -138,10 +138,10 @@ export class SessionStore {
    */
   async renewed(token: Bytes): Promise<Bytes | undefined> {
     for (let waited = 0; waited < RENEWAL_MS; waited += POLL_MS) {
-      const kept = await this.#get<Bytes>("token");
-      if (String(kept) !== String(token)) {
-        this.#token = kept ?? NONE;
-        return kept;
+      const stored = await this.#get<Bytes>("token");
+      if (String(stored) !== String(token)) {
+        this.#token = stored ?? NONE;
+        return stored;
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
@@ -227,7 +227,7 @@ export class SessionStore {
     written.then(() => {
       this.#is_writing = false;
       for (const { release } of taken_over) release();
-      if (batch !== undefined) this.#listener.kept(batch);
+      if (batch !== undefined) this.#listener.saved(batch);
       if (has_token) this.#release_account?.();
       this.write();
     }, fail);
@@ -249,7 +249,7 @@ export class SessionStore {
       // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);
     const reason = error instanceof Error ? error.message : "browser storage is unavailable";
-    this.#listener.unkept(`Unsent messages will be lost if you close this tab: ${reason}`);
+    this.#listener.save_failed(`Unsent messages will be lost if you close this tab: ${reason}`);
   }
 
   async #get<T extends Value>(key: string): Promise<T | undefined> {

@@ -6,8 +6,8 @@ const TIMEOUT_MS = 1000;
 /** Asks the server of this address. If it doesn't respond, guests may try to join. */
 export async function areGuestsDisallowed(): Promise<boolean> {
   try {
-    const answer = await fetch("/cluster.json", { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const { guests } = (await answer.json()) as { guests?: string };
+    const response = await fetch("/cluster.json", { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const { guests } = (await response.json()) as { guests?: string };
     return guests === "no";
   } catch {
     return false;

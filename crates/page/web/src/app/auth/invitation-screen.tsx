@@ -81,7 +81,7 @@ export function InvitationScreen({ link, isInviteOnly, name: known = "", reason 
   };
   const action = isLogin ? "Log in" : isOwners ? "Become the owner" : "Join";
   return (
-    <main class="enter invitation">
+    <main class="login invitation">
       <form onSubmit={submit} ref={form}>
         <ClusterLogo />
         <Introduction preview={preview} isOwners={isOwners} />
@@ -114,18 +114,18 @@ export function InvitationScreen({ link, isInviteOnly, name: known = "", reason 
                 />
               </label>
             )}
-            <button class="strong" aria-disabled={isPending}>
+            <button class="primary" aria-disabled={isPending}>
               {isPending ? "Connecting…" : action}
             </button>
           </>
         )}
         {error && (
-          <p class="warm" role="alert">
+          <p class="warning" role="alert">
             {error}
           </p>
         )}
         {(canJoin || !isLogin) && (
-          <button type="button" class="plain" onClick={() => switchTo(!isLogin)}>
+          <button type="button" class="secondary" onClick={() => switchTo(!isLogin)}>
             {isLogin ? "I'm new here" : "I already have an account"}
           </button>
         )}

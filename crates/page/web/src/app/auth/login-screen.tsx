@@ -58,7 +58,7 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
     });
   };
   return (
-    <main class="enter">
+    <main class="login">
       <form onSubmit={submit} ref={form}>
         <ClusterLogo />
         <h1>chatty</h1>
@@ -91,11 +91,11 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
             />
           </label>
         )}
-        <button class="strong" aria-disabled={isLoading}>
+        <button class="primary" aria-disabled={isLoading}>
           {isLoading ? "Connecting…" : isKnown ? "Log in" : "Join"}
         </button>
         {errorText && (
-          <p class="warm" role="alert">
+          <p class="warning" role="alert">
             {errorText}
           </p>
         )}

@@ -18,16 +18,16 @@ export function PasswordReminder({ isOwner, onAccept }: { isOwner: boolean; onAc
   useEffect(requestPersistentStorage, []);
   if (isSnoozed) return null;
   return (
-    <section class="notice" aria-label="Password reminder">
+    <section class="banner" aria-label="Password reminder">
       <p role="status">
         {isOwner ? "You own this chat, but your account" : "Your account"} exists only in this browser. Set a
         password so you don't lose it.
       </p>
-      <button class="strong" onClick={onAccept}>
+      <button class="primary" onClick={onAccept}>
         Set a password
       </button>
       <button
-        class="quiet"
+        class="subtle"
         onClick={() => {
           localSettings.passwordSnoozedAt = Date.now();
           setSnoozed(true);

@@ -59,7 +59,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
     });
   };
   return (
-    <main class="enter">
+    <main class="login">
       <form onSubmit={submit}>
         <ClusterLogo />
         <h1>Reset your password</h1>
@@ -75,7 +75,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
               , with at least 8 characters. All other devices will be logged out.
             </p>
             {current !== "" && current.toLowerCase() !== name.toLowerCase() && (
-              <p class="warm">
+              <p class="warning">
                 This logs <bdi>{current}</bdi> out of this browser. If that is a guest account, it will be
                 lost.
               </p>
@@ -104,13 +104,13 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
                 enterkeyhint="go"
               />
             </label>
-            <button class="strong" aria-disabled={isPending}>
+            <button class="primary" aria-disabled={isPending}>
               {isPending ? "Saving…" : "Set password"}
             </button>
           </>
         )}
         {error && (
-          <p class="warm" role="alert">
+          <p class="warning" role="alert">
             {error}
           </p>
         )}

@@ -25,14 +25,14 @@ export function ClusterLogo({ servers }: { servers?: ServerStatus[] }) {
   const seen = (servers?.length ? servers : placeholders(!servers)).slice(0, DOTS);
   const size = seen.length > 5 ? 3.2 : 4.4;
   const dots = seen.map((server, at) => {
-    const turn = (at / seen.length) * 2 * Math.PI;
-    return { server, x: 20 + 12.7 * Math.sin(turn), y: 20 - 12.7 * Math.cos(turn) };
+    const angle = (at / seen.length) * 2 * Math.PI;
+    return { server, x: 20 + 12.7 * Math.sin(angle), y: 20 - 12.7 * Math.cos(angle) };
   });
   const path = dots.map(({ x, y }, at) => `${at ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
   const words = servers ? describeServers(servers) : "";
   return (
     <svg
-      class="mark"
+      class="logo"
       viewBox="0 0 40 40"
       {...(words ? { role: "img", "aria-label": words } : { "aria-hidden": "true" })}
     >
@@ -40,8 +40,8 @@ export function ClusterLogo({ servers }: { servers?: ServerStatus[] }) {
       <path d={`${path}z`} />
       {dots.map(({ server, x, y }) => (
         <g key={server.name}>
-          <circle class={server.is_up ? "up" : "gone"} cx={x} cy={y} r={size} />
-          {server.is_current && <circle class="mine" cx={x} cy={y} r={size + 3.2} />}
+          <circle class={server.is_up ? "up" : "down"} cx={x} cy={y} r={size} />
+          {server.is_current && <circle class="current" cx={x} cy={y} r={size + 3.2} />}
         </g>
       ))}
     </svg>

@@ -18,16 +18,16 @@ interface Question {
 export function Confirm({ title, action, children, onConfirm, onClose }: Question & { onClose: () => void }) {
   // Outside the parent dialog, so that its styles and forms don't apply.
   return createPortal(
-    <Dialog name={title} variant="middle confirm" role="alertdialog" onClose={onClose}>
+    <Dialog name={title} variant="centered confirm" role="alertdialog" onClose={onClose}>
       <h2>{title}</h2>
       <p>{children}</p>
-      <div class="answers">
-        <button type="button" class="plain" autofocus onClick={onClose}>
+      <div class="dialog-buttons">
+        <button type="button" class="secondary" autofocus onClick={onClose}>
           Cancel
         </button>
         <button
           type="button"
-          class="strong danger"
+          class="primary danger"
           onClick={(event) => {
             // The second half of a double click on the button that opened this.
             if (event.detail > 1) return;
@@ -51,7 +51,7 @@ interface ButtonProps extends Question {
 }
 
 /** A button that asks before it calls `onConfirm`. */
-export function ConfirmButton({ label, variant = "warm", ...question }: ButtonProps) {
+export function ConfirmButton({ label, variant = "warning", ...question }: ButtonProps) {
   const [isAsking, setAsking] = useState(false);
   return (
     <>

@@ -9,7 +9,7 @@ import { Icon } from "./icon";
 interface Props {
   /** The accessible name. */
   name: string;
-  /** CSS classes that select the style, such as `drawer`, `card` or `middle`. */
+  /** CSS classes that select the style, such as `drawer`, `card` or `centered`. */
   variant: string;
   /** The rectangle of the control that opened it. The dialog opens next to it if there is space. */
   beside?: DOMRect | undefined;
@@ -32,17 +32,17 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
     dialog.showModal();
     // Don't focus a card's first field: the on-screen keyboard would cover the card.
     if (variant === "card") dialog.focus();
-    if (beside) place(dialog, beside);
+    if (beside) position(dialog, beside);
     const sizes = new ResizeObserver(() => keepIn(dialog));
     sizes.observe(dialog);
     return () => {
       sizes.disconnect();
       dialog.close();
       // If the focused field was removed, Chromium restores the focus but not the caret, and typing does nothing.
-      const { activeElement: back } = document;
-      if (back instanceof HTMLTextAreaElement) {
-        back.blur();
-        back.focus();
+      const { activeElement: focused } = document;
+      if (focused instanceof HTMLTextAreaElement) {
+        focused.blur();
+        focused.focus();
       }
     };
   }, []);
@@ -53,7 +53,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
   return (
     <dialog
       ref={ref}
-      class={`sheet ${variant}`}
+      class={`dialog ${variant}`}
       role={role}
       aria-label={name}
       tabIndex={-1}
@@ -68,7 +68,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       onPointerDown={(event) => (isBackdropPress.current = event.target === event.currentTarget)}
       onClick={(event) => isBackdropPress.current && event.target === event.currentTarget && onClose()}
     >
-      <div class="inside">{children}</div>
+      <div class="dialog-body">{children}</div>
       {/* Last, so that the focus starts on the content. */}
       <button type="button" class="close" aria-label="Close" onClick={onClose}>
         <Icon name="close" />
@@ -81,7 +81,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
 const EDGE = 8;
 
 /** Positions the dialog below or above `at`, inside the window. In a narrow window, CSS puts it at the bottom. */
-function place(dialog: HTMLDialogElement, at: DOMRect) {
+function position(dialog: HTMLDialogElement, at: DOMRect) {
   const { width, height } = dialog.getBoundingClientRect();
   const below = at.bottom + 6;
   const top = below + height + EDGE < innerHeight ? below : Math.max(EDGE, at.top - height - 6);

@@ -36,11 +36,11 @@ export function RequestForm({ session, request, submitLabel, onDone, children }:
       }}
     >
       {children}
-      <button class="strong" aria-disabled={outcome === "pending"}>
+      <button class="primary" aria-disabled={outcome === "pending"}>
         {outcome === "pending" ? "Please wait…" : submitLabel}
       </button>
       {typeof outcome === "object" && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {outcome.failed}
         </p>
       )}
@@ -66,7 +66,7 @@ export function Field({
   /** Whether this field has the focus when the form opens. */
   isFirst?: boolean;
 }) {
-  const how = {
+  const attributes = {
     value,
     onInput: (event: { currentTarget: HTMLInputElement }) => set(event.currentTarget.value),
     autocomplete: fill,
@@ -77,7 +77,7 @@ export function Field({
   return (
     <label>
       <small>{name}</small>
-      {type === "password" ? <input type="password" {...how} /> : <input {...how} />}
+      {type === "password" ? <input type="password" {...attributes} /> : <input {...attributes} />}
     </label>
   );
 }

@@ -16,7 +16,7 @@ interface Props {
 export function SidePanel({ name, title, isCovering, onClose, children }: Props) {
   return (
     <div class="panel" role={isCovering ? "main" : "complementary"} aria-label={name}>
-      <div class="panel-head">
+      <div class="panel-header">
         <h2 aria-level={isCovering ? 1 : 2}>{title}</h2>
         <IconButton icon="close" label={`Close ${name.toLowerCase()}`} onClick={onClose} />
       </div>

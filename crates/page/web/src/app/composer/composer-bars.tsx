@@ -39,7 +39,7 @@ export function ReplyBar({
 /** Why the draft can't be sent. */
 export function ReadOnlyNote({ reason }: { reason: string }) {
   return (
-    <p class="silence">
+    <p class="read-only">
       <bdi>{reason}</bdi>
     </p>
   );

@@ -108,11 +108,11 @@ export class MessageField extends Component<Props, State> {
     const area = this.#area.current;
     if (!area) return;
     const { value } = area;
-    const most = Math.min(value.length, text.length);
+    const max = Math.min(value.length, text.length);
     let from = 0;
-    while (from < most && value[from] === text[from]) from += 1;
+    while (from < max && value[from] === text[from]) from += 1;
     let rest = 0;
-    while (rest < most - from && value[value.length - 1 - rest] === text[text.length - 1 - rest]) rest += 1;
+    while (rest < max - from && value[value.length - 1 - rest] === text[text.length - 1 - rest]) rest += 1;
     // Don't split a surrogate pair.
     if (/[\ud800-\udbff]/.test(text.charAt(from - 1))) from -= 1;
     if (/[\udc00-\udfff]/.test(text.charAt(text.length - rest))) rest -= 1;
@@ -267,7 +267,7 @@ export class MessageField extends Component<Props, State> {
     return (
       <>
         <form
-          class="box"
+          class="composer"
           onSubmit={(event) => {
             event.preventDefault();
             this.#submit();
@@ -276,7 +276,7 @@ export class MessageField extends Component<Props, State> {
         >
           {suggestions && (
             <ul
-              class="offer"
+              class="suggestions"
               id={`${id}-suggestions`}
               role="listbox"
               aria-label="Suggestions"

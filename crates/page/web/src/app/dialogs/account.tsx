@@ -49,7 +49,7 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
   // The form may open before it is known whether the account has a password.
   const change = intent?.to === "change" ? intent : undefined;
   return (
-    <Dialog name="My account" variant="middle" onClose={onClose}>
+    <Dialog name="My account" variant="centered" onClose={onClose}>
       <h2>My account</h2>
       {devices.length > 0 && (
         <>
@@ -57,7 +57,7 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
             You are registered as <bdi>{me}</bdi>. You can log in from any device.
           </p>
           {resets.map(({ by, at_ms: at }) => (
-            <p key={at} class="warm">
+            <p key={at} class="warning">
               Your password was reset with a link from <bdi>{by}</bdi>: {formatDay(at, now)}, {formatTime(at)}
               .
             </p>

@@ -29,7 +29,7 @@ export function BrowseRoomsDialog({ session, joined, name, go, startGroup, onClo
   const found = rooms.filter((room) => `${room.name}\n${room.topic}`.toLowerCase().includes(wanted));
   const mine = new Set(joined.map(({ id }) => conversationKey(id)));
   return (
-    <Dialog name="Browse or create" variant="middle browse" onClose={onClose}>
+    <Dialog name="Browse or create" variant="centered browse" onClose={onClose}>
       <h2>Browse or create</h2>
       <input
         type="search"
@@ -47,7 +47,7 @@ export function BrowseRoomsDialog({ session, joined, name, go, startGroup, onClo
         </ul>
         {found.length > LISTED_MAX && <p>Search to see {found.length - LISTED_MAX} more.</p>}
         {typeof status === "object" ? (
-          <p class="warm" role="alert">
+          <p class="warning" role="alert">
             The rooms couldn't be loaded: {status.failed}
           </p>
         ) : (
@@ -75,7 +75,7 @@ function Room({ room, isJoined, go }: { room: DirectoryRoom; isJoined: boolean; 
         {room.topic && <p dir="auto">{room.topic}</p>}
       </div>
       <button
-        class={isJoined ? "plain quiet" : "plain"}
+        class={isJoined ? "secondary subtle" : "secondary"}
         aria-label={`${verb} ${room.name}`}
         onClick={() => go(isJoined ? { open: { room: room.id } } : { open_by_name: room.name })}
       >

@@ -16,7 +16,7 @@ export function ChatNameDialog({ session, name, onClose }: Props) {
   const [typed, setTyped] = useState(name ?? "");
   const [title] = useState(name === null ? "Name your chat" : "Rename the chat");
   return (
-    <Dialog name={title} variant="middle" onClose={onClose}>
+    <Dialog name={title} variant="centered" onClose={onClose}>
       <h2>{title}</h2>
       <p>Everyone sees this name in the sidebar and on invitations. You can change it later.</p>
       <RequestForm

@@ -14,7 +14,7 @@ interface Props {
 export function DeleteAccount({ session, user, onSent }: Props) {
   const [isAsking, setAsking] = useState(false);
   const [messages, setMessages] = useState(false);
-  const ask = () => {
+  const openConfirmation = () => {
     setMessages(false);
     setAsking(true);
   };
@@ -24,7 +24,12 @@ export function DeleteAccount({ session, user, onSent }: Props) {
   };
   return (
     <>
-      <button type="button" class={user ? "warm" : "link"} aria-haspopup="dialog" onClick={ask}>
+      <button
+        type="button"
+        class={user ? "warning" : "link"}
+        aria-haspopup="dialog"
+        onClick={openConfirmation}
+      >
         {user ? "Delete account…" : "Delete my account…"}
       </button>
       {isAsking && (
@@ -62,7 +67,7 @@ export function DeleteOwnAccount({ session }: { session: ChatSession }) {
       <DeleteAccount session={session} onSent={() => setSent(true)} />
       {isSent && status === "pending" && <p role="status">Deleting your account…</p>}
       {isSent && typeof status === "object" && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {status.failed}
         </p>
       )}

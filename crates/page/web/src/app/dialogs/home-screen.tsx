@@ -12,7 +12,7 @@ interface Props {
 /** The app on the Home Screen has its own storage, so the user has to log in again there. */
 export function HomeScreenDialog({ session, setPassword, onClose }: Props) {
   return (
-    <Dialog name="Add chatty to your Home Screen" variant="middle" onClose={onClose}>
+    <Dialog name="Add chatty to your Home Screen" variant="centered" onClose={onClose}>
       <h2>Add chatty to your Home Screen</h2>
       <p>On an iPhone or iPad, notifications only work from the Home Screen, with iOS 16.4 or later.</p>
       <ol class="steps">

@@ -38,7 +38,7 @@ export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
   const submit = (): AccountAction => ({ invite: [room?.id ?? null, Number(people)] });
 
   return (
-    <Dialog name="Invite people" variant="middle invite" onClose={onClose}>
+    <Dialog name="Invite people" variant="centered invite" onClose={onClose}>
       <h2>Invite people</h2>
       {!chat.can_invite && !session.allowsGuests() && (
         <p>
@@ -146,7 +146,7 @@ export function CopyLink({ link, label = "Invitation link", noun = "link", isSel
         ref={field}
         onFocus={(event) => event.currentTarget.select()}
       />
-      <button class="strong" aria-live="polite" onClick={() => void copy()}>
+      <button class="primary" aria-live="polite" onClick={() => void copy()}>
         {isCopied ? "Copied" : `Copy ${noun}`}
       </button>
     </div>
@@ -211,7 +211,7 @@ function ActiveInvitations({ session, invitations, now, createdId, onRevoked }: 
       </ul>
       {invitations.length > SHOWN_MAX && <p>And {invitations.length - SHOWN_MAX} more.</p>}
       {typeof status === "object" && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {status.failed}
         </p>
       )}

@@ -26,7 +26,7 @@ export function NewGroupDialog({ snapshot, send, onClose }: Props) {
   const toggle = (nick: string) =>
     setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
   return (
-    <Dialog name="New private group" variant="middle" onClose={onClose}>
+    <Dialog name="New private group" variant="centered" onClose={onClose}>
       <h2>New private group</h2>
       <p>A group is a private room that only its members can find. Choose who to add:</p>
       <form
@@ -60,7 +60,7 @@ export function NewGroupDialog({ snapshot, send, onClose }: Props) {
             spellcheck={false}
           />
         </label>
-        <button class="strong" aria-disabled={!people.length}>
+        <button class="primary" aria-disabled={!people.length}>
           Create group
         </button>
       </form>

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { PushState } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
-import { askToNotify, canNotify, mayNotify } from "../notifications";
+import { askToNotify, canNotify, isNotifyingEnabled } from "../notifications";
 import { supportsPush, syncPush } from "../push";
 import { isIos, needsHomeScreen } from "../util/home-screen";
 import { Switch } from "./user-and-room-cards";
@@ -20,7 +20,7 @@ export function NotificationSetting({ session, push, explainHomeScreen }: Props)
   const [browserWorks, setBrowserWorks] = useState(true);
   useEffect(() => void syncPush(session).then(setBrowserWorks), [session, toggles, push.key]);
   if (needsHomeScreen()) return <button onClick={explainHomeScreen}>Set up notifications…</button>;
-  const isOn = mayNotify();
+  const isOn = isNotifyingEnabled();
   const toggle = async () => {
     localSettings.hasDisabledNotifications = isOn;
     if (!isOn) await askToNotify();

@@ -52,7 +52,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
             spellcheck={false}
           />
         </label>
-        {nick !== me && <button class="strong">Save nickname</button>}
+        {nick !== me && <button class="primary">Save nickname</button>}
       </form>
       <div class="menu">
         <button onClick={handlerFor({ set_away: isAway ? null : "" })}>

@@ -45,7 +45,7 @@ export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
     event.stopPropagation();
   };
   return (
-    <Dialog name="Jump to a conversation" variant="jumper" onClose={onClose}>
+    <Dialog name="Jump to a conversation" variant="switcher" onClose={onClose}>
       <input
         type="text"
         role="combobox"
@@ -79,7 +79,7 @@ function Row({ found }: { found: SearchResult }) {
   if ("join" in found)
     return (
       <>
-        <span class="sign" aria-hidden="true">
+        <span class="prefix" aria-hidden="true">
           #
         </span>
         <bdi>{found.join.name}</bdi>
@@ -102,14 +102,14 @@ function Row({ found }: { found: SearchResult }) {
   const { mentions, unread } = entry;
   return (
     <>
-      <span class="sign" aria-hidden="true">
+      <span class="prefix" aria-hidden="true">
         {"room" in entry.id ? "#" : "@"}
       </span>
       <bdi>{entry.name}</bdi>
       {mentions > 0 ? (
-        <b class="call">{formatCount(mentions)}</b>
+        <b class="mention-count">{formatCount(mentions)}</b>
       ) : (
-        unread > 0 && <b class="quiet">{formatCount(unread)}</b>
+        unread > 0 && <b class="subtle">{formatCount(unread)}</b>
       )}
     </>
   );

@@ -28,7 +28,7 @@ export function ReleaseName({ session, account, nick, onDone }: Props) {
         Anyone can then take this name. Do this only for a guest who won't come back.
       </ConfirmButton>
       {typeof status === "object" && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {status.failed}
         </p>
       )}

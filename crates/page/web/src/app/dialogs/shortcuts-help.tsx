@@ -5,7 +5,7 @@ import { Dialog } from "../components/dialog";
 
 export function ShortcutsDialog({ onClose }: { onClose: () => void }) {
   return (
-    <Dialog name="Keyboard shortcuts" variant="middle" onClose={onClose}>
+    <Dialog name="Keyboard shortcuts" variant="centered" onClose={onClose}>
       <h2>Keyboard shortcuts</h2>
       <dl>
         {SHORTCUTS.map(([keys, description]) => (

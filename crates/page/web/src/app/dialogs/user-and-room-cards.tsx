@@ -197,7 +197,7 @@ export function RoomCard(props: RoomProps) {
               autocomplete="off"
             />
           </label>
-          {topic !== conversation.topic && <button class="strong">Save topic</button>}
+          {topic !== conversation.topic && <button class="primary">Save topic</button>}
         </form>
       )}
       <div class="menu">
@@ -222,7 +222,7 @@ export function RoomCard(props: RoomProps) {
             This room is private. You may need a new invitation to rejoin it or read its messages.
           </ConfirmButton>
         ) : (
-          <button class="warm" onClick={leave}>
+          <button class="warning" onClick={leave}>
             {isRoom ? "Leave room" : "Close conversation"}
           </button>
         )}
@@ -283,7 +283,7 @@ function RoomSettings({ conversation, rules, send, handlerFor, openWebhooks }: R
           <small>Room name</small>
           <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
         </label>
-        {name.trim() && name !== conversation.name && <button class="strong">Rename room</button>}
+        {name.trim() && name !== conversation.name && <button class="primary">Rename room</button>}
       </form>
       {conversation.role !== "moderator" && (
         <ConfirmButton

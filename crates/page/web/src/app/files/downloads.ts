@@ -31,9 +31,9 @@ export class Downloads {
     return this.#all.get(hash);
   }
 
-  onChange(then: () => void): () => void {
-    this.#listeners.add(then);
-    return () => this.#listeners.delete(then);
+  onChange(callback: () => void): () => void {
+    this.#listeners.add(callback);
+    return () => this.#listeners.delete(callback);
   }
 
   async start({ hash, name, size, ticket }: FileSummary): Promise<void> {
@@ -77,7 +77,7 @@ export class Downloads {
   #set(hash: string, download: Download | undefined): void {
     if (download) this.#all.set(hash, download);
     else this.#all.delete(hash);
-    for (const then of this.#listeners) then();
+    for (const callback of this.#listeners) callback();
   }
 }
 

@@ -58,7 +58,7 @@ export function useStatus(
 export function StatusText({ status: { text, progress, isError } }: { status: Status }) {
   return (
     <>
-      <small class={isError ? "warm" : undefined} aria-live={isError ? undefined : "off"}>
+      <small class={isError ? "warning" : undefined} aria-live={isError ? undefined : "off"}>
         <bdi>{text}</bdi>
       </small>
       {progress !== undefined && <progress value={progress} aria-label="Progress" />}

@@ -44,10 +44,10 @@ async function checkLimits(session: ChatSession, size: number): Promise<void> {
     session.show({ count: 0, last: null }).upload_checks.find((check) => check.size === size)?.status;
   session.act({ check_upload: size });
   let unsubscribe: (() => void) | undefined;
-  const answered = new Promise<void>((resolve) => {
+  const responded = new Promise<void>((resolve) => {
     unsubscribe = session.onChange(() => statusNow() !== "pending" && resolve());
   });
-  await Promise.race([answered, pause(CHECK_MS)]);
+  await Promise.race([responded, pause(CHECK_MS)]);
   unsubscribe?.();
   const status = statusNow();
   if (typeof status === "object") throw new Error(status.failed);

@@ -71,7 +71,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   const parent =
     !isInThread && mode && "reply" in mode ? mode.reply.author && labelOf(mode.reply.author) : null;
   return (
-    <Dialog name="Send files" variant="middle send-files" onClose={() => setList([])}>
+    <Dialog name="Send files" variant="centered send-files" onClose={() => setList([])}>
       <h2 tabIndex={-1} autofocus>
         {isInThread ? "Send to the thread" : parent ? "Reply to " : "Send to "}
         {!isInThread && <bdi>{parent ?? conversation.name}</bdi>}
@@ -86,7 +86,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
           />
         ))}
       </ul>
-      {list.length > FILES_MAX && <p class="warm">Only the first {FILES_MAX} files will be sent.</p>}
+      {list.length > FILES_MAX && <p class="warning">Only the first {FILES_MAX} files will be sent.</p>}
       {items.some((item) => item.isPhoto) && (
         <label class="check">
           <input type="checkbox" checked={isOriginal} onChange={() => setOriginal(!isOriginal)} />
@@ -114,7 +114,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
         onSubmit={() => setConfirmed({ list, isOriginal })}
       />
       {obstacle !== null && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {obstacle}
         </p>
       )}
@@ -135,7 +135,7 @@ function Row({ file, item, remove }: { file: File; item: Item | undefined; remov
         {error === undefined ? (
           <small>{prepared ? formatSize(prepared.file.size) : "Preparing…"}</small>
         ) : (
-          <small class="warm">{asSentence(error)}</small>
+          <small class="warning">{asSentence(error)}</small>
         )}
       </div>
       <IconButton icon="close" label={`Remove ${file.name}`} onClick={remove} />

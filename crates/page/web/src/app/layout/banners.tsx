@@ -21,7 +21,7 @@ export function ConnectionBanner({
   if (connectionState === "connected") return null;
   if ("closed" in connectionState) {
     return (
-      <div class="notice" role="alert">
+      <div class="banner" role="alert">
         <p>
           {connectionState.closed ? (
             <>
@@ -31,7 +31,7 @@ export function ConnectionBanner({
             "You disconnected."
           )}
         </p>
-        <button class="strong" onClick={() => location.reload()}>
+        <button class="primary" onClick={() => location.reload()}>
           Reconnect
         </button>
       </div>
@@ -40,7 +40,7 @@ export function ConnectionBanner({
   const { errors: reason } = connectionState.connecting;
   if (sinceMs < BANNER_DELAY_MS) return null;
   return (
-    <div class="notice warm" role="status">
+    <div class="banner warning" role="status">
       <div>
         {/* Screen readers should not announce every tick. */}
         <p>
@@ -71,24 +71,24 @@ export function NotificationBanner({ session, explain, onDone }: NotificationBan
     await syncPush(session);
   };
   return (
-    <div class="notice" role="status">
+    <div class="banner" role="status">
       {needsHomeScreen() ? (
         <>
           <p>To get notifications, add chatty to your Home Screen.</p>
-          <button class="strong" onClick={explain}>
+          <button class="primary" onClick={explain}>
             Show me how
           </button>
         </>
       ) : (
         <>
           <p>Do you want notifications for mentions and direct messages?</p>
-          <button class="strong" onClick={() => void enable()}>
+          <button class="primary" onClick={() => void enable()}>
             Enable notifications
           </button>
         </>
       )}
       <button
-        class="quiet"
+        class="subtle"
         onClick={() => {
           localSettings.wasAskedToNotify = true;
           onDone();

@@ -29,7 +29,7 @@ export function ConversationHeader({
 }: Props) {
   const isRoom = "room" in conversation.id;
   return (
-    <header class="head">
+    <header class="conversation-header">
       <SidebarButton list={list} onClick={openSidebar} />
       <h1>
         <bdi>{conversation.name}</bdi>
@@ -44,7 +44,7 @@ export function ConversationHeader({
           {conversation.pins} {conversation.pins === 1 ? "pin" : "pins"}
         </button>
       )}
-      <button class="to-search" onClick={openSearch} aria-label="Search">
+      <button class="open-search" onClick={openSearch} aria-label="Search">
         <Icon name="search" />
         <span>Search</span>
       </button>
@@ -64,15 +64,19 @@ export function ConversationHeader({
 /** Opens the sidebar on a phone. Its badge counts mentions, or else shows a dot for anything new. */
 function SidebarButton({ list, onClick }: { list: ConversationSummary[]; onClick: () => void }) {
   const mentions = totalMentions(list);
-  const news = [
+  const unreadLabel = [
     mentions > 0 && `${formatCount(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
     list.some((entry) => entry.unread > 0) && "unread messages",
     list.some((entry) => entry.is_new) && "a new room",
   ].find(Boolean);
   return (
-    <button class="to-list" onClick={onClick} aria-label={`Conversations${news ? `, ${news}` : ""}`}>
+    <button
+      class="open-sidebar"
+      onClick={onClick}
+      aria-label={`Conversations${unreadLabel ? `, ${unreadLabel}` : ""}`}
+    >
       <Icon name="menu" />
-      {mentions > 0 ? <b class="call">{formatCount(mentions)}</b> : news && <i class="dot" />}
+      {mentions > 0 ? <b class="mention-count">{formatCount(mentions)}</b> : unreadLabel && <i class="dot" />}
     </button>
   );
 }

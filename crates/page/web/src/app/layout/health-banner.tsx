@@ -7,7 +7,7 @@ export function HealthBanner({ problems }: { problems: ServerProblem[] }) {
   if (!first) return null;
   const others = problems.length - 1;
   return (
-    <div class="notice warm health" role="status">
+    <div class="banner warning health" role="status">
       <details>
         <summary>
           <strong>The servers need attention.</strong>{" "}

@@ -31,7 +31,7 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
                 onClick={(event) => openUserCard(person, event.currentTarget)}
                 {...roving.row(person.account)}
               >
-                <bdi class={person.presence === "online" ? `who ${nickColorClass(person.nick)}` : ""}>
+                <bdi class={person.presence === "online" ? `nickname ${nickColorClass(person.nick)}` : ""}>
                   {person.nick}
                 </bdi>
                 <small>{noteOf(person, me, now)}</small>
@@ -42,7 +42,7 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
       </section>
     );
   return (
-    <div class="crowd" onKeyDown={roving.onKeyDown}>
+    <div class="member-list" onKeyDown={roving.onKeyDown}>
       {part(
         "Online",
         memberList.people.filter((person) => person.presence === "online"),

@@ -50,14 +50,14 @@ export function Sidebar({ snapshot, go, jump, browse, invite, rename, me }: Prop
     </section>
   );
   return (
-    <nav class="list" aria-label="Conversations">
+    <nav class="sidebar" aria-label="Conversations">
       <header>
         <ClusterLogo servers={servers} />
         {chat.is_owner ? (
           <button onClick={rename} aria-haspopup="dialog" title="Rename the chat">
             {name}
             <Icon name="edit" />
-            <span class="unseen"> Rename the chat</span>
+            <span class="visually-hidden"> Rename the chat</span>
           </button>
         ) : (
           name
@@ -74,7 +74,7 @@ export function Sidebar({ snapshot, go, jump, browse, invite, rename, me }: Prop
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
         <Avatar nick={snapshot.me} />
         <bdi>{snapshot.me}</bdi>
-        <span class="unseen"> profile and settings</span>
+        <span class="visually-hidden"> profile and settings</span>
       </button>
     </nav>
   );
@@ -89,7 +89,7 @@ interface RowProps {
 
 function Row({ entry, nth, go, row }: RowProps) {
   const { mentions, unread } = entry;
-  const kind = mentions || unread || entry.is_new ? "news" : entry.is_muted ? "muted" : "";
+  const kind = mentions || unread || entry.is_new ? "unread" : entry.is_muted ? "muted" : "";
   return (
     <button
       class={kind}
@@ -98,7 +98,7 @@ function Row({ entry, nth, go, row }: RowProps) {
       {...row}
     >
       {nth < 10 && (
-        <kbd class="nth" aria-hidden="true">
+        <kbd class="shortcut-number" aria-hidden="true">
           {nth}
         </kbd>
       )}
@@ -107,13 +107,13 @@ function Row({ entry, nth, go, row }: RowProps) {
       {entry.has_draft && !entry.is_active && (
         <span class="draft" title="Draft">
           <span aria-hidden="true">…</span>
-          <span class="unseen">draft</span>
+          <span class="visually-hidden">draft</span>
         </span>
       )}
       {mentions > 0 ? (
-        <Count count={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="call" />
+        <Count count={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="mention-count" />
       ) : unread > 0 ? (
-        <Count count={unread} what="unread" kind="quiet" />
+        <Count count={unread} what="unread" kind="subtle" />
       ) : (
         entry.is_new && <b class="added">New</b>
       )}
@@ -125,7 +125,7 @@ function Count({ count, what, kind }: { count: number; what: string; kind: strin
   return (
     <b class={kind}>
       {formatCount(count)}
-      <span class="unseen"> {what}</span>
+      <span class="visually-hidden"> {what}</span>
     </b>
   );
 }
@@ -133,7 +133,7 @@ function Count({ count, what, kind }: { count: number; what: string; kind: strin
 /** The lock icon of a private room. */
 export function PrivateIcon() {
   return (
-    <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="private">
+    <svg class="private" viewBox="0 0 16 16" role="img" aria-label="private">
       <title>private</title>
       <path d="M5 7V5a3 3 0 0 1 6 0v2M3.5 7h9v6.5h-9z" />
     </svg>

@@ -77,7 +77,7 @@ function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { 
     <button
       // The first item gets the focus instead of a reaction, which a stray Enter would send.
       autofocus
-      class={icon === "trash" ? "warm" : undefined}
+      class={icon === "trash" ? "warning" : undefined}
       onClick={() => {
         onClose();
         run(entry);

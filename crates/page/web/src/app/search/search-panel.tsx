@@ -57,7 +57,7 @@ export function SearchPanel({ field, snapshot, act, isCovering, onClose }: Props
               value={query}
               onInput={(event) => setQuery(event.currentTarget.value)}
             />
-            <button class="strong">Search</button>
+            <button class="primary">Search</button>
           </div>
           <Filters {...{ snapshot, query, setQuery, run }} />
         </form>
@@ -85,7 +85,7 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
     onChange: ({ currentTarget }: Change) => run(withFilter(query, filter, currentTarget.value)),
   });
   const listed = snapshot.conversations.map(({ id, name }) => ("room" in id ? name : `@${name}`));
-  const places = new Set([...listed, filterOf(query, "in")].filter(Boolean));
+  const scopes = new Set([...listed, filterOf(query, "in")].filter(Boolean));
   const people = new Set([
     snapshot.me,
     ...(snapshot.active?.members.people.map(({ nick }) => nick) ?? []),
@@ -99,8 +99,8 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
           <small>In</small>
           <select aria-label="In" {...control("in")}>
             <option value="">Everywhere</option>
-            {[...places].map((place) => (
-              <option key={place}>{place}</option>
+            {[...scopes].map((scope) => (
+              <option key={scope}>{scope}</option>
             ))}
           </select>
         </label>
@@ -142,7 +142,7 @@ function Summary({ search }: { search: SearchState | null }) {
   const { status, hits } = search;
   if (typeof status === "object")
     return (
-      <p class="panel-note warm">
+      <p class="panel-note warning">
         <bdi>{status.failed}</bdi>
       </p>
     );
@@ -150,7 +150,7 @@ function Summary({ search }: { search: SearchState | null }) {
   return (
     <>
       {hits.length > 0 ? (
-        <p class="unseen">Results shown: {hits.length}</p>
+        <p class="visually-hidden">Results shown: {hits.length}</p>
       ) : (
         <p class="panel-note">
           {search.has_more
@@ -159,7 +159,7 @@ function Summary({ search }: { search: SearchState | null }) {
         </p>
       )}
       {search.is_incomplete && (
-        <p class="panel-note warm">
+        <p class="panel-note warning">
           Some messages may be missing, because the server is still indexing or catching up. Try again later.
         </p>
       )}
@@ -187,7 +187,7 @@ function Hits({ search, now, more }: { search: SearchState; now: number; more: (
         ))}
       </ol>
       {(search.has_more || (isPending && search.hits.length > 0)) && (
-        <button class="plain" aria-disabled={isPending} onClick={() => isPending || more()}>
+        <button class="secondary" aria-disabled={isPending} onClick={() => isPending || more()}>
           {isPending ? "Searching…" : "More results"}
         </button>
       )}
@@ -204,7 +204,7 @@ function Hit({
 }) {
   return (
     <div>
-      <span class={`who ${nickColorClass(author.nick)}`}>
+      <span class={`nickname ${nickColorClass(author.nick)}`}>
         <AuthorName author={author} />
       </span>{" "}
       <small>

@@ -54,7 +54,7 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
         .map((one) => <IdentityRow key={one.id} identity={one} users={people} session={session} />),
   }[part]();
   return (
-    <Dialog name="Manage people and rooms" variant="middle wide" onClose={onClose}>
+    <Dialog name="Manage people and rooms" variant="centered wide" onClose={onClose}>
       <h2>Manage people and rooms</h2>
       <fieldset aria-label="Show">
         {parts.map((one) => (
@@ -74,7 +74,7 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
         autocomplete="off"
       />
       {typeof outcome === "object" && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {outcome.failed}
         </p>
       )}
@@ -83,7 +83,7 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
         {found.length > ROWS_MAX && <p>and {found.length - ROWS_MAX} more</p>}
         {!found.length && <p>No results.</p>}
       </div>
-      <button class="strong" onClick={invite}>
+      <button class="primary" onClick={invite}>
         Invite people
       </button>
     </Dialog>

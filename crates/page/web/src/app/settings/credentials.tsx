@@ -88,7 +88,7 @@ function CredentialsDialog(props: DialogProps) {
     session.act({ account: { revoke_credential: [room, id] } });
   };
   return (
-    <Dialog name={title} variant="middle invite credentials" onClose={onClose}>
+    <Dialog name={title} variant="centered invite credentials" onClose={onClose}>
       <h2>{title}</h2>
       {created ? (
         <>
@@ -122,7 +122,7 @@ function CredentialsDialog(props: DialogProps) {
       <section aria-labelledby="credentials">
         <h3 id="credentials">Active {noun}s</h3>
         {error !== undefined && (
-          <p class="warm" role="alert">
+          <p class="warning" role="alert">
             {error}
           </p>
         )}
@@ -166,7 +166,7 @@ function Secrets({ created, secretNoun, caution }: DialogProps & { created: NewC
           isSelected={index === 0}
         />
       ))}
-      {warning !== null && <p class="warm">{warning}</p>}
+      {warning !== null && <p class="warning">{warning}</p>}
     </>
   );
 }
@@ -181,7 +181,7 @@ function Summary({ item, now }: { item: CredentialSummary; now: number }) {
         <bdi>{item.creator}</bdi> · ID {item.id}
       </small>
       {item.is_paused && (
-        <small class="warm">Paused while its creator is removed, banned or suspended.</small>
+        <small class="warning">Paused while its creator is removed, banned or suspended.</small>
       )}
     </div>
   );

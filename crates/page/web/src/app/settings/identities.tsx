@@ -48,11 +48,11 @@ export function IdentityRow({ session, identity, users }: Props) {
         <form onSubmit={choose}>
           <Field name="Nickname of the account to assign it to" value={typed} set={setTyped} />
           {isUnknown && (
-            <p class="warm" role="alert">
+            <p class="warning" role="alert">
               No user has that nickname. They must join this chat first.
             </p>
           )}
-          <button class="strong" aria-haspopup="dialog">
+          <button class="primary" aria-haspopup="dialog">
             Assign…
           </button>
         </form>

@@ -51,7 +51,7 @@ function CreatedLink({
   const link = webLinkOf(links) ?? links[0];
   // Outside the parent dialog, so that its styles don't apply.
   return createPortal(
-    <Dialog name="Password reset link" variant="middle invite" onClose={onClose}>
+    <Dialog name="Password reset link" variant="centered invite" onClose={onClose}>
       <h2>Password reset link</h2>
       {link !== undefined ? (
         <>
@@ -61,7 +61,7 @@ function CreatedLink({
           <CopyLink link={link} label="Reset link" />
         </>
       ) : typeof status === "object" ? (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {status.failed}
         </p>
       ) : (

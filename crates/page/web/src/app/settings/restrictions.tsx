@@ -92,10 +92,10 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
   const rows = all ? KINDS.flatMap((kind) => kind.values(all).map((value) => ({ kind, value }))) : [];
   const title = `Restrictions of ${name}`;
   return (
-    <Dialog name={title} variant="middle invite restrictions" onClose={onClose}>
+    <Dialog name={title} variant="centered invite restrictions" onClose={onClose}>
       <h2>{title}</h2>
       {error !== undefined && (
-        <p class="warm" role="alert">
+        <p class="warning" role="alert">
           {error}
         </p>
       )}

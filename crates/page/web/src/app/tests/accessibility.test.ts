@@ -41,11 +41,11 @@ test("keyboard shortcuts reach every conversation", async () => {
 test("screen readers announce incoming messages, but not the history of a newly opened conversation", async () => {
   const page = await chatty.open();
   await timeline(page).evaluate((timeline) => {
-    let heard = 0;
+    let announced = 0;
     const listen = (changes: MutationRecord[]) => {
       if (timeline.ariaLive !== "polite") return;
-      for (const { addedNodes } of changes) heard += addedNodes.length;
-      timeline.dataset.heard = String(heard);
+      for (const { addedNodes } of changes) announced += addedNodes.length;
+      timeline.dataset.announced = String(announced);
     };
     new MutationObserver(listen).observe(timeline, { childList: true });
   });
@@ -53,7 +53,7 @@ test("screen readers announce incoming messages, but not the history of a newly 
   await rendered(page);
   await receive(page, "soup!", { room: "room-watch-plan" });
   await rendered(page);
-  expect(await timeline(page).getAttribute("data-heard")).toBe("1");
+  expect(await timeline(page).getAttribute("data-announced")).toBe("1");
 });
 
 test("the conversation list is one Tab stop, and the arrow keys move within it", async () => {
@@ -113,17 +113,17 @@ test("at 400% zoom, rooms and suggestions are reachable and long names wrap", as
   await rendered(page);
   expect(await timeline(page).evaluate((timeline) => timeline.scrollWidth - timeline.clientWidth)).toBe(0);
   await composer(page).fill("/");
-  expect((await page.locator(".offer").boundingBox())?.y).toBeGreaterThan(0);
+  expect((await page.locator(".suggestions").boundingBox())?.y).toBeGreaterThan(0);
   await page.getByRole("button", { name: /^Conversations/ }).click();
   expect((await page.locator("dialog .rooms").boundingBox())?.height).toBeGreaterThan(100);
 });
 
 test("the login screen scrolls in a short window", async () => {
-  const page = await chatty.open("/?scene=enter", { viewport: { width: 640, height: 300 } });
+  const page = await chatty.open("/?scene=login", { viewport: { width: 640, height: 300 } });
   await page.mouse.move(320, 150);
   await page.mouse.wheel(0, 1000);
   await page.waitForFunction(() => {
-    const login = document.querySelector(".enter .link")?.getBoundingClientRect();
+    const login = document.querySelector(".login .link")?.getBoundingClientRect();
     return (login?.bottom ?? innerHeight) < innerHeight;
   });
 });
@@ -140,9 +140,9 @@ test("on a phone the sidebar opens from a button that shows the mention count", 
 
 test.each([
   ["the app", "/", ""],
-  ["error states", "/?scene=trouble", ""],
-  ["the login screen", "/?scene=enter", ""],
-  ["the login screen without guests", "/?scene=shut", ""],
+  ["error states", "/?scene=errors", ""],
+  ["the login screen", "/?scene=login", ""],
+  ["the login screen without guests", "/?scene=invite_only", ""],
   ["the login screen of a logged-out device", "/?scene=locked", ""],
   ["the quick switcher", "/", "Control+k"],
   ["the room directory", "/", "Browse or create"],

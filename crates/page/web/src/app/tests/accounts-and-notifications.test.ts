@@ -16,12 +16,12 @@ declare global {
 const chatty = await site();
 
 test("where guests are not allowed, a visitor without an invitation can only log in", async () => {
-  const asked = async (path: string) => {
+  const fieldsAt = async (path: string) => {
     const page = await chatty.open(path);
     return page.locator("label small").allTextContents();
   };
-  expect(await asked("/?scene=shut")).toEqual(["Nickname", "Password"]);
-  expect(await asked("/?scene=shut#deck")).toEqual(["Nickname", "Password"]);
+  expect(await fieldsAt("/?scene=invite_only")).toEqual(["Nickname", "Password"]);
+  expect(await fieldsAt("/?scene=invite_only#deck")).toEqual(["Nickname", "Password"]);
 });
 
 test("registering shows errors in the form, and the password never becomes a draft", async () => {
@@ -115,7 +115,7 @@ test("the latest nickname is shown until a server reports it", async () => {
   const page = await chatty.open();
   await composer(page).fill("/nick mate");
   await page.keyboard.press("Enter");
-  const mate = page.locator(".list .me bdi", { hasText: /^mate$/ });
+  const mate = page.locator(".sidebar .me bdi", { hasText: /^mate$/ });
   await mate.waitFor();
   await page.evaluate(() => {
     window.fake.me = "";
@@ -159,12 +159,12 @@ test("a mention notifies only while the window is unfocused, and a click opens t
 
 test("a notification that replaces an earlier one alerts again", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
-  const called = await page.evaluate(
+  const shown = await page.evaluate(
     () =>
-      new Promise((tell) => {
+      new Promise((resolve) => {
         const { permission } = Notification;
         const Stub = function (_: string, options: object) {
-          tell(options);
+          resolve(options);
           return {};
         };
         window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
@@ -172,14 +172,14 @@ test("a notification that replaces an earlier one alerts again", async () => {
         window.fake.receive("cook", "soup?", { person: "account-cook" });
       }),
   );
-  expect(called).toMatchObject({ tag: "@account-cook", renotify: true });
+  expect(shown).toMatchObject({ tag: "@account-cook", renotify: true });
 });
 
 test("a service worker notification links to the sender's account", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
-  const called = await page.evaluate(
+  const shown = await page.evaluate(
     () =>
-      new Promise((tell) => {
+      new Promise((resolve) => {
         const { permission } = Notification;
         const Stub = function () {
           throw new TypeError("Illegal constructor");
@@ -187,7 +187,7 @@ test("a service worker notification links to the sender's account", async () => 
         window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
         const worker = {
           getNotifications: () => Promise.resolve([]),
-          showNotification: (_: string, { data }: NotificationOptions) => tell(data),
+          showNotification: (_: string, { data }: NotificationOptions) => resolve(data),
         };
         Object.defineProperty(navigator, "serviceWorker", { value: { ready: Promise.resolve(worker) } });
         document.hasFocus = () => false;
@@ -195,7 +195,7 @@ test("a service worker notification links to the sender's account", async () => 
       }),
   );
   const link = `${chatty.address}/#person/account-cook`;
-  expect(called).toEqual({ go: { person: "account-cook" }, link, time_ms: NOW });
+  expect(shown).toEqual({ go: { person: "account-cook" }, link, time_ms: NOW });
 });
 
 test("sounds don't pile up while audio is suspended", async () => {

@@ -27,18 +27,18 @@ test.each<[string, string, Action]>([
     const summary = page.locator("summary", { hasText: step });
     await page.getByRole("button", { name: step }).or(summary).last().click();
   }
-  const ask = page.getByRole("button", { name: `${name}…` });
-  await ask.click();
+  const opener = page.getByRole("button", { name: `${name}…` });
+  await opener.click();
   // Cancel has the focus.
   await page.keyboard.press("Enter");
   expect(await sentActions(page)).not.toContainEqual(action);
-  await ask.click();
+  await opener.click();
   await page.getByRole("alertdialog").getByRole("button", { name }).click();
   expect(await sentActions(page)).toContainEqual(action);
 });
 
 test("an unsent message is discarded only after a confirmation", async () => {
-  const page = await chatty.open("/?scene=trouble");
+  const page = await chatty.open("/?scene=errors");
   const message = page.getByText("Drop the anchor.");
   await page.getByRole("button", { name: "discard…" }).first().click();
   expect(await message.count()).toBe(1);

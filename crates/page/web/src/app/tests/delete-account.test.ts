@@ -18,13 +18,13 @@ const deletions = async (page: Page) =>
 
 test("a user deletes their account after a confirmation, and keeps their messages by default", async () => {
   const page = await openFromProfile("", "My account");
-  const ask = page.getByRole("button", { name: "Delete my account…" });
+  const opener = page.getByRole("button", { name: "Delete my account…" });
   const question = page.getByRole("alertdialog", { name: "Delete your account?" });
-  await ask.click();
+  await opener.click();
   await question.getByRole("checkbox").check();
   await question.getByRole("button", { name: "Cancel" }).click();
   expect(await deletions(page)).toEqual([]);
-  await ask.click();
+  await opener.click();
   await question.getByRole("button", { name: "Delete account" }).click();
   expect(await deletions(page)).toEqual([
     { account: { delete_account: { account: null, messages: false } } },

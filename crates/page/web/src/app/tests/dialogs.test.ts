@@ -39,5 +39,7 @@ test("a long label doesn't push its switch out of the dialog", async () => {
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   const notify = page.getByRole("switch", { name: "Notify me" });
   expect(await notify.evaluate((row) => row.scrollWidth - row.clientWidth)).toBe(0);
-  expect(await page.locator("dialog .inside").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(0);
+  expect(await page.locator("dialog .dialog-body").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(
+    0,
+  );
 });

@@ -29,8 +29,8 @@ beforeEach(() => servers.reset());
 afterAll(() => {
   servers.close();
   // The browser logs the failures that the tests cause.
-  const others = chatty.complaints.filter((text) => !text.startsWith("Failed to load resource"));
-  chatty.complaints.splice(0, Infinity, ...others);
+  const others = chatty.errors.filter((text) => !text.startsWith("Failed to load resource"));
+  chatty.errors.splice(0, Infinity, ...others);
 });
 
 /** The place that `jpeg` puts in a photo's metadata. */
@@ -175,22 +175,22 @@ test("a file over the limit is refused before anything is sent", async () => {
 
 test("files can be pasted, dropped, chosen with /upload, and sent to a thread", async () => {
   const page = await open({}, "discussion");
-  const give = (how: "paste" | "drop", selector: string, types: string[] = []) =>
+  const transfer = (method: "paste" | "drop", selector: string, types: string[] = []) =>
     page.locator(selector).evaluate(
-      (target, [how, types]) => {
+      (target, [method, types]) => {
         const data = new DataTransfer();
-        data.items.add(new File(["soup"], `${[how, ...types].join()}.txt`));
+        data.items.add(new File(["soup"], `${[method, ...types].join()}.txt`));
         for (const type of types) data.setData(type, "soup");
         const options = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
         target.dispatchEvent(
-          how === "paste" ? new ClipboardEvent(how, options) : new DragEvent(how, options),
+          method === "paste" ? new ClipboardEvent(method, options) : new DragEvent(method, options),
         );
       },
-      [how, types] as const,
+      [method, types] as const,
     );
-  await give("paste", "main textarea", ["text/plain", "text/html"]);
-  await give("paste", "main textarea");
-  await give("drop", ".send-files");
+  await transfer("paste", "main textarea", ["text/plain", "text/html"]);
+  await transfer("paste", "main textarea");
+  await transfer("drop", ".send-files");
   await button(dialog(page), "Send").click();
   await dialog(page).waitFor({ state: "detached" });
 
@@ -202,7 +202,7 @@ test("files can be pasted, dropped, chosen with /upload, and sent to a thread", 
   await dialog(page).waitFor({ state: "detached" });
 
   await button(page, "2 replies").click();
-  await give("drop", ".thread");
+  await transfer("drop", ".thread");
   await button(dialog(page), "Send").click();
   await dialog(page).waitFor({ state: "detached" });
   expect((await sentFiles(page)).map(({ file, in_thread }) => [file.name, in_thread])).toEqual([
@@ -230,7 +230,7 @@ test("an upload continues on another server, and after a reload, without sending
   const stored = () =>
     page.evaluate(async () => {
       const done = <T>(request: IDBRequest<T>) =>
-        new Promise<T>((then) => (request.onsuccess = () => then(request.result)));
+        new Promise<T>((callback) => (request.onsuccess = () => callback(request.result)));
       const database = await done(indexedDB.open("chatty uploads"));
       return done(database.transaction("kept").objectStore("kept").count());
     });
@@ -320,7 +320,7 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await button(page, "View two.jpg").click();
   await viewer("two.jpg").waitFor();
   await page.evaluate(() => {
-    window.fake.place({ room: "room-deck" })?.entries.pop();
+    window.fake.conversation({ room: "room-deck" })?.entries.pop();
     window.fake.changed();
   });
   await viewer("two.jpg").waitFor({ state: "detached" });

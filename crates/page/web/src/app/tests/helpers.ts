@@ -19,7 +19,7 @@ export async function site(): Promise<Site> {
   afterAll(async () => {
     await chatty.close();
     // There were no console errors, such as CSP violations.
-    expect(chatty.complaints).toEqual([]);
+    expect(chatty.errors).toEqual([]);
   });
   return chatty;
 }
@@ -29,7 +29,7 @@ export const PHONE = { viewport: { width: 375, height: 700 }, hasTouch: true, is
 export const composer = (page: Page) => page.getByRole("textbox", { name: /^Message to/ });
 export const timeline = (page: Page) => page.getByRole("log");
 export const heading = (page: Page) => page.getByRole("heading", { level: 1 }).textContent();
-export const texts = (page: Page) => page.locator(".line .text").allTextContents();
+export const texts = (page: Page) => page.locator(".entry .text").allTextContents();
 /** The message in the conversation that has this text, and not only in its quote. */
 export const message = (page: Page, text: string) =>
   page.locator(".log .message").filter({ has: page.locator(".text", { hasText: text }) });

@@ -7,9 +7,9 @@ import { sentActions, composer, rendered, PHONE, site, texts } from "./helpers";
 const chatty = await site();
 
 /** Presses Enter without a key press of its own for Shift. */
-async function pressEnter(page: Page, how: { windowsVirtualKeyCode: number; modifiers?: number }) {
+async function pressEnter(page: Page, options: { windowsVirtualKeyCode: number; modifiers?: number }) {
   const browser = await page.context().newCDPSession(page);
-  const enter = { key: "Enter", code: "Enter", ...how };
+  const enter = { key: "Enter", code: "Enter", ...options };
   await browser.send("Input.dispatchKeyEvent", { type: "keyDown", text: "\r", ...enter });
   await browser.send("Input.dispatchKeyEvent", { type: "keyUp", ...enter });
   await rendered(page);
@@ -57,7 +57,7 @@ test("the composer follows the direction of its text", async () => {
 test("a www address is shown as written and opens with https", async () => {
   const page = await chatty.open();
   await page.evaluate(() => {
-    const [entry] = window.fake.place({ room: "room-deck" })?.entries ?? [];
+    const [entry] = window.fake.conversation({ room: "room-deck" })?.entries ?? [];
     if (entry) window.fake.put({ ...entry, id: 9999, text: [{ link: "www.example.org/a" }] });
   });
   const link = page.getByRole("link", { name: "www.example.org/a", exact: true });

@@ -81,7 +81,7 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   await page.getByRole("dialog").waitFor();
   expect(await menuItems(page)).toEqual(["Reply", "Open thread", "Copy text", "Copy link"]);
   await page.evaluate(() => window.fake.own());
-  const id = Number(await message(page, "dinner is at").getAttribute("data-line"));
+  const id = Number(await message(page, "dinner is at").getAttribute("data-entry"));
   await button(page, "Pin").click();
   expect(await sentActions(page)).toContainEqual({ pin: id });
   await clickAction(message(page, "dinner is at"), "More actions");
@@ -191,7 +191,7 @@ test("formatted text becomes elements, and a labelled link shows where it leads"
   );
   expect(parts).toEqual([["south-west"], ["imminent"], ["Swim"], ["Close the hatches"], ["(example.org)"]]);
   await page.evaluate(() => {
-    const [first] = window.fake.place({ room: "room-deck" })?.entries ?? [];
+    const [first] = window.fake.conversation({ room: "room-deck" })?.entries ?? [];
     const labelled_link = { label: [{ text: "<img src=x>" }], url: "javascript:alert(1)" };
     if (first) window.fake.put({ ...first, id: 9999, text: [{ labelled_link }] });
   });
@@ -208,7 +208,7 @@ test("the typing indicator moves nothing", async () => {
     [["cook", "mate", "radio"], "Several people are typing…"],
   ] as const) {
     await page.evaluate((typing) => {
-      Object.assign(window.fake.place({ room: "room-deck" }) ?? {}, { typing });
+      Object.assign(window.fake.conversation({ room: "room-deck" }) ?? {}, { typing });
       window.fake.changed();
     }, typing);
     await page.getByText(text).waitFor();

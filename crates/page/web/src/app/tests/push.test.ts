@@ -16,7 +16,7 @@ const IPHONE = {
  * Runs in the page: replaces the service worker and the permission prompt. The `n`th subscription's endpoint is
  * `endpoint-n`, and it survives a reload.
  */
-function stubBrowser(answer: NotificationPermission) {
+function stubBrowser(response: NotificationPermission) {
   const stored = sessionStorage;
   const current = () => {
     const endpoint = stored.getItem("endpoint");
@@ -38,8 +38,8 @@ function stubBrowser(answer: NotificationPermission) {
   Object.defineProperty(navigator, "serviceWorker", { value: Object.assign(new EventTarget(), { ready }) });
   Object.defineProperty(Notification, "permission", { get: () => stored.getItem("permission") ?? "default" });
   Notification.requestPermission = () => {
-    stored.setItem("permission", answer);
-    return Promise.resolve(answer);
+    stored.setItem("permission", response);
+    return Promise.resolve(response);
   };
 }
 
@@ -59,9 +59,9 @@ async function report(page: Page, push: Partial<Window["fake"]["push"]>): Promis
 }
 
 /** Opens the app in its own browser context, on servers that offer push. */
-async function open(options = {}, answer: NotificationPermission = "granted"): Promise<Page> {
+async function open(options = {}, response: NotificationPermission = "granted"): Promise<Page> {
   const page = await chatty.open("/", { locale: "en", ...options });
-  await page.addInitScript(stubBrowser, answer);
+  await page.addInitScript(stubBrowser, response);
   await page.reload();
   await report(page, { key: "04ab" });
   return page;

@@ -46,12 +46,12 @@ test("on a phone the sidebar button shows unread messages and new rooms", async 
   const page = await chatty.open("/", PHONE);
   const badge = async () => {
     await rendered(page);
-    const button = page.locator(".to-list");
+    const button = page.locator(".open-sidebar");
     return [await button.getAttribute("aria-label"), await button.locator(".dot").isVisible()];
   };
   await page.evaluate(() => {
     for (const { id } of window.fake.show({ count: 0, last: null }).conversations)
-      Object.assign(window.fake.place(id) ?? {}, { unread: 0, mentions: 0 });
+      Object.assign(window.fake.conversation(id) ?? {}, { unread: 0, mentions: 0 });
     window.fake.changed();
   });
   expect(await badge()).toEqual(["Conversations", false]);
@@ -83,7 +83,7 @@ test("a room keeps its scroll position while another one is open", async () => {
   const position = () =>
     timeline(page).evaluate((timeline) => {
       const { top } = timeline.getBoundingClientRect();
-      const entries = [...timeline.querySelectorAll("[data-line]")];
+      const entries = [...timeline.querySelectorAll("[data-entry]")];
       const entry = entries.find((entry) => entry.getBoundingClientRect().bottom > top);
       return { text: entry?.textContent, top: (entry?.getBoundingClientRect().top ?? 0) - top };
     });

@@ -72,7 +72,7 @@ test("the panel says when nothing was found, hits may be missing, or the search 
 test("an old hit opens in the history, which pages forward on scrolling and returns to the newest", async () => {
   const page = await chatty.open("/?history=600&delay=0");
   const unloaded = () =>
-    page.evaluate(() => window.fake.place({ room: "room-deck" })?.unloadedNewer.length ?? 0);
+    page.evaluate(() => window.fake.conversation({ room: "room-deck" })?.unloadedNewer.length ?? 0);
   await search(page, "pliers");
   expect(await hits(page).count()).toBe(20);
   await button(page, "More results").click();
@@ -89,7 +89,7 @@ test("an old hit opens in the history, which pages forward on scrolling and retu
   await button(page, "Jump to newest").click();
   await rendered(page);
   expect((await texts(page)).at(-1)).toMatch(/^It holds/);
-  expect(await page.locator(".target, .below").count()).toBe(0);
+  expect(await page.locator(".target, .jump-to-newest").count()).toBe(0);
 });
 
 test("on a phone a hit hides the results, and the search button brings them back", async () => {

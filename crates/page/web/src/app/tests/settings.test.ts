@@ -24,8 +24,8 @@ test("a bot or an imported user is tagged, not grouped with their namesake, and 
     ["Stew again", "imported"],
   ] as const) {
     const row = message(page, text);
-    expect(await row.locator(".who").textContent()).toBe(`cook ${tag}`);
-    expect(await row.locator("button.who").count()).toBe(0);
+    expect(await row.locator(".nickname").textContent()).toBe(`cook ${tag}`);
+    expect(await row.locator("button.nickname").count()).toBe(0);
   }
   expect(await message(page, "Turning it down").locator(".quote b").textContent()).toBe("cook bot");
 });

@@ -5,9 +5,9 @@ import { shortcutFor } from "../input/shortcuts";
 
 const EMPTY = { isText: true, isEmpty: true };
 
-function press(userAgent: string, event: Partial<KeyboardEvent>, place = EMPTY) {
+function press(userAgent: string, event: Partial<KeyboardEvent>, context = EMPTY) {
   vi.stubGlobal("navigator", { userAgent });
-  return shortcutFor({ getModifierState: () => false, ...event } as KeyboardEvent, place);
+  return shortcutFor({ getModifierState: () => false, ...event } as KeyboardEvent, context);
 }
 
 afterEach(() => vi.unstubAllGlobals());

@@ -7,10 +7,10 @@ import { sentActions, composer, rendered, receive, timeline, site, texts } from 
 const chatty = await site();
 
 /** The topmost visible message and its offset. */
-const seen = (page: Page) =>
+const topmost = (page: Page) =>
   timeline(page).evaluate((timeline) => {
     const { top } = timeline.getBoundingClientRect();
-    const entries = [...timeline.querySelectorAll("[data-line]")];
+    const entries = [...timeline.querySelectorAll("[data-entry]")];
     const entry = entries.find((entry) => entry.getBoundingClientRect().bottom > top);
     return { text: entry?.textContent, top: (entry?.getBoundingClientRect().top ?? 0) - top };
   });
@@ -19,18 +19,20 @@ test("the scroll position holds while messages are added above and below", async
   const page = await chatty.open("/?history=500&delay=150");
   // The first pages of history load without scrolling.
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
-  const here = await page.evaluate(() => window.fake.place({ room: "room-deck" })?.entries.length ?? 0);
+  const here = await page.evaluate(
+    () => window.fake.conversation({ room: "room-deck" })?.entries.length ?? 0,
+  );
   await timeline(page).evaluate((timeline) => (timeline.scrollTop = 300));
   await rendered(page);
-  const before = await seen(page);
+  const before = await topmost(page);
   await receive(page, "soup!");
   // Wait for older messages, in addition to the one just received.
   await page.waitForFunction(
-    (here) => (window.fake.place({ room: "room-deck" })?.entries.length ?? 0) > here + 1,
+    (here) => (window.fake.conversation({ room: "room-deck" })?.entries.length ?? 0) > here + 1,
     here,
   );
   await rendered(page);
-  const after = await seen(page);
+  const after = await topmost(page);
   expect(after.text).toBe(before.text);
   // Browsers scroll by whole pixels.
   expect(Math.abs(after.top - before.top)).toBeLessThanOrEqual(1);
@@ -42,11 +44,11 @@ test("the scroll position holds when the topmost visible message is deleted", as
   await timeline(page).evaluate((timeline) => (timeline.scrollTop -= 500));
   await rendered(page);
   const [first, second] = await timeline(page).evaluate((timeline) =>
-    [...timeline.querySelectorAll<HTMLElement>("[data-line]")]
+    [...timeline.querySelectorAll<HTMLElement>("[data-entry]")]
       .filter((entry) => entry.getBoundingClientRect().bottom > timeline.getBoundingClientRect().top)
-      .map((entry) => Number(entry.dataset.line)),
+      .map((entry) => Number(entry.dataset.entry)),
   );
-  const top = async () => (await page.locator(`[data-line="${String(second)}"]`).boundingBox())?.y ?? NaN;
+  const top = async () => (await page.locator(`[data-entry="${String(second)}"]`).boundingBox())?.y ?? NaN;
   const before = await top();
   await page.evaluate((id) => window.fake.act({ delete_message: id }), first ?? 0);
   await rendered(page);
@@ -85,13 +87,13 @@ test("scrolling through hundreds of messages renders at most 200 at a time", asy
   const scroll = (by: number, end: string) =>
     timeline(page).evaluate(
       async (timeline, { by, end }) => {
-        let most = 0;
+        let max = 0;
         while (!timeline.textContent.includes(end)) {
           timeline.scrollBy(0, by);
           await new Promise((rendered) => requestAnimationFrame(() => requestAnimationFrame(rendered)));
-          most = Math.max(most, timeline.querySelectorAll("[data-line]").length);
+          max = Math.max(max, timeline.querySelectorAll("[data-entry]").length);
         }
-        return most;
+        return max;
       },
       { by, end },
     );
@@ -120,14 +122,14 @@ test("a button jumps to the first unread message, and disappears once that was s
   const above = page.getByRole("button", { name: "Jump to first unread" });
   expect(await above.count()).toBe(0);
   await page.evaluate(() => {
-    const deck = window.fake.place({ room: "room-deck" });
+    const deck = window.fake.conversation({ room: "room-deck" });
     for (const entry of [...(deck?.unloaded ?? []), ...(deck?.entries ?? [])])
       entry.is_first_unread = entry === deck?.unloaded[120];
     window.fake.changed();
   });
   await above.click();
   await above.waitFor({ state: "detached" });
-  expect(await page.locator(".new + .line .text").textContent()).toMatch(/^120:/);
+  expect(await page.locator(".unread-marker + .entry .text").textContent()).toMatch(/^120:/);
   await page.keyboard.press("Escape");
   await rendered(page);
   expect((await texts(page)).at(-1)).toMatch(/^It holds/);
@@ -139,7 +141,7 @@ test("only messages that were visible are marked as read", async () => {
   await page.getByRole("button", { name: /^engine-room/ }).click();
   await rendered(page);
   const entries = await page.evaluate(() =>
-    window.fake.place({ room: "room-engine-room" })?.entries.map((l) => l.id),
+    window.fake.conversation({ room: "room-engine-room" })?.entries.map((l) => l.id),
   );
   const shown = async () =>
     (await sentActions(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
@@ -152,19 +154,19 @@ test("only messages that were visible are marked as read", async () => {
 
 test("messages that arrive in a hidden tab are marked as read when it becomes visible", async () => {
   const page = await chatty.open();
-  const turn = (state: string) =>
+  const setVisibility = (state: string) =>
     page.evaluate((state) => {
       Object.defineProperty(document, "visibilityState", { value: state, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"));
     }, state);
   const count = async () =>
     (await sentActions(page)).filter((act) => typeof act === "object" && "mark_read" in act).length;
-  await turn("hidden");
+  await setVisibility("hidden");
   const before = await count();
   await receive(page, "soup!");
   await rendered(page);
   expect(await count()).toBe(before);
-  await turn("visible");
+  await setVisibility("visible");
   expect(await count()).toBe(before + 1);
 });
 
@@ -176,10 +178,10 @@ test("user content is never interpreted as HTML", async () => {
     fake.me = evil;
     fake.receive(evil, evil);
     fake.receive("cook", "javascript:alert(1) \u202egnp.exe");
-    const place = fake.place({ room: "room-deck" });
-    if (place) [place.topic, place.name] = [evil, evil];
-    place?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
-    const [entry] = place?.entries ?? [];
+    const conversation = fake.conversation({ room: "room-deck" });
+    if (conversation) [conversation.topic, conversation.name] = [evil, evil];
+    conversation?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
+    const [entry] = conversation?.entries ?? [];
     if (entry) fake.put({ ...entry, id: 9999, text: [{ link: "javascript:alert(1)" }] });
     fake.changed();
   }, evil);

@@ -40,8 +40,8 @@ test("the message window holds its anchor through a flood, and scrolling down sk
 });
 
 test("one author's messages are grouped until a new day, a pause or the unread marker", () => {
-  const said = (minutesAgo: number) => entry("message", "cook", "soup", minutesAgo);
-  const entries = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
+  const sent = (minutesAgo: number) => entry("message", "cook", "soup", minutesAgo);
+  const entries = [sent(2000), sent(20), sent(18), sent(9), { ...sent(8), is_first_unread: true }, sent(7)];
   const rows = groupMessages(entries, NOW).map((row) =>
     "day" in row ? row.day : "isNew" in row ? "new" : row.isContinuation,
   );

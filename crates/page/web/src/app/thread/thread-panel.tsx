@@ -90,7 +90,7 @@ export function ThreadPanel({
               : "No replies yet"}
         </p>
         {history === "unloaded" && (
-          <button class="plain" onClick={() => actions.act("load_older_replies")}>
+          <button class="secondary" onClick={() => actions.act("load_older_replies")}>
             Show older replies
           </button>
         )}

@@ -80,23 +80,29 @@ export class MessageRow extends Component<Props, State> {
     const { kind, author, quote, file } = entry;
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
-    const layout = isInline ? (kind === "emote" ? "done" : "done told") : isContinuation ? "more" : "said";
+    const layout = isInline
+      ? kind === "emote"
+        ? "inline"
+        : "inline notice"
+      : isContinuation
+        ? "continuation"
+        : "with-author";
     const hasText = !file || entry.text.length > 0 || typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
     return (
       <div
         ref={this.#row}
-        class={["line message", layout, highlight, isActive && "active"].filter(Boolean).join(" ")}
-        data-line={entry.id}
+        class={["entry message", layout, highlight, isActive && "active"].filter(Boolean).join(" ")}
+        data-entry={entry.id}
         role="article"
         tabIndex={-1}
         {...this.#handlers}
       >
-        {layout === "said" ? (
+        {layout === "with-author" ? (
           <>
             <Avatar nick={author ? nickOf(author) : "?"} />
-            <div class="head-line">
+            <div class="message-header">
               {name}
               <Time ms={entry.time_ms} />
             </div>
@@ -104,8 +110,8 @@ export class MessageRow extends Component<Props, State> {
         ) : (
           <Time ms={entry.time_ms} />
         )}
-        {layout === "more" && <span class="unseen">{author && labelOf(author)}: </span>}
-        {quote && <QuoteLine quote={quote} tabIndex={tabIndex} />}
+        {layout === "continuation" && <span class="visually-hidden">{author && labelOf(author)}: </span>}
+        {quote && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
         {hasText && (
           <div class="text" dir={directionOf(entry.text)}>
             {isInline && name}
@@ -127,14 +133,17 @@ export class MessageRow extends Component<Props, State> {
 function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageActions }) {
   const { id, kind, text } = entry;
   return (
-    <div class={`line ${kind === "event" ? "fact" : kind === "info" ? "answer" : "trouble"}`} data-line={id}>
+    <div
+      class={`entry ${kind === "event" ? "event" : kind === "info" ? "command-output" : "command-error"}`}
+      data-entry={id}
+    >
       <div class="text" dir={directionOf(text)}>
         <MessageText text={text} />
         <DeliveryStatus entry={entry} actions={actions} />
       </div>
       {kind !== "event" && (
         <button
-          class="quiet"
+          class="subtle"
           onClick={() => actions.act({ dismiss: id })}
           aria-label="Dismiss"
           title="Only visible to you. Dismiss"
@@ -147,7 +156,7 @@ function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageAction
 }
 
 /** The message that a reply answers, as a link to it. */
-function QuoteLine({ quote: { author, text, link }, tabIndex }: { quote: Quote; tabIndex: number }) {
+function QuotedMessage({ quote: { author, text, link }, tabIndex }: { quote: Quote; tabIndex: number }) {
   if (!author) return <p class="quote missing">{text}</p>;
   return (
     <a
@@ -168,14 +177,14 @@ function QuoteLine({ quote: { author, text, link }, tabIndex }: { quote: Quote; 
 export function Avatar({ nick }: { nick: string }) {
   const [first = "?"] = nick;
   return (
-    <span class={`face ${nickColorClass(nick)}`} aria-hidden="true">
+    <span class={`avatar ${nickColorClass(nick)}`} aria-hidden="true">
       {first}
     </span>
   );
 }
 
 function Name({ who, actions }: { who: Author; actions: MessageActions }) {
-  const style = `who ${nickColorClass(nickOf(who))}`;
+  const style = `nickname ${nickColorClass(nickOf(who))}`;
   const name = <AuthorName author={who} />;
   // A webhook or an imported user has no card: they can't be messaged or moderated.
   if (who.tag) return <span class={style}>{name}</span>;
@@ -217,7 +226,7 @@ function DeliveryStatus({
   const [label, reason] =
     "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
   return (
-    <span class="state unsaid">
+    <span class="state unsent">
       <span>
         {label}
         {reason && ": "}

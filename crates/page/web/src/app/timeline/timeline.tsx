@@ -155,7 +155,7 @@ export class Timeline extends Component<Props, State> {
       scroller.scrollTop += this.#topOf(target) - above;
     } else if (!this.#isPlaced && conversation.entries.length) {
       this.#isPlaced = true;
-      const fresh = scroller.querySelector<HTMLElement>(".new");
+      const fresh = scroller.querySelector<HTMLElement>(".unread-marker");
       // If the unread messages don't fit, start at the first of them.
       const fits = !fresh || scroller.scrollHeight - fresh.offsetTop + CONTEXT_PX < scroller.clientHeight;
       this.#isAtEnd = fits && messageWindow.isAtNewest;
@@ -192,7 +192,7 @@ export class Timeline extends Component<Props, State> {
     const scroller = this.#scroller.current;
     if (!scroller?.clientHeight) return;
     this.#scrollAnchor = this.#measure();
-    const entries = [...scroller.querySelectorAll<HTMLElement>("[data-line]")];
+    const entries = [...scroller.querySelectorAll<HTMLElement>("[data-entry]")];
     const end = scroller.getBoundingClientRect().bottom + 2;
     const seen = partitionPoint(entries, (entry) => entry.getBoundingClientRect().bottom > end);
     const placed = conversation.entries.slice(0, seen).findLast((entry) => entry.delivery !== "sending");
@@ -214,7 +214,7 @@ export class Timeline extends Component<Props, State> {
   /** Whether the first unread entry is above the viewport and hasn't been seen. */
   #isNewAbove(scroller: HTMLElement): boolean {
     const { first_unread: firstUnread, has_unread_above: hasNewAbove } = this.props.conversation;
-    const fresh = scroller.querySelector(".new");
+    const fresh = scroller.querySelector(".unread-marker");
     const top = fresh && this.#topOf(fresh);
     if (top !== null && top >= 0 && top < scroller.clientHeight) this.#seenNew = firstUnread;
     const isAbove = top === null ? hasNewAbove : top < 0;
@@ -226,7 +226,7 @@ export class Timeline extends Component<Props, State> {
   }
 
   #rowOf(id: EntryId | null): HTMLElement | null {
-    return this.#scroller.current?.querySelector(`[data-line="${String(id)}"]`) ?? null;
+    return this.#scroller.current?.querySelector(`[data-entry="${String(id)}"]`) ?? null;
   }
 
   #topOf(entry: Element): number {
@@ -245,20 +245,20 @@ export class Timeline extends Component<Props, State> {
   }
 
   #measure(): ScrollAnchor | null {
-    const entries = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-line]") ?? [])];
+    const entries = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-entry]") ?? [])];
     const at = partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0);
     const [first, next] = entries
       .slice(at, at + 2)
-      .map((entry) => ({ id: Number(entry.dataset.line), top: this.#topOf(entry) }));
+      .map((entry) => ({ id: Number(entry.dataset.entry), top: this.#topOf(entry) }));
     return first ? { ...first, ...(next && { next }) } : null;
   }
 
   override render({ conversation, now, actions, selected }: Props) {
     const { below, isNewAbove, isLive } = this.state;
     return (
-      <div class="talk">
+      <div class="timeline">
         <div
-          class={isLive ? "log" : "log back"}
+          class={isLive ? "log" : "log scrolled-up"}
           ref={this.#scroller}
           role="log"
           aria-label={conversation.name}
@@ -282,7 +282,7 @@ export class Timeline extends Component<Props, State> {
               );
             if ("isNew" in row)
               return (
-                <p key="new" class="new">
+                <p key="new" class="unread-marker">
                   new
                 </p>
               );
@@ -298,12 +298,12 @@ export class Timeline extends Component<Props, State> {
           })}
         </div>
         {isNewAbove && (
-          <button class="to-new" onClick={this.toFirstUnread}>
+          <button class="jump-to-unread" onClick={this.toFirstUnread}>
             Jump to first unread
           </button>
         )}
         {(below > 0 || conversation.has_unloaded_newer) && (
-          <button class="below" onClick={this.toNewest}>
+          <button class="jump-to-newest" onClick={this.toNewest}>
             {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
           </button>
         )}
@@ -322,10 +322,10 @@ function HistoryStart({
   isEmpty: boolean;
   name: string;
 }) {
-  if (older === "loading") return <p class="above">Loading older messages…</p>;
+  if (older === "loading") return <p class="history-start">Loading older messages…</p>;
   if (older !== "complete") return null;
   return (
-    <p class="above">
+    <p class="history-start">
       {isEmpty ? (
         "No messages yet."
       ) : (

@@ -9,16 +9,16 @@ export function useMedia(query: string): boolean {
   const [holds, setHolds] = useState(() => matchMedia(query).matches);
   useEffect(() => {
     const media = matchMedia(query);
-    const tell = () => setHolds(media.matches);
-    tell();
-    media.addEventListener("change", tell);
-    return () => media.removeEventListener("change", tell);
+    const update = () => setHolds(media.matches);
+    update();
+    media.addEventListener("change", update);
+    return () => media.removeEventListener("change", update);
   }, [query]);
   return holds;
 }
 
 /** Handles global keyboard shortcuts, except while a dialog is open. */
-export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
+export function useShortcuts(runShortcut: (shortcut: Shortcut) => void): void {
   const latest = useRef(runShortcut);
   latest.current = runShortcut;
   useLayoutEffect(() => {
@@ -30,11 +30,11 @@ export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
       const { target } = event;
       const isText = target instanceof Element && target.matches("textarea, input, select");
       const isEmpty = target instanceof HTMLTextAreaElement ? !target.value : !isText;
-      const what = shortcutFor(event, { isText, isEmpty });
+      const shortcut = shortcutFor(event, { isText, isEmpty });
       // Pressed again in the search form, Ctrl-F opens the browser's own search.
-      if (!what || (what === "search" && isText && target.closest("[role=search]"))) return;
-      if (what !== "write") event.preventDefault();
-      latest.current(what);
+      if (!shortcut || (shortcut === "search" && isText && target.closest("[role=search]"))) return;
+      if (shortcut !== "write") event.preventDefault();
+      latest.current(shortcut);
     };
     const onBlur = () => document.body.classList.remove("has-alt");
     document.addEventListener("keydown", onKey);
@@ -51,14 +51,14 @@ export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
 /** Fits the app above the on-screen keyboard, even in browsers that overlay it. */
 export function useOnScreenKeyboard(): void {
   useEffect(() => {
-    const seen = window.visualViewport;
+    const viewport = window.visualViewport;
     const fit = () => {
-      if (seen?.scale !== 1) return;
-      document.documentElement.style.setProperty("--height", `${String(seen.height)}px`);
+      if (viewport?.scale !== 1) return;
+      document.documentElement.style.setProperty("--height", `${String(viewport.height)}px`);
       window.scrollTo(0, 0);
     };
-    seen?.addEventListener("resize", fit);
-    return () => seen?.removeEventListener("resize", fit);
+    viewport?.addEventListener("resize", fit);
+    return () => viewport?.removeEventListener("resize", fit);
   }, []);
 }
 
@@ -66,10 +66,10 @@ export function useOnScreenKeyboard(): void {
  * Returns a function that calls back after the component's next render. A closed dialog has restored the focus by then,
  * and no keystroke can come in between. iOS also still counts it as part of the tap, and so opens its keyboard.
  */
-export function useAfterRender(): (then: () => void) => void {
-  const [pending, setPending] = useState<{ then: () => void } | null>(null);
-  useLayoutEffect(() => pending?.then(), [pending]);
-  return useCallback((then) => setPending({ then }), []);
+export function useAfterRender(): (callback: () => void) => void {
+  const [pending, setPending] = useState<{ callback: () => void } | null>(null);
+  useLayoutEffect(() => pending?.callback(), [pending]);
+  return useCallback((callback) => setPending({ callback }), []);
 }
 
 /** Renders every `ms`, to keep displayed durations current. */

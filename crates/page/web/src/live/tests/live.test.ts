@@ -81,8 +81,8 @@ test("an outage of the page's own server is reported through another server", as
   sites = await Promise.all([site("src/live/main.tsx", "live.html"), site("src/live/main.tsx", "live.html")]);
   const [own, other] = sites as [Site, Site];
   let all = cluster(1, 1, 1);
-  const told = (query: string) => (query === "?key=1-pass" ? JSON.stringify(all) : null);
-  for (const site of sites) site.answer("/live.json", told);
+  const report = (query: string) => (query === "?key=1-pass" ? JSON.stringify(all) : null);
+  for (const site of sites) site.answer("/live.json", report);
   own.answer("/cluster.json", () => JSON.stringify({ name: "s1", pages: [own.address, other.address] }));
   const page = await own.open("/#1-pass");
   await page.getByRole("heading", { name: "All servers are healthy." }).waitFor();

@@ -36,7 +36,8 @@ const registration = {
 };
 
 beforeAll(async () => {
-  const addEventListener = (name: string, then: (event: object) => void) => void listeners.set(name, then);
+  const addEventListener = (name: string, callback: (event: object) => void) =>
+    void listeners.set(name, callback);
   vi.stubGlobal("self", { addEventListener, clients, registration });
   // Imported dynamically, because the tests don't have the worker's types.
   const worker = "../worker.ts";

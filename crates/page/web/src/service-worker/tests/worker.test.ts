@@ -5,7 +5,7 @@ import { beforeAll, expect, test, vi } from "vitest";
 const PAGE = "https://chat.example/";
 
 /** A cache key: a path or a request. */
-type Asked = string | { url: string };
+type CacheKey = string | { url: string };
 type Listener = (event: object) => void;
 const listeners = new Map<string, Listener>();
 
@@ -14,18 +14,18 @@ const builds = new Map<string, Map<string, Response>>();
 /** The server's response, or undefined if it is down. */
 let served: Response | undefined;
 
-const path_of = (asked: Asked) => new URL(typeof asked === "string" ? asked : asked.url, PAGE).pathname;
+const path_of = (key: CacheKey) => new URL(typeof key === "string" ? key : key.url, PAGE).pathname;
 const caches = {
   open(name: string) {
     const files = builds.get(name) ?? new Map<string, Response>();
     builds.set(name, files);
     return Promise.resolve({
-      match: (asked: Asked) => Promise.resolve(files.get(path_of(asked))?.clone()),
-      put: (asked: Asked, answer: Response) => Promise.resolve(void files.set(path_of(asked), answer)),
+      match: (key: CacheKey) => Promise.resolve(files.get(path_of(key))?.clone()),
+      put: (key: CacheKey, response: Response) => Promise.resolve(void files.set(path_of(key), response)),
     });
   },
-  match(asked: Asked) {
-    const found = [...builds.values()].map((files) => files.get(path_of(asked)));
+  match(key: CacheKey) {
+    const found = [...builds.values()].map((files) => files.get(path_of(key)));
     return Promise.resolve(found.find((file) => file !== undefined)?.clone());
   },
 };
@@ -39,7 +39,7 @@ beforeAll(async () => {
   vi.stubGlobal("fetch", () =>
     served ? Promise.resolve(served.clone()) : Promise.reject(new TypeError("Failed to fetch")),
   );
-  const addEventListener = (name: string, then: Listener) => void listeners.set(name, then);
+  const addEventListener = (name: string, callback: Listener) => void listeners.set(name, callback);
   const skipWaiting = () => Promise.resolve();
   vi.stubGlobal("self", { addEventListener, skipWaiting, location: new URL(PAGE) });
   // Imported dynamically, because the tests don't have the worker's types.
@@ -48,18 +48,18 @@ beforeAll(async () => {
 });
 
 /** Sends a fetch event and waits for all its work. Returns undefined if the worker doesn't handle it. */
-async function ask(path: string, mode = "navigate"): Promise<Response | undefined> {
+async function load(path: string, mode = "navigate"): Promise<Response | undefined> {
   const request = { url: new URL(path, PAGE).href, method: "GET", mode };
-  let answer: Promise<Response> | undefined;
+  let response: Promise<Response> | undefined;
   const more: Promise<unknown>[] = [];
   listeners.get("fetch")?.({
     request,
-    respondWith: (given: Promise<Response>) => (answer = given),
+    respondWith: (given: Promise<Response>) => (response = given),
     waitUntil: (until: Promise<unknown>) => more.push(until),
   });
-  await answer;
+  await response;
   await Promise.all(more);
-  return answer;
+  return response;
 }
 
 /** Installs the worker while the server responds to every request with `text`. */
@@ -73,9 +73,9 @@ async function install(text: string): Promise<void> {
 test("the cached page gets the latest content security policy", async () => {
   const headers = (policy: string) => ({ headers: { "content-security-policy": policy } });
   builds.set("page 1", new Map([["/index.html", new Response("page", headers("s1"))]]));
-  const policy = async (answer?: Response) => {
-    served = answer;
-    return (await ask("/"))?.headers.get("content-security-policy");
+  const policy = async (response?: Response) => {
+    served = response;
+    return (await load("/"))?.headers.get("content-security-policy");
   };
   expect(await policy(new Response("page", headers("s1 s2")))).toBe("s1 s2");
   expect(await policy()).toBe("s1 s2");
@@ -87,32 +87,32 @@ test("the cached page gets the latest content security policy", async () => {
 test("a tab on the previous build still gets its files", async () => {
   builds.set("page 0", new Map([["/index-00000000.js", new Response("before")]]));
   served = undefined;
-  expect(await (await ask("/index-00000000.js", "cors"))?.text()).toBe("before");
+  expect(await (await load("/index-00000000.js", "cors"))?.text()).toBe("before");
 });
 
 test("attachments bypass the worker", async () => {
   for (const path of ["/files/0123abcd", "/files/0123abcd/thumbnail", "/files/0123abcd?download"]) {
-    for (const mode of ["navigate", "cors", "no-cors"]) expect(await ask(path, mode)).toBeUndefined();
+    for (const mode of ["navigate", "cors", "no-cors"]) expect(await load(path, mode)).toBeUndefined();
   }
 });
 
 test("/live is cached only after it has been opened", async () => {
-  const kept = () => [...(builds.get("page 1")?.keys() ?? [])].filter((file) => file.startsWith("/live"));
+  const cached = () => [...(builds.get("page 1")?.keys() ?? [])].filter((file) => file.startsWith("/live"));
   await install("page");
-  expect(kept()).toEqual([]);
-  await ask("/live");
-  expect(kept()).toEqual(["/live-11111111.js", "/live.html"]);
+  expect(cached()).toEqual([]);
+  await load("/live");
+  expect(cached()).toEqual(["/live-11111111.js", "/live.html"]);
   served = undefined;
-  expect(await (await ask("/live"))?.text()).toBe("page");
+  expect(await (await load("/live"))?.text()).toBe("page");
 });
 
 test("the emoji data is cached only after it has been used", async () => {
   await install("page");
   expect(builds.get("page 1")?.has("/emoji-11111111.json")).toBe(false);
   served = new Response("emoji");
-  await ask("/emoji-11111111.json", "cors");
+  await load("/emoji-11111111.json", "cors");
   served = undefined;
-  expect(await (await ask("/emoji-11111111.json", "cors"))?.text()).toBe("emoji");
+  expect(await (await load("/emoji-11111111.json", "cors"))?.text()).toBe("emoji");
 });
 
 test("installation fails if the page belongs to another build", async () => {

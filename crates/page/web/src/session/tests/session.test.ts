@@ -37,7 +37,7 @@ afterEach(() => {
 });
 
 /** Waits for an assertion to pass. */
-const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: WAIT_MS });
+const until = (assertion: () => void) => vi.waitFor(assertion, { interval: 5, timeout: WAIT_MS });
 
 async function open(page: Page): Promise<Session> {
   const session = await Session.open({}, page);
@@ -85,13 +85,13 @@ test("a tab learns a new server when it reconnects, and reloads to use it once a
 test("a session on a slow connection still learns the other servers and fails over", async () => {
   // Responses take three seconds, so any shorter timeout expires.
   vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
-    const line = new AbortController();
-    if (ms <= 3000) line.abort();
-    return line.signal;
+    const controller = new AbortController();
+    if (ms <= 3000) controller.abort();
+    return controller.signal;
   });
   const page = browser.open(S1);
-  page.fetch = (url: string, how?: RequestInit) =>
-    how?.signal?.aborted ? Promise.reject(new Error("given up")) : servers.fetch(url);
+  page.fetch = (url: string, options?: RequestInit) =>
+    options?.signal?.aborted ? Promise.reject(new Error("given up")) : servers.fetch(url);
   await open(page);
   servers.kill(S1);
   await until(() => expect(servers.opened).toHaveLength(2));

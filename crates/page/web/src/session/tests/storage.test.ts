@@ -4,19 +4,19 @@ import { SessionStore } from "../storage.js";
 import { Browser } from "../../dev/fake-browser.js";
 import { FakeServers } from "../../dev/fake-servers.js";
 
-const callbacks = { kept: () => undefined, unkept: () => undefined };
+const callbacks = { saved: () => undefined, save_failed: () => undefined };
 
 /** Makes the nth token of an account. */
 const token = (account: number, nth: number) => new Uint8Array(33).fill(account).fill(nth, 32);
 
 test("drafts are only returned to the account that wrote them", async () => {
-  const kept = await SessionStore.open(new Browser(new FakeServers()).open("http://127.0.0.1:1"), callbacks);
+  const store = await SessionStore.open(new Browser(new FakeServers()).open("http://127.0.0.1:1"), callbacks);
   const drafts = new Uint8Array([1, 2, 3]);
-  await kept.token();
-  kept.save_token(token(1, 1));
-  kept.save_drafts(drafts);
-  await kept.read();
-  expect([1, 2].map((account) => kept.drafts_of(token(account, 2)).length)).toEqual([3, 0]);
+  await store.token();
+  store.save_token(token(1, 1));
+  store.save_drafts(drafts);
+  await store.read();
+  expect([1, 2].map((account) => store.drafts_of(token(account, 2)).length)).toEqual([3, 0]);
 });
 
 test("a tab that renews its token doesn't undo another tab's login or logout", async () => {
@@ -44,44 +44,44 @@ async function disconnected() {
   const page = browser.open("http://127.0.0.1:1");
   const reports: (number | string)[] = [];
   const report = (what: number | string) => void reports.push(what);
-  const kept = await SessionStore.open(page, { kept: report, unkept: report });
-  await kept.token();
-  kept.save_token(token(1, 1));
-  await kept.read();
+  const store = await SessionStore.open(page, { saved: report, save_failed: report });
+  await store.token();
+  store.save_token(token(1, 1));
+  await store.read();
   page.close_database();
   const reload = () => SessionStore.open(browser.open("http://127.0.0.1:1", page), callbacks);
-  return { page, kept, reports, reload };
+  return { page, store, reports, reload };
 }
 
 test("drafts and unsent messages are stored after the browser closed the connection", async () => {
-  const { kept, reports, reload } = await disconnected();
-  kept.save_drafts(new Uint8Array([1]));
-  kept.save_drafts(new Uint8Array([2]));
-  kept.save_outbox(7, new Uint8Array([3]));
+  const { store, reports, reload } = await disconnected();
+  store.save_drafts(new Uint8Array([1]));
+  store.save_drafts(new Uint8Array([2]));
+  store.save_outbox(7, new Uint8Array([3]));
   await expect.poll(() => reports).toEqual([7]);
   const next = await reload();
   expect([next.drafts_of(token(1, 1)), ...next.unsent]).toEqual([new Uint8Array([2]), new Uint8Array([3])]);
 });
 
 test("a renewed token is stored after the browser closed the connection", async () => {
-  const { kept } = await disconnected();
-  kept.save_token(token(1, 2));
-  await expect.poll(() => kept.token()).toEqual(token(1, 2));
+  const { store } = await disconnected();
+  store.save_token(token(1, 2));
+  await expect.poll(() => store.token()).toEqual(token(1, 2));
 });
 
 test("logging out removes the token after the browser closed the connection", async () => {
-  const { kept, reload } = await disconnected();
+  const { store, reload } = await disconnected();
   // This write fails, too, and its retry must not bring the account back.
-  kept.save_token(token(2, 1));
-  await kept.forget();
+  store.save_token(token(2, 1));
+  await store.forget();
   expect(await (await reload()).token()).toHaveLength(0);
 });
 
 test("the user is warned if the database can't be reopened", async () => {
-  const { page, kept, reports } = await disconnected();
+  const { page, store, reports } = await disconnected();
   page.database.open = () => {
     throw new Error("no storage");
   };
-  kept.save_outbox(7, new Uint8Array([3]));
+  store.save_outbox(7, new Uint8Array([3]));
   await expect.poll(() => reports).toEqual([expect.stringContaining("will be lost if you close this tab")]);
 });
