@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_core::chat::features::account::check_name::NAME_IN_USE;
+use chatty_core::chat::features::account::delete::{DELETED, DELETED_WITH_MESSAGES};
 use chatty_core::client::{self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing};
 use chatty_core::session::{Code, Direct, Item, Request, ServerAddr};
 use chatty_core::time::Time;
@@ -98,6 +99,8 @@ pub enum EndReason {
     Stranger(String),
     /// The token is no longer valid. The user must log in with their password.
     Locked(String),
+    /// The token's account was deleted.
+    Deleted(String),
     /// No account was made, because another one has the name.
     NameTaken(String),
 }
@@ -412,6 +415,11 @@ impl Machine {
                     None => EndReason::Goodbye,
                     Some(Failure::Refused(Code::BadToken, why)) if why == FOREIGN_TOKEN => {
                         EndReason::Stranger(why)
+                    }
+                    Some(Failure::Refused(Code::BadToken, reason))
+                        if reason == DELETED || reason == DELETED_WITH_MESSAGES =>
+                    {
+                        EndReason::Deleted(reason)
                     }
                     Some(Failure::Refused(Code::BadToken, why)) => EndReason::Locked(why),
                     Some(Failure::Refused(_, why)) if why == NAME_IN_USE => {

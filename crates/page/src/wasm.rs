@@ -25,7 +25,7 @@ export type Step =
     | ["changed"]
     | ["pick_file"]
     | ["call", string]
-    | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "name_taken", string];
+    | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "deleted" | "name_taken", string];
 "#;
 
 #[wasm_bindgen]
@@ -180,6 +180,7 @@ impl Machine {
                     EndReason::Refused(why) => ("refused", why),
                     EndReason::Stranger(why) => ("stranger", why),
                     EndReason::Locked(why) => ("locked", why),
+                    EndReason::Deleted(reason) => ("deleted", reason),
                     EndReason::NameTaken(why) => ("name_taken", why),
                 };
                 ("ended", vec![how.into(), why.into()])

@@ -35,9 +35,6 @@ export interface SignIn extends Partial<Visitor> {
  */
 export type LoginReason = "locked" | "deleted" | "refused" | "name_taken";
 
-/** The reasons with which servers refuse the token of a deleted account. See `docs/protocol.md`. */
-const DELETED = ["this account was deleted", "this account and its messages were deleted"];
-
 /**
  * How long a first visit waits for the servers' addresses; later visits have them stored. A poor mobile connection
  * takes seconds, and failover is impossible without them.
@@ -397,7 +394,7 @@ export class Session {
       }
       case "ended":
         if (step[1] === "stranger") void this.#restart_as_guest();
-        else if (step[1] === "locked") void this.#renew_token(step[2]);
+        else if (step[1] === "locked" || step[1] === "deleted") void this.#renew_token(step[2], step[1]);
         else if (step[1] !== "goodbye" && this.#token.length === 0) this.#require_login(step[2], step[1]);
         break;
     }
@@ -412,8 +409,8 @@ export class Session {
     this.#start_with(this.#pages);
   }
 
-  async #renew_token(reason: string): Promise<void> {
-    if (DELETED.includes(reason) && !(await this.#store?.has_other_account(this.#token))) {
+  async #renew_token(reason: string, code: LoginReason): Promise<void> {
+    if (code === "deleted" && !(await this.#store?.has_other_account(this.#token))) {
       await this.forget();
       this.#token = new Uint8Array();
       this.#require_login(reason, "deleted");
