@@ -83,7 +83,7 @@ pub enum HostCommand {
     /// Open the file picker, because the user submitted `/upload`.
     PickFile,
     /// A mention in a conversation that is not visible, as a [`chatty_view::Notification`] in JSON.
-    Call(String),
+    Notify(String),
     /// The session has ended.
     Ended(EndReason),
 }
@@ -126,7 +126,7 @@ pub struct Machine {
     /// Until when resent messages may still be uploading, with pings stuck behind them. A browser cannot tell, and
     /// would otherwise abandon one server after another over the same long message.
     uploading_until: Time,
-    sees: Visibility,
+    visibility: Visibility,
     todo: VecDeque<HostCommand>,
 }
 
@@ -172,7 +172,7 @@ impl Machine {
             heard_at: Time::default(),
             connected_at: Time::default(),
             uploading_until: Time::default(),
-            sees: Visibility::Visible,
+            visibility: Visibility::Visible,
             todo,
         }
     }
@@ -224,7 +224,7 @@ impl Machine {
     ///
     /// # Errors
     /// Serialization failed, which cannot happen for this data.
-    pub fn affairs(&self) -> Result<String, String> {
+    pub fn account_state(&self) -> Result<String, String> {
         serde_json::to_string(self.view.account()).map_err(|error| error.to_string())
     }
 
@@ -234,14 +234,14 @@ impl Machine {
     }
 
     /// Sets whether the tab is visible.
-    pub fn sees(&mut self, now_ms: f64, sees: Visibility) {
+    pub fn set_visibility(&mut self, now_ms: f64, visibility: Visibility) {
         let now = self.at(now_ms);
-        self.sees = sees;
+        self.visibility = visibility;
         self.busy_until = now + ACTIVE_AFTER_INPUT;
-        self.view.handle(now, view::Input::Visibility(sees));
+        self.view.handle(now, view::Input::Visibility(visibility));
         // The connection may have died while the tab was hidden. Skip the probe if data is still
         // arriving, because on a slow link its response would queue behind that data.
-        if sees == Visibility::Visible && now.since(self.heard_at) >= RECENTLY_HEARD {
+        if visibility == Visibility::Visible && now.since(self.heard_at) >= RECENTLY_HEARD {
             self.woke(now_ms);
         }
     }
@@ -267,10 +267,10 @@ impl Machine {
     }
 
     /// Reports that a connection has closed or failed to open.
-    pub fn disconnected(&mut self, now_ms: f64, conn: u32, why: String) {
+    pub fn disconnected(&mut self, now_ms: f64, conn: u32, reason: String) {
         self.at(now_ms);
         self.close(conn);
-        self.net(Input::Disconnected(Conn(conn.into()), why));
+        self.net(Input::Disconnected(Conn(conn.into()), reason));
     }
 
     /// Handles a WebSocket message.
@@ -303,16 +303,16 @@ impl Machine {
     }
 
     /// Reports that the outbox is saved up to this batch.
-    pub fn kept(&mut self, now_ms: f64, batch: u32) {
+    pub fn outbox_saved(&mut self, now_ms: f64, batch: u32) {
         self.at(now_ms);
         self.net(Input::Kept(batch.into()));
     }
 
     /// Reports that the outbox can no longer be saved and that the saved copy was deleted.
-    pub fn unkept(&mut self, now_ms: f64, why: String) {
+    pub fn outbox_failed(&mut self, now_ms: f64, reason: String) {
         self.at(now_ms);
         self.outbox = None;
-        self.net(Input::Unkept(why));
+        self.net(Input::Unkept(reason));
     }
 
     /// Fires every timer that is due. Calling early does nothing.
@@ -331,7 +331,7 @@ impl Machine {
     pub fn next_deadline(&self) -> Option<f64> {
         let at = self.view.next_deadline()?;
         let client = self.view.client();
-        let is_idle = self.sees == Visibility::Hidden
+        let is_idle = self.visibility == Visibility::Hidden
             && self.busy_until <= self.now
             && client.server().is_some()
             && client.outstanding() == (0, 0)
@@ -384,10 +384,10 @@ impl Machine {
         match output {
             view::Output::Changed => self.todo.push_back(HostCommand::Changed),
             view::Output::Keep(drafts) => self.todo.push_back(HostCommand::KeepDrafts(drafts)),
-            view::Output::Notify(call) => {
+            view::Output::Notify(notification) => {
                 // Plain text in a plain struct: this cannot fail.
-                let call = serde_json::to_string(&call).unwrap_or_default();
-                self.todo.push_back(HostCommand::Call(call));
+                let notification = serde_json::to_string(&notification).unwrap_or_default();
+                self.todo.push_back(HostCommand::Notify(notification));
             }
             view::Output::Net(Output::Dial(conn, page)) => {
                 self.todo.push_back(HostCommand::Dial(number(conn.0), page));
@@ -410,29 +410,29 @@ impl Machine {
             view::Output::Net(Output::Emit(
                 ClientEvent::Attached(_) | ClientEvent::Answered { .. },
             )) => self.save_token(),
-            view::Output::Net(Output::Emit(ClientEvent::Ended(why))) => {
-                let over = match why {
+            view::Output::Net(Output::Emit(ClientEvent::Ended(reason))) => {
+                let end = match reason {
                     None => EndReason::Goodbye,
-                    Some(Failure::Refused(Code::BadToken, why)) if why == FOREIGN_TOKEN => {
-                        EndReason::Stranger(why)
+                    Some(Failure::Refused(Code::BadToken, reason)) if reason == FOREIGN_TOKEN => {
+                        EndReason::Stranger(reason)
                     }
                     Some(Failure::Refused(Code::BadToken, reason))
                         if reason == DELETED || reason == DELETED_WITH_MESSAGES =>
                     {
                         EndReason::Deleted(reason)
                     }
-                    Some(Failure::Refused(Code::BadToken, why)) => EndReason::Locked(why),
-                    Some(Failure::Refused(_, why)) if why == NAME_IN_USE => {
-                        EndReason::NameTaken(why)
+                    Some(Failure::Refused(Code::BadToken, reason)) => EndReason::Locked(reason),
+                    Some(Failure::Refused(_, reason)) if reason == NAME_IN_USE => {
+                        EndReason::NameTaken(reason)
                     }
-                    Some(why) => {
-                        if matches!(why, Failure::Refused(Code::Conflict, _)) {
+                    Some(reason) => {
+                        if matches!(reason, Failure::Refused(Code::Conflict, _)) {
                             self.forget_outbox();
                         }
-                        EndReason::Refused(why.to_string())
+                        EndReason::Refused(reason.to_string())
                     }
                 };
-                self.todo.push_back(HostCommand::Ended(over));
+                self.todo.push_back(HostCommand::Ended(end));
             }
             view::Output::Net(Output::Emit(_) | Output::Tell(_)) => {}
         }

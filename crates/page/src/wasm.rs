@@ -35,7 +35,7 @@ extern "C" {
     pub type Step;
 
     #[wasm_bindgen(js_namespace = console, js_name = error)]
-    fn complain(text: &str);
+    fn log_error(text: &str);
 }
 
 /// The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
@@ -71,9 +71,9 @@ impl Machine {
         visitor: &str,
     ) -> Result<Self, JsError> {
         // A panic ends the state machine, so at least log it.
-        std::panic::set_hook(Box::new(|panic| complain(&panic.to_string())));
+        std::panic::set_hook(Box::new(|panic| log_error(&panic.to_string())));
         let left = left.map(|left| left.iter().map(Uint8Array::to_vec).collect());
-        let visitor = read(visitor).map_err(|why| JsError::new(&why.to_string()))?;
+        let visitor = read(visitor).map_err(|error| JsError::new(&error.to_string()))?;
         Ok(Self(machine::Machine::new(Config { pages, seed, token, drafts, left, visitor })))
     }
 
@@ -82,7 +82,7 @@ impl Machine {
     /// # Errors
     /// The JSON is not a valid action.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), JsError> {
-        self.0.act(now_ms, json).map_err(|why| JsError::new(&why))
+        self.0.act(now_ms, json).map_err(|error| JsError::new(&error))
     }
 
     /// Returns the `Snapshot` for a `Viewport`, both as JSON.
@@ -90,7 +90,7 @@ impl Machine {
     /// # Errors
     /// The JSON is not a valid viewport.
     pub fn show(&self, json: &str) -> Result<String, JsError> {
-        self.0.show(json).map_err(|why| JsError::new(&why))
+        self.0.show(json).map_err(|error| JsError::new(&error))
     }
 
     /// Returns the user's `AccountState` as JSON.
@@ -98,7 +98,7 @@ impl Machine {
     /// # Errors
     /// Serialization failed, which cannot happen for this data.
     pub fn affairs(&self) -> Result<String, JsError> {
-        self.0.affairs().map_err(|why| JsError::new(&why))
+        self.0.account_state().map_err(|error| JsError::new(&error))
     }
 
     /// The completions for the word before the cursor.
@@ -108,12 +108,12 @@ impl Machine {
 
     /// Reports that the tab has become visible.
     pub fn seen(&mut self, now_ms: f64) {
-        self.0.sees(now_ms, Visibility::Visible);
+        self.0.set_visibility(now_ms, Visibility::Visible);
     }
 
     /// Reports that the tab is hidden.
     pub fn hidden(&mut self, now_ms: f64) {
-        self.0.sees(now_ms, Visibility::Hidden);
+        self.0.set_visibility(now_ms, Visibility::Hidden);
     }
 
     /// Reports that the computer has slept or changed networks.
@@ -127,8 +127,8 @@ impl Machine {
     }
 
     /// Reports that a connection has closed or failed to open.
-    pub fn disconnected(&mut self, now_ms: f64, conn: u32, why: String) {
-        self.0.disconnected(now_ms, conn, why);
+    pub fn disconnected(&mut self, now_ms: f64, conn: u32, reason: String) {
+        self.0.disconnected(now_ms, conn, reason);
     }
 
     /// Handles a WebSocket message.
@@ -138,12 +138,12 @@ impl Machine {
 
     /// Reports that the outbox is saved up to this version.
     pub fn kept(&mut self, now_ms: f64, batch: u32) {
-        self.0.kept(now_ms, batch);
+        self.0.outbox_saved(now_ms, batch);
     }
 
     /// Reports that the outbox can no longer be saved.
-    pub fn unkept(&mut self, now_ms: f64, why: String) {
-        self.0.unkept(now_ms, why);
+    pub fn unkept(&mut self, now_ms: f64, reason: String) {
+        self.0.outbox_failed(now_ms, reason);
     }
 
     /// Fires the timers that are due at [`Self::next_deadline`].
@@ -173,17 +173,17 @@ impl Machine {
             HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
             HostCommand::Changed => ("changed", vec![]),
             HostCommand::PickFile => ("pick_file", vec![]),
-            HostCommand::Call(call) => ("call", vec![call.into()]),
-            HostCommand::Ended(over) => {
-                let (how, why) = match over {
+            HostCommand::Notify(notification) => ("call", vec![notification.into()]),
+            HostCommand::Ended(end) => {
+                let (how, reason) = match end {
                     EndReason::Goodbye => ("goodbye", String::new()),
-                    EndReason::Refused(why) => ("refused", why),
-                    EndReason::Stranger(why) => ("stranger", why),
-                    EndReason::Locked(why) => ("locked", why),
+                    EndReason::Refused(reason) => ("refused", reason),
+                    EndReason::Stranger(reason) => ("stranger", reason),
+                    EndReason::Locked(reason) => ("locked", reason),
                     EndReason::Deleted(reason) => ("deleted", reason),
-                    EndReason::NameTaken(why) => ("name_taken", why),
+                    EndReason::NameTaken(reason) => ("name_taken", reason),
                 };
-                ("ended", vec![how.into(), why.into()])
+                ("ended", vec![how.into(), reason.into()])
             }
         };
         let step: Array =

@@ -5,7 +5,12 @@
 pub mod deletion;
 pub mod user_commands;
 pub(crate) mod cluster_rooms;
+pub(crate) mod admin;
+mod away;
 mod credentials;
+pub(crate) mod directory;
+pub(crate) mod invitations;
+mod passwords;
 mod identities;
 
 use chatty_core::chat::features::account::delete::DeleteAccount;
@@ -25,18 +30,24 @@ use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
 use chatty_core::chat::features::room::modes::{RoomMode, RoomModes};
 use chatty_core::chat::features::{Feature, Tell as _};
+use chatty_core::client::Failure;
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Fact;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::LinkPurpose;
 
+use crate::account::invitations::new_invitation;
 use crate::commands::restrictions;
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::model::{
-    AccountAction, AccountState, ConversationId, ReadOnlyStatus, RequestStatus, RoomSummary,
-    UserSummary,
+    AccountAction, AccountState, ConversationId, EntryKind, ReadOnlyStatus, RequestStatus,
+    RoomSummary, UserSummary,
 };
 pub use crate::released::Affair;
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// What to reload after a request succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,220 +67,328 @@ pub(crate) const NO_CONVERSATION: ConversationId = ConversationId::Room(RoomId::
 
 const INVALID_RESTRICTION: &str = "That value is not valid for this restriction.";
 
-impl View {
-    /// The results of the user's [`AccountAction`]s.
-    pub const fn account(&self) -> &AccountState {
-        &self.account_state
+/// The user's account, and what they have loaded about it and the cluster.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Account {
+    state: AccountState,
+    /// How many times the account got a password or a new name.
+    renewals: u64,
+    /// This device's name in the account's device list, if the front end has set one.
+    device: Option<String>,
+    /// The startup link, to be redeemed once a server has accepted this account.
+    link: Option<(LinkPurpose, Secret)>,
+    /// The away reason, if the user is away.
+    away: Option<String>,
+    /// Whether this server has listed the user as away since they set it.
+    is_seen_away: bool,
+}
+
+impl Account {
+    pub(crate) const fn state(&self) -> &AccountState {
+        &self.state
     }
 
-    pub(crate) fn run_account_action(&mut self, affair: AccountAction) {
+    pub(crate) const fn renewals(&self) -> u64 {
+        self.renewals
+    }
+
+    pub(crate) fn set_device(&mut self, name: String) {
+        self.device = Some(name);
+    }
+
+    fn device(&self) -> String {
+        self.device.as_deref().unwrap_or("a chat window").to_owned()
+    }
+
+    /// Forgets the previous account, but not the progress of the login that replaces it.
+    pub(crate) fn reset(&mut self) {
+        self.state = AccountState { status: self.state.status.clone(), ..AccountState::default() };
+        self.away = None;
+    }
+
+    /// Completes a login, and sends a new server what it must know.
+    pub(crate) fn on_attached(&mut self, active: ConversationId, session: &mut Session) {
+        if self.state.status == RequestStatus::LoggingIn {
+            self.state.status = RequestStatus::Done;
+        }
+        self.open_link(active, session);
+        self.resend_away(active, session);
+    }
+
+    /// Handles a notice from the client. During a login from a form, it is the reason for its failure.
+    pub(crate) fn on_notice(
+        &mut self,
+        text: String,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        if self.state.status == RequestStatus::LoggingIn {
+            self.state.status = RequestStatus::Failed(text);
+        } else {
+            conversations.show_in_active(EntryKind::Error, text, session);
+        }
+    }
+
+    pub(crate) const fn on_renewed(&mut self) {
+        self.renewals += 1;
+    }
+
+    pub(crate) const fn set_owner(&mut self, is_owner: bool) {
+        self.state.is_owner = is_owner;
+    }
+
+    pub(crate) fn on_failed(&mut self, failure: &Failure) {
+        // Ignore older responses while the user logs in to another account.
+        if self.state.status != RequestStatus::LoggingIn {
+            self.state.status = RequestStatus::Failed(failure.to_string());
+        }
+    }
+
+    pub(crate) fn run_action(
+        &mut self,
+        action: AccountAction,
+        composer: &mut Composer,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         // Any earlier failure was already shown where it was requested.
-        self.account_state.status = RequestStatus::Idle;
-        match affair {
+        self.state.status = RequestStatus::Idle;
+        match action {
             AccountAction::Register(name, password) => {
-                let register = RegisterAccount { name, password, device: self.device.clone() };
-                self.send_account_request(&register, Refresh::Account);
+                let register = RegisterAccount { name, password, device: self.device() };
+                self.send_request(&register, Refresh::Account, session);
             }
             AccountAction::LogIn(name, password) => {
-                let login = Login { name, password, device: self.device.clone() };
-                self.account_state.status = match self.log_in(login) {
+                let login = Login { name, password, device: self.device() };
+                self.state.status = match composer.log_in(login, conversations, session) {
                     Ok(()) => RequestStatus::LoggingIn,
                     Err(failure) => RequestStatus::Failed(failure.to_string()),
                 };
             }
             AccountAction::ResetPassword(secret, password) => {
-                let reset = ResetPassword { secret, password, device: self.device.clone() };
-                self.account_state.status = match self.client.reset_password(self.now, &reset) {
+                let reset = ResetPassword { secret, password, device: self.device() };
+                self.state.status = match session.reset_password(&reset) {
                     Ok(()) => RequestStatus::LoggingIn,
                     Err(failure) => RequestStatus::Failed(failure.to_string()),
                 };
             }
             AccountAction::CreateResetLink(account) => {
-                self.account_state.reset_links.clear();
-                self.send_account_request(&MakeResetLink { account }, Refresh::Nothing);
+                self.state.reset_links.clear();
+                self.send_request(&MakeResetLink { account }, Refresh::Nothing, session);
             }
             AccountAction::ChangePassword(old, new) => {
-                self.send_account_request(&ChangePassword { old, new }, Refresh::Account);
+                self.send_request(&ChangePassword { old, new }, Refresh::Account, session);
             }
             AccountAction::RevokeDevice(device) => {
-                self.send_account_request(&RevokeDevice { device }, Refresh::Account)
+                self.send_request(&RevokeDevice { device }, Refresh::Account, session)
             }
             AccountAction::Invite(room, people) => {
-                self.account_state.links.clear();
-                self.send_account_request(&self.new_invitation(room, people), Refresh::Invitations);
+                self.state.links.clear();
+                self.send_request(
+                    &new_invitation(room, people, session),
+                    Refresh::Invitations,
+                    session,
+                );
             }
             AccountAction::RevokeInvitation(which) => match which.parse::<RevokeInvitations>() {
-                Ok(which) => self.send_account_request(&which, Refresh::Invitations),
-                Err(why) => self.account_state.status = RequestStatus::Failed(why),
+                Ok(which) => self.send_request(&which, Refresh::Invitations, session),
+                Err(cause) => self.state.status = RequestStatus::Failed(cause),
             },
             AccountAction::RevokeAllInvitations => {
-                self.send_account_request(&RevokeInvitations::All, Refresh::Invitations);
+                self.send_request(&RevokeInvitations::All, Refresh::Invitations, session);
             }
-            AccountAction::LoadInvitations => self.refresh(Refresh::Invitations),
+            AccountAction::LoadInvitations => refresh(Refresh::Invitations, conversations, session),
             AccountAction::SetChatName(name) => {
-                self.send_account_request(&SetChatName { name }, Refresh::Nothing)
+                self.send_request(&SetChatName { name }, Refresh::Nothing, session)
             }
             AccountAction::Suspend(account, reason) => {
                 let suspend = Suspend { account, term: Term::ForGood, reason };
-                self.send_account_request(&suspend, Refresh::People);
+                self.send_request(&suspend, Refresh::People, session);
             }
             AccountAction::Unsuspend(account) => {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
-                self.send_account_request(&suspend, Refresh::People);
+                self.send_request(&suspend, Refresh::People, session);
             }
             AccountAction::ReleaseName(account) => {
-                self.send_account_request(&FreeName { account }, Refresh::People)
+                self.send_request(&FreeName { account }, Refresh::People, session)
             }
             AccountAction::DeleteAccount { account, messages } => {
                 let then = if account.is_some() { Refresh::People } else { Refresh::Nothing };
-                match account.or(self.client.account()) {
+                match account.or(session.client().account()) {
                     Some(account) => {
-                        self.send_account_request(&DeleteAccount::new(account, messages), then);
+                        self.send_request(&DeleteAccount::new(account, messages), then, session);
                     }
                     None => {
-                        self.account_state.status =
-                            RequestStatus::Failed(deletion::NOT_CONNECTED.into());
+                        self.state.status = RequestStatus::Failed(deletion::NOT_CONNECTED.into());
                     }
                 }
             }
             AccountAction::SetClusterRole(account, role) => {
                 let appoint = Appoint { room: RoomId::cluster(), account, rank: role.into() };
-                self.send_account_request(&appoint, Refresh::People);
+                self.send_request(&appoint, Refresh::People, session);
             }
             AccountAction::AppointModerator(room, account) => {
-                self.send_account_request(
+                self.send_request(
                     &Appoint { room, account, rank: Rank::Op },
                     Refresh::Rooms,
+                    session,
                 );
             }
-            AccountAction::CreateRoom { name, is_private } => self.create_room(&name, is_private),
+            AccountAction::CreateRoom { name, is_private } => {
+                self.create_room(&name, is_private, composer, conversations, session)
+            }
             AccountAction::LoadReadOnly { room, account } => {
-                self.account_state.read_only = None;
-                self.request_feature(
+                self.state.read_only = None;
+                session.request_feature(
                     NO_CONVERSATION,
                     RequestPurpose::Background,
                     &GetReadOnly { room, account },
                 );
             }
-            AccountAction::LoadDirectory => self.load_directory(),
-            AccountAction::LoadAccount => self.refresh(Refresh::Account),
-            AccountAction::LoadUsers => self.refresh(Refresh::People),
-            AccountAction::LoadRooms => self.refresh(Refresh::Rooms),
+            AccountAction::LoadDirectory => self.load_directory(session),
+            AccountAction::LoadAccount => refresh(Refresh::Account, conversations, session),
+            AccountAction::LoadUsers => refresh(Refresh::People, conversations, session),
+            AccountAction::LoadRooms => refresh(Refresh::Rooms, conversations, session),
             AccountAction::LoadCredentials(room) => {
-                (self.account_state.credentials, self.account_state.new_credential) = (None, None);
+                (self.state.credentials, self.state.new_credential) = (None, None);
                 // Not in the background, because the user must learn why the list is missing.
-                credentials::load(self, room, RequestPurpose::AccountRequest(Refresh::Nothing));
+                credentials::load(room, RequestPurpose::AccountRequest(Refresh::Nothing), session);
             }
-            AccountAction::CreateCredential(room, name) => credentials::create(self, room, name),
-            AccountAction::RevokeCredential(room, id) => credentials::revoke(self, room, id),
+            AccountAction::CreateCredential(room, name) => {
+                self.create_credential(room, name, session)
+            }
+            AccountAction::RevokeCredential(room, id) => self.revoke_credential(room, id, session),
             AccountAction::LoadRestrictions(room) => {
-                self.account_state.restrictions = None;
-                restrictions::load(self, room, RequestPurpose::AccountRequest(Refresh::Nothing));
+                self.state.restrictions = None;
+                restrictions::load(
+                    room,
+                    RequestPurpose::AccountRequest(Refresh::Nothing),
+                    conversations,
+                    session,
+                );
             }
-            AccountAction::Restrict(room, setting) => {
-                self.restrict(room, restrictions::parse(&setting).ok().flatten())
-            }
-            AccountAction::SetRestriction { room, kind, value, on } => {
-                self.restrict(room, restrictions::mode(kind, &value, on).ok())
-            }
-            AccountAction::LoadIdentities => self.refresh(Refresh::Identities),
+            AccountAction::Restrict(room, setting) => self.restrict(
+                room,
+                restrictions::parse(&setting).ok().flatten(),
+                conversations,
+                session,
+            ),
+            AccountAction::SetRestriction { room, kind, value, on } => self.restrict(
+                room,
+                restrictions::mode(kind, &value, on).ok(),
+                conversations,
+                session,
+            ),
+            AccountAction::LoadIdentities => refresh(Refresh::Identities, conversations, session),
             AccountAction::AssignIdentity(identity, account) => {
-                self.send_account_request(
+                self.send_request(
                     &AssignIdentity::new(identity, account),
                     Refresh::Identities,
+                    session,
                 );
             }
         }
     }
 
     /// Changes a restriction. `None` stands for an invalid one.
-    fn restrict(&mut self, room: RoomId, mode: Option<RoomMode>) {
+    fn restrict(
+        &mut self,
+        room: RoomId,
+        mode: Option<RoomMode>,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
         match mode {
             Some(mode) => {
-                let change = restrictions::change(self, room, mode);
-                self.send_account_request(&change, Refresh::Restrictions(room));
+                let change = restrictions::change(room, mode, conversations);
+                self.send_request(&change, Refresh::Restrictions(room), session);
             }
-            None => self.account_state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
+            None => self.state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
         }
     }
 
-    fn send_account_request(&mut self, feature: &impl Feature, then: Refresh) {
-        self.account_state.status = RequestStatus::Pending;
-        self.request_feature(NO_CONVERSATION, RequestPurpose::AccountRequest(then), feature);
+    fn send_request(&mut self, feature: &impl Feature, then: Refresh, session: &mut Session) {
+        self.state.status = RequestStatus::Pending;
+        session.request_feature(NO_CONVERSATION, RequestPurpose::AccountRequest(then), feature);
     }
 
-    fn refresh(&mut self, what: Refresh) {
-        match what {
-            Refresh::Nothing => {}
-            Refresh::Credentials(room) => credentials::load(self, room, RequestPurpose::Background),
-            Refresh::Restrictions(room) => {
-                restrictions::load(self, room, RequestPurpose::Background)
-            }
-            Refresh::Identities => identities::load(self, AccountId::new(0)),
-            Refresh::Invitations => {
-                self.request_feature(
-                    NO_CONVERSATION,
-                    RequestPurpose::Background,
-                    &ListInvitations {},
-                );
-            }
-            Refresh::Account => {
-                self.request_feature(NO_CONVERSATION, RequestPurpose::Background, &ListDevices {});
-                // No user follows the last account, and only the owner gets that empty answer.
-                let nobody = GetCensus::People(AccountId::new(u128::MAX));
-                self.request_feature(NO_CONVERSATION, RequestPurpose::Owner, &nobody);
-            }
-            Refresh::People => {
-                let first = GetCensus::People(AccountId::new(0));
-                self.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
-            }
-            Refresh::Rooms => {
-                let first = GetCensus::Rooms(RoomId::new(0));
-                self.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
-            }
-        }
-    }
-
-    pub(crate) fn on_account_done(&mut self, then: Refresh) {
-        self.account_state.status = RequestStatus::Done;
+    pub(crate) fn on_done(
+        &mut self,
+        then: Refresh,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        self.state.status = RequestStatus::Done;
         self.renewals += u64::from(then == Refresh::Account);
-        self.refresh(then);
+        refresh(then, conversations, session);
     }
 
     /// Stores account and administration updates. Lists arrive in chunks, and restart with the
     /// first.
-    pub(crate) fn on_account_update(&mut self, fact: &Fact) {
-        let affairs = &mut self.account_state;
-        if crate::commands::invitations::store(affairs, fact)
-            || crate::passwords::store(affairs, fact)
-            || credentials::store(affairs, fact)
+    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) {
+        let state = &mut self.state;
+        if invitations::store(state, update)
+            || passwords::store(state, update)
+            || credentials::store(state, update)
         {
             return;
         }
-        if let Some(DeviceList { devices }) = DeviceList::read(fact) {
-            affairs.devices = devices.into_iter().map(Into::into).collect();
-        } else if let Some(chunk) = IdentityList::read(fact) {
-            identities::store(self, chunk);
-        } else if let Some(modes) = RoomModes::read(fact) {
-            affairs.restrictions = Some(modes.into());
-        } else if let Some(report) = HealthReport::read(fact) {
-            affairs.problems = report.problems.into_iter().map(Into::into).collect();
-        } else if let Some(status) = quiet::ReadOnlyStatus::read(fact) {
+        if let Some(DeviceList { devices }) = DeviceList::read(update) {
+            state.devices = devices.into_iter().map(Into::into).collect();
+        } else if let Some(chunk) = IdentityList::read(update) {
+            self.store_identities(chunk, session);
+        } else if let Some(modes) = RoomModes::read(update) {
+            state.restrictions = Some(modes.into());
+        } else if let Some(report) = HealthReport::read(update) {
+            state.problems = report.problems.into_iter().map(Into::into).collect();
+        } else if let Some(status) = quiet::ReadOnlyStatus::read(update) {
             let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
-            affairs.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
-        } else if let Some(CensusPage { people, rooms }) = CensusPage::read(fact) {
+            state.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
+        } else if let Some(CensusPage { people, rooms }) = CensusPage::read(update) {
             let people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
             let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();
-            let account = |people: Option<&UserSummary>| people.map(|resident| resident.account);
-            if !people.is_empty() && account(people.first()) <= account(affairs.users.last()) {
-                affairs.users.clear();
+            let account = |people: Option<&UserSummary>| people.map(|user| user.account);
+            if !people.is_empty() && account(people.first()) <= account(state.users.last()) {
+                state.users.clear();
             }
-            affairs.users.extend(people);
+            state.users.extend(people);
             let id = |rooms: Option<&RoomSummary>| rooms.map(|room| room.id);
-            if !rooms.is_empty() && id(rooms.first()) <= id(affairs.rooms.last()) {
-                affairs.rooms.clear();
+            if !rooms.is_empty() && id(rooms.first()) <= id(state.rooms.last()) {
+                state.rooms.clear();
             }
-            affairs.rooms.extend(rooms);
+            state.rooms.extend(rooms);
+        }
+    }
+}
+
+fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) {
+    match what {
+        Refresh::Nothing => {}
+        Refresh::Credentials(room) => credentials::load(room, RequestPurpose::Background, session),
+        Refresh::Restrictions(room) => {
+            restrictions::load(room, RequestPurpose::Background, conversations, session)
+        }
+        Refresh::Identities => identities::load(AccountId::new(0), session),
+        Refresh::Invitations => {
+            session.request_feature(
+                NO_CONVERSATION,
+                RequestPurpose::Background,
+                &ListInvitations {},
+            );
+        }
+        Refresh::Account => {
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &ListDevices {});
+            // No user follows the last account, and only the owner gets that empty answer.
+            let nobody = GetCensus::People(AccountId::new(u128::MAX));
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Owner, &nobody);
+        }
+        Refresh::People => {
+            let first = GetCensus::People(AccountId::new(0));
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
+        }
+        Refresh::Rooms => {
+            let first = GetCensus::Rooms(RoomId::new(0));
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
         }
     }
 }

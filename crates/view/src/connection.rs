@@ -1,6 +1,6 @@
 //! The connection state: which servers were tried, and why none is reachable or accepts messages.
 
-use chatty_core::client::LostWhy;
+use chatty_core::client::{ClientEvent, LostWhy};
 use chatty_core::time::Time;
 
 use crate::model::ConnectionState;
@@ -9,19 +9,19 @@ use crate::model::ConnectionState;
 const ERRORS_MAX: usize = 64;
 
 /// Describes a server's error, including its name.
-pub fn reason(server: &str, why: &LostWhy) -> String {
-    let why = match why {
+pub fn reason(server: &str, reason: &LostWhy) -> String {
+    let reason = match reason {
         // Most of these are failed connection attempts.
-        LostWhy::Closed(why) => why.clone(),
+        LostWhy::Closed(reason) => reason.clone(),
         LostWhy::Silent => "not responding; is UDP let through?".into(),
-        why => why.to_string(),
+        reason => reason.to_string(),
     };
-    if why.contains(server) { why } else { format!("{server}: {why}") }
+    if reason.contains(server) { reason } else { format!("{server}: {reason}") }
 }
 
 /// The notice that no server accepts messages right now.
-pub fn held(server: &str, why: &LostWhy) -> String {
-    format!("{server}: {why}. No other server is accepting messages, so yours are queued.")
+pub fn held(server: &str, reason: &LostWhy) -> String {
+    format!("{server}: {reason}. No other server is accepting messages, so yours are queued.")
 }
 
 /// The connection state, and each server's error while disconnected.
@@ -43,22 +43,33 @@ impl ConnectionTracker {
         self.since.get_or_insert(now);
     }
 
-    pub(crate) fn attached(&mut self) {
-        (self.is_attached, self.dial_failed) = (true, false);
-        self.errors.clear();
+    pub(crate) fn on_event(&mut self, now: Time, event: &ClientEvent) {
+        match event {
+            ClientEvent::Attached(_) => {
+                (self.is_attached, self.dial_failed) = (true, false);
+                self.errors.clear();
+            }
+            ClientEvent::Lost { server, why: reason } => self.lost(now, server.as_str(), reason),
+            ClientEvent::Unreachable { addr, why: reason } => self.unreachable(now, addr, reason),
+            ClientEvent::Held { server, why: reason } => self.add(server.as_str(), reason),
+            ClientEvent::Ended(failure) => {
+                self.ended = Some(failure.as_ref().map(ToString::to_string).unwrap_or_default());
+            }
+            _ => {}
+        }
     }
 
-    pub(crate) fn lost(&mut self, now: Time, server: &str, why: &LostWhy) {
+    fn lost(&mut self, now: Time, server: &str, reason: &LostWhy) {
         if std::mem::take(&mut self.is_attached) {
             self.since = Some(now);
         }
-        self.add(server, why);
+        self.add(server, reason);
     }
 
     /// An attempt to connect failed. After a server's orderly shutdown, this is the first sign of a problem.
-    pub(crate) fn unreachable(&mut self, now: Time, addr: &str, why: &LostWhy) {
+    fn unreachable(&mut self, now: Time, addr: &str, reason: &LostWhy) {
         self.dial_failed = true;
-        self.lost(now, addr, why);
+        self.lost(now, addr, reason);
     }
 
     /// Whether what the last server reported about the others can no longer be trusted.
@@ -66,21 +77,17 @@ impl ConnectionTracker {
         self.dial_failed || self.ended.is_some()
     }
 
-    pub(crate) fn add(&mut self, server: &str, why: &LostWhy) {
+    fn add(&mut self, server: &str, cause: &LostWhy) {
         self.errors.retain(|(other, _)| other != server);
         if self.errors.len() >= ERRORS_MAX {
             self.errors.remove(0);
         }
-        self.errors.push((server.to_owned(), reason(server, why)));
-    }
-
-    pub(crate) fn ended(&mut self, why: String) {
-        self.ended = Some(why);
+        self.errors.push((server.to_owned(), reason(server, cause)));
     }
 
     pub(crate) fn state(&self, now: Time) -> ConnectionState {
-        if let Some(why) = &self.ended {
-            return ConnectionState::Closed(why.clone());
+        if let Some(reason) = &self.ended {
+            return ConnectionState::Closed(reason.clone());
         }
         if self.is_attached {
             return ConnectionState::Connected;
@@ -89,7 +96,7 @@ impl ConnectionTracker {
         let elapsed_ms = u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX);
         ConnectionState::Connecting {
             elapsed_ms,
-            errors: self.errors.iter().map(|(_, why)| why.clone()).collect(),
+            errors: self.errors.iter().map(|(_, reason)| reason.clone()).collect(),
         }
     }
 }

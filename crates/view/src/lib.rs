@@ -6,24 +6,33 @@
 //! Like the core, the view is pure: it uses no clock, terminal or browser, and the same inputs give
 //! the same screen.
 //!
+//! The view is made of parts. Each owns its state and timers, and borrows the other parts that it needs as its last
+//! parameters. Only [`view`] sees them all: it routes inputs, runs the steps that span many parts, and assembles the
+//! snapshot. A new feature is one more part; `typing` is a small example.
+//!
 //! The modules are listed in reading order.
 
 pub mod model;
-mod conversations;
-mod saved_state;
-pub mod connection;
 pub mod view;
+mod session;
+mod requests;
+pub mod connection;
+mod conversations;
+mod follower;
+mod navigation;
+mod reading;
+mod composer;
+mod saved_state;
+mod preferences;
+pub mod account;
 mod messages;
 mod files;
-mod markup;
-pub mod commands;
-pub mod emoji;
-mod requests;
-pub mod account;
-mod passwords;
+mod search;
+mod typing;
 mod push;
-mod directory;
-mod render;
+pub mod commands;
+mod markup;
+pub mod emoji;
 pub mod released;
 
 pub use chatty_core::types::text::{self, Span};

@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::push::{
-    GetPushKey, NotifyAllRooms, PushKey, SubscribePush, UnsubscribePush,
+    GetPushKey, PushKey, SubscribePush, UnsubscribePush,
 };
 use chatty_core::client::{Failure, Ticket};
 use chatty_core::session::Fact;
@@ -13,7 +13,7 @@ use chatty_core::types::strings::hex;
 use crate::account::NO_CONVERSATION;
 use crate::model::{PushState, RequestStatus};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// What the front end has asked for, and how far it has got.
 #[derive(Clone, Debug, Default)]
@@ -24,84 +24,75 @@ pub(crate) struct Push {
     status: RequestStatus,
     /// The latest request. Responses to earlier ones are outdated.
     latest: Ticket,
-    /// [`View::follow`] and [`View::renewals`] when it was sent, or `None` if there is something new to send.
+    /// The follow request and the number of renewals when it was sent, or `None` if there is something new to send.
     sent_for: Option<(Ticket, u64)>,
 }
 
 impl Push {
     /// Forgets the subscription, because the previous account is still notified through it.
-    pub(crate) fn reset_for_new_account(&mut self) {
+    pub(crate) fn reset(&mut self) {
         *self = Self { wants_key: self.wants_key, key: self.key.take(), ..Self::default() };
     }
-}
 
-impl View {
-    pub(crate) fn push_state(&self) -> PushState {
-        let Push { key, status, .. } = &self.push;
-        PushState { key: key.clone(), account: self.client.account(), status: status.clone() }
+    pub(crate) fn render(&self, session: &Session) -> PushState {
+        let Push { key, status, .. } = self;
+        PushState { key: key.clone(), account: session.client().account(), status: status.clone() }
     }
 
-    pub(crate) const fn load_push_key(&mut self) {
-        (self.push.wants_key, self.push.sent_for) = (true, None);
+    pub(crate) const fn load_key(&mut self) {
+        (self.wants_key, self.sent_for) = (true, None);
     }
 
-    pub(crate) fn subscribe_push(&mut self, endpoint: &Secret, p256dh: &Secret, auth: &Secret) {
+    pub(crate) fn subscribe(&mut self, endpoint: &Secret, p256dh: &Secret, auth: &Secret) {
         // Servers refuse an empty key, and say what they expect.
         let decode = |key: &Secret| hex::decode(key.reveal()).unwrap_or_default();
         let new = Some(Subscription::new(endpoint.reveal().into(), decode(p256dh), decode(auth)));
-        if self.push.subscription != new {
-            let push = &mut self.push;
-            (push.subscription, push.status, push.sent_for) = (new, RequestStatus::Pending, None);
+        if self.subscription != new {
+            (self.subscription, self.status, self.sent_for) = (new, RequestStatus::Pending, None);
         }
     }
 
-    pub(crate) fn unsubscribe_push(&mut self, endpoint: &Secret) {
+    pub(crate) fn unsubscribe(&mut self, endpoint: &Secret, session: &mut Session) {
         let request = UnsubscribePush::new(endpoint.reveal().into());
-        self.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
-        if self.push.subscription.take().is_some() {
-            (self.push.status, self.push.latest) = (RequestStatus::Idle, Ticket::default());
+        session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
+        if self.subscription.take().is_some() {
+            (self.status, self.latest) = (RequestStatus::Idle, Ticket::default());
         }
     }
 
     /// Sends the subscription, or else asks for the key. It does so again after a new password, which ends all
     /// subscriptions, and at each new server, since the previous one may have been the only one to store it.
-    pub(crate) fn sync_push(&mut self) {
-        let current = Some((self.follow, self.renewals));
-        if self.push.sent_for == current || self.client.server().is_none() {
+    pub(crate) fn sync(&mut self, follow: Ticket, renewals: u64, session: &mut Session) {
+        let current = Some((follow, renewals));
+        if self.sent_for == current || session.client().server().is_none() {
             return;
         }
-        self.push.sent_for = current;
-        if let Some(subscription) = self.push.subscription.clone() {
+        self.sent_for = current;
+        if let Some(subscription) = self.subscription.clone() {
             let request = SubscribePush::new(subscription);
-            self.request_feature(NO_CONVERSATION, RequestPurpose::Push, &request);
-        } else if self.push.wants_key && self.push.key.is_none() {
-            self.request_feature(NO_CONVERSATION, RequestPurpose::Push, &GetPushKey::default());
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &request);
+        } else if self.wants_key && self.key.is_none() {
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &GetPushKey::default());
         } else {
             return;
         }
-        self.push.latest = self.last_ticket();
+        self.latest = session.last_ticket();
     }
 
-    pub(crate) fn on_push_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
-        let push = &mut self.push;
+    pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         match failure {
-            _ if ticket != push.latest => {}
-            None if push.subscription.is_some() => push.status = RequestStatus::Done,
-            None => push.status = RequestStatus::Idle,
-            Some(Failure::TimedOut) => push.sent_for = None,
-            Some(failure) => push.status = RequestStatus::Failed(failure.to_string()),
+            _ if ticket != self.latest => {}
+            None if self.subscription.is_some() => self.status = RequestStatus::Done,
+            None => self.status = RequestStatus::Idle,
+            Some(Failure::TimedOut) => self.sent_for = None,
+            Some(failure) => self.status = RequestStatus::Failed(failure.to_string()),
         }
     }
 
-    /// Stores an update about notifications. Returns whether it was one.
-    pub(crate) fn on_push_fact(&mut self, fact: &Fact) -> bool {
-        if let Some(PushKey { key, .. }) = PushKey::read(fact) {
-            self.push.key = Some(hex::encode(&key));
-        } else if let Some(NotifyAllRooms { rooms, .. }) = NotifyAllRooms::read(fact) {
-            self.notify_all = rooms;
-        } else {
-            return false;
-        }
+    /// Stores an update with the push key. Returns whether it was one.
+    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+        let Some(PushKey { key, .. }) = PushKey::read(update) else { return false };
+        self.key = Some(hex::encode(&key));
         true
     }
 }

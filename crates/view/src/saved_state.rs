@@ -46,7 +46,7 @@ enum SavedConversationId {
 
 #[derive(Serialize, Deserialize)]
 struct SavedDrafts {
-    front: Option<(SavedConversationId, String)>,
+    active: Option<(SavedConversationId, String)>,
     drafts: Vec<(SavedConversationId, String, String)>,
 }
 
@@ -72,27 +72,27 @@ impl SavedState {
     /// Decodes the output of [`Self::write`]. Anything else yields the empty state.
     pub(crate) fn read(bytes: &[u8]) -> Self {
         let Some((&VERSION, body)) = bytes.split_first() else { return Self::default() };
-        let Ok((SavedDrafts { front, drafts }, rest)) = postcard::take_from_bytes(body) else {
+        let Ok((SavedDrafts { active, drafts }, rest)) = postcard::take_from_bytes(body) else {
             return Self::default();
         };
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
-        let (taken_off, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         Self {
-            active: front.map(|(conv, name)| (conv.into(), name)),
+            active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
                 .into_iter()
                 .map(|(conv, name, text)| (conv.into(), name, text))
                 .collect(),
             names,
-            closed_directs: taken_off,
+            closed_directs,
             opened_groups: postcard::from_bytes(rest).unwrap_or_default(),
         }
     }
 
     pub(crate) fn write(self) -> Vec<u8> {
-        let front = self.active.map(|(conv, name)| (conv.into(), name));
+        let active = self.active.map(|(conv, name)| (conv.into(), name));
         let drafts = self.drafts.into_iter().map(|(conv, name, text)| (conv.into(), name, text));
-        let written = SavedDrafts { front, drafts: drafts.collect() };
+        let written = SavedDrafts { active, drafts: drafts.collect() };
         chatty_core::types::to_bytes(&(
             VERSION,
             written,
@@ -111,24 +111,24 @@ mod tests {
     fn saved_state_round_trips() {
         let (room, person) =
             (ConversationId::Room(RoomId::new(1)), ConversationId::Person(AccountId::new(2)));
-        let kept = SavedState {
+        let saved = SavedState {
             active: Some((room, "deck".into())),
             drafts: vec![(person, "cook".into(), "is there".into())],
             names: SavedNames { me: "bosun".into(), people: vec![], rooms: vec![RoomId::new(1)] },
             closed_directs: vec![AccountId::new(3)],
             opened_groups: vec![RoomId::new(4)],
         };
-        assert_eq!(SavedState::read(&kept.clone().write()), kept);
+        assert_eq!(SavedState::read(&saved.clone().write()), saved);
     }
 
     #[test]
     fn format_is_compatible_with_older_releases() {
-        let front = Some((SavedConversationId::Room(RoomId::new(1)), "deck".to_owned()));
-        let written = SavedDrafts { front, drafts: vec![] };
+        let active = Some((SavedConversationId::Room(RoomId::new(1)), "deck".to_owned()));
+        let written = SavedDrafts { active, drafts: vec![] };
         let old = postcard::to_extend(&written, vec![VERSION]).unwrap();
-        let kept = SavedState::read(&old);
-        assert_eq!(kept.active, Some((ConversationId::Room(RoomId::new(1)), "deck".into())));
-        assert!(kept.write().starts_with(&old));
+        let saved = SavedState::read(&old);
+        assert_eq!(saved.active, Some((ConversationId::Room(RoomId::new(1)), "deck".into())));
+        assert!(saved.write().starts_with(&old));
     }
 
     #[test]

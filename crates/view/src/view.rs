@@ -1,54 +1,47 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
-mod type_ahead;
-mod notifications;
-mod removal;
-mod divider;
-mod drafts;
+mod execute;
+mod submit;
+mod sending;
 mod navigation;
-mod client_events;
-mod conversation_list;
 mod server_items;
-mod read_markers;
+mod client_events;
+mod responses;
+mod pages;
+mod render;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use chatty_core::chat::features::account::settings::Setting;
-use chatty_core::chat::features::admin::server_list::ServerReachability;
-use chatty_core::client::{self, Client, Command, Ticket};
-use chatty_core::id::{AccountId, Mid, RoomId};
+use chatty_core::client::{self, Client, ClientEvent, Journal, Ticket, named};
+use chatty_core::id::Mid;
+use chatty_core::session::Target;
 use chatty_core::time::{Key, Time};
 use chatty_core::types::file::Attachment;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::LinkPurpose;
 
-use crate::connection::ConnectionTracker;
-use crate::conversations::entry_text;
-use crate::conversations::state::Conversation;
-use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
-use crate::files::{Destination, Tickets, Uploads};
-use crate::messages::copies::Deleted;
-use crate::messages::jump::Jump;
-use crate::messages::refresh::Refresher;
-use crate::messages::search::OpenSearch;
-use crate::messages::typing::Typists;
+use crate::account::Account;
+use crate::composer::Composer;
+use crate::conversations::Conversations;
+use crate::files::Destination;
+use crate::files::Files;
+use crate::follower::Follower;
+use crate::messages::{Messages, link};
 use crate::model::{
-    AccountState, Action, ConversationId, EntryId, EntryKind, Focus, Notification, Visibility,
+    AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Upload, Visibility,
 };
+use crate::navigation::Navigation;
+use crate::preferences::Preferences;
+use crate::push::Push;
+use crate::reading::Reading;
 pub use crate::released::{Call, Sees};
-use crate::requests::RequestPurpose;
 use crate::saved_state::SavedState;
-pub(crate) use divider::Divider;
-pub(crate) use type_ahead::TypeAhead;
+use crate::search::Searcher;
+use crate::session::Session;
+use crate::typing::Typists;
 
 /// The number of entries per history page.
 pub(crate) const PAGE: u32 = 50;
-/// The maximum number of listed conversations, far more than any user has.
-const CONVERSATIONS_MAX: usize = 20_000;
-/// The first of the view's own tickets. Programs that use the client directly stay below it.
-const FIRST_TICKET: u64 = 1 << 62;
-/// The maximum number of notes held until the first conversation opens.
-const EARLY_MAX: usize = 8;
 
 /// An input to the view.
 #[derive(Clone, Debug, PartialEq)]
@@ -93,169 +86,54 @@ pub struct Config {
 /// The state behind a front end. See the crate documentation.
 #[derive(Clone, Debug)]
 pub struct View {
-    pub(crate) client: Client,
-    pub(crate) now: Time,
-    landing: String,
-    last_ticket: u64,
-    last_line: u64,
-    visits: u64,
-    pub(crate) conversations: BTreeMap<ConversationId, Conversation>,
-    /// Direct conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message
-    /// reopens one.
-    closed_directs: BTreeSet<AccountId>,
-    /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
-    pub(crate) opened_groups: BTreeSet<RoomId>,
-    pub(crate) active: Option<ConversationId>,
-    /// The conversation that was active before the user started stepping through unread ones.
-    back_to: Option<ConversationId>,
-    /// Input typed during a user lookup or login.
-    type_ahead_buffer: Option<TypeAhead>,
-    /// The conversation whose history is being fetched up to its first unread message.
-    pub(crate) seeking_unread: Option<ConversationId>,
-    /// The lowest entry on screen, as last reported by the front end.
-    pub(crate) lowest: Option<EntryId>,
-    /// The draft typed before there is a conversation.
-    initial_draft: String,
-    /// Notes held until the first conversation opens.
-    early_notes: Vec<(EntryKind, String)>,
-    /// The user's nickname in the previous run.
-    pub(crate) previous_nick: String,
-    pub(crate) visibility: Visibility,
-    pub(crate) following: Following,
-    /// The latest request to follow the account.
-    pub(crate) follow: Ticket,
-    /// Conversations whose unread counts the server is still loading, at most
-    /// [`CONVERSATIONS_MAX`].
-    awaited: BTreeSet<RoomId>,
-    /// Sorted, because they are searched for every entry drawn or counted.
-    pub(crate) settings: Vec<Setting>,
-    /// The rooms in which the user wants to be notified of every message.
-    pub(crate) notify_all: Vec<RoomId>,
-    /// The imported identities whose messages are the user's own.
-    pub(crate) own_identities: Vec<AccountId>,
-    pub(crate) push: crate::push::Push,
-    pub(crate) servers: Vec<ServerReachability>,
-    pub(crate) connection: ConnectionTracker,
-    /// The account at the last attach.
-    account: Option<AccountId>,
-    pub(crate) renewals: u64,
-    /// This device's name in the account's device list.
-    pub(crate) device: String,
-    /// The away reason, if the user is away. It is sent again to the next server.
-    pub(crate) away: Option<String>,
-    /// Whether this server has listed the user as away since they set it.
-    pub(crate) is_seen_away: bool,
-    pub(crate) account_state: AccountState,
-    /// The startup link, to be redeemed once a server has accepted this account.
-    pub(crate) link: Option<(LinkPurpose, Secret)>,
-    pub(crate) requests: BTreeMap<Ticket, (ConversationId, RequestPurpose)>,
-    /// The conversation of each outgoing message.
-    pub(crate) saying: BTreeMap<Ticket, ConversationId>,
-    /// Outgoing messages whose conversation was closed, as its name, a colon and the text.
-    pub(crate) orphaned: Vec<(Ticket, String)>,
-    /// The number of messages that were unacknowledged when the session ended.
-    pub(crate) cut_short: usize,
-    /// The number of texts whose recipient was still being looked up when the session ended.
-    unsaid: usize,
-    session: Option<server_items::ServerSession>,
-    /// The entry that the client reported for the current input, if any.
-    last_reported: Option<Key>,
-    pub(crate) deleted: Deleted,
-    pub(crate) refresher: Refresher,
-    pub(crate) jump: Option<Jump>,
-    /// The entry of the active conversation that the last jump led to.
-    pub(crate) focus: Option<Focus>,
-    pub(crate) search: Option<OpenSearch>,
-    pub(crate) utc_offset_minutes: i32,
-    pub(crate) typists: Typists,
-    pub(crate) file_tickets: Tickets,
-    pub(crate) uploads: Uploads,
-    mark_at: Option<Time>,
-    save_at: Option<Time>,
-    pub(crate) changed: bool,
-    pub(crate) outputs: VecDeque<Output>,
-}
-
-/// Who computes the unread counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Following {
-    /// No server has responded yet.
-    Requested,
-    /// The servers do.
-    Yes,
-    /// The servers are too old, so this session counts the messages that it receives.
-    No,
+    session: Session,
+    conversations: Conversations,
+    follower: Follower,
+    navigation: Navigation,
+    reading: Reading,
+    composer: Composer,
+    preferences: Preferences,
+    account: Account,
+    messages: Messages,
+    files: Files,
+    search: Searcher,
+    typists: Typists,
+    push: Push,
+    outputs: VecDeque<Output>,
+    /// Whether the snapshot has changed, besides what [`Conversations`] has noticed.
+    changed: bool,
 }
 
 impl View {
     /// Creates a view. The first [`Self::handle_timeout`] connects.
     pub fn new(config: Config) -> Self {
-        let kept = SavedState::read(&config.kept);
+        let saved = SavedState::read(&config.kept);
         let journal = config.client.journal.clone();
         let mut view = Self {
-            client: Client::new(config.client, config.seed),
-            now: Time::default(),
-            landing: config.landing,
-            last_ticket: FIRST_TICKET,
-            last_line: 0,
-            visits: 0,
-            conversations: BTreeMap::new(),
-            closed_directs: BTreeSet::new(),
-            opened_groups: BTreeSet::new(),
-            active: None,
-            back_to: None,
-            type_ahead_buffer: None,
-            seeking_unread: None,
-            lowest: None,
-            initial_draft: String::new(),
-            early_notes: Vec::new(),
-            previous_nick: String::new(),
-            visibility: Visibility::Visible,
-            following: Following::Requested,
-            follow: Ticket::default(),
-            awaited: BTreeSet::new(),
-            settings: Vec::new(),
-            notify_all: Vec::new(),
-            own_identities: Vec::new(),
-            push: Default::default(),
-            servers: Vec::new(),
-            connection: ConnectionTracker::default(),
-            account: None,
-            renewals: 0,
-            device: "a chat window".to_owned(),
-            away: None,
-            is_seen_away: false,
-            account_state: AccountState::default(),
-            link: None,
-            requests: BTreeMap::new(),
-            saying: BTreeMap::new(),
-            orphaned: Vec::new(),
-            cut_short: 0,
-            unsaid: 0,
-            session: None,
-            last_reported: None,
-            deleted: Deleted::default(),
-            refresher: Refresher::default(),
-            jump: None,
-            focus: None,
-            search: None,
-            utc_offset_minutes: 0,
+            session: Session::new(Client::new(config.client, config.seed), saved.names.me.clone()),
+            conversations: Conversations::default(),
+            follower: Follower::default(),
+            navigation: Navigation::new(config.landing),
+            reading: Reading::default(),
+            composer: Composer::default(),
+            preferences: Preferences::default(),
+            account: Account::default(),
+            messages: Messages::default(),
+            files: Files::default(),
+            search: Searcher::default(),
             typists: Typists::default(),
-            file_tickets: Tickets::default(),
-            uploads: Uploads::default(),
-            mark_at: None,
-            save_at: None,
-            changed: true,
+            push: Push::default(),
             outputs: VecDeque::new(),
+            changed: true,
         };
-        view.restore_state(kept, &journal.unwrap_or_default());
+        view.restore_state(saved, &journal.unwrap_or_default());
         view
     }
 
     /// Sets the name by which the user knows this device.
     #[must_use]
     pub fn on_device(mut self, name: String) -> Self {
-        self.device = name;
+        self.account.set_device(name);
         self
     }
 
@@ -271,54 +149,54 @@ impl View {
 
     /// The client state machine, for queries.
     pub const fn client(&self) -> &Client {
-        &self.client
+        self.session.client()
     }
 
     /// The key and message ID of an entry of the active conversation or its thread. `None` for local notes.
-    pub fn place(&self, line: EntryId) -> Option<(Key, Option<Mid>)> {
-        let entry = self.conversations.get(&self.active?)?.entry(line)?;
+    pub fn place(&self, id: EntryId) -> Option<(Key, Option<Mid>)> {
+        let entry = self.conversations.active()?.entry(id)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
     /// The outgoing messages, each with the ticket used in the client's events and its
     /// conversation.
     pub fn saying(&self) -> impl Iterator<Item = (Ticket, ConversationId)> {
-        self.saying.iter().map(|(ticket, conv)| (*ticket, *conv))
+        self.conversations.outbox.iter()
     }
 
     /// How many times the account got a password or a new name. Each time invalidates its older
     /// tokens, wherever they are stored.
     pub const fn renewals(&self) -> u64 {
-        self.renewals
+        self.account.renewals()
     }
 
     /// How many messages were unacknowledged when the session ended, and so were abandoned by the
     /// client.
     pub const fn cut_short(&self) -> usize {
-        self.cut_short
+        self.conversations.outbox.abandoned()
     }
 
     /// How many texts were dropped because their recipient was still being looked up when the
     /// session ended.
     pub const fn unsaid(&self) -> usize {
-        self.unsaid
+        self.composer.dropped()
     }
 
     /// Handles an input.
     pub fn handle(&mut self, now: Time, input: Input) {
-        self.now = now;
+        self.session.set_now(now);
         match input {
             Input::Net(input) => self.on_net_input(input),
-            Input::Action(act) => {
+            Input::Action(action) => {
                 // The composer already shows its text, and read markers change little on screen.
                 self.changed |= !matches!(
-                    act,
+                    action,
                     Action::SetDraft(_) | Action::Typing | Action::MarkRead(_) | Action::LoadOlder
                 );
-                self.act(act);
+                self.act(action);
             }
-            Input::Visibility(sees) => {
-                self.set_visibility(sees);
+            Input::Visibility(visibility) => {
+                self.reading.set_visibility(visibility, &mut self.conversations);
                 self.changed = true;
             }
         }
@@ -327,33 +205,34 @@ impl View {
 
     /// Like [`Action::SendFile`], for a destination from [`Self::take_destination`].
     pub fn send_file(&mut self, now: Time, to: Destination, file: Attachment, caption: &str) {
-        (self.now, self.changed) = (now, true);
+        self.session.set_now(now);
+        self.changed = true;
         self.start_upload(to, file, caption);
         self.drain();
     }
 
     /// Fires every timer due at `now`. Calling early does nothing.
     pub fn handle_timeout(&mut self, now: Time) {
-        self.now = now;
-        self.connection.begin(now);
-        self.client.handle_timeout(now);
-        if self.mark_at.is_some_and(|at| at <= now) {
-            self.mark_at = None;
-            self.send_marks();
-        }
-        if self.save_at.is_some_and(|at| at <= now) {
+        self.session.handle_timeout(now);
+        self.reading.handle_timeout(&mut self.conversations, &mut self.session);
+        if self.composer.deadline().is_some_and(|at| at <= now) {
             self.keep();
         }
-        self.refresher.handle_timeout(now);
+        self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
         self.drain();
     }
 
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
-        let own = [self.mark_at, self.save_at, self.refresher.deadline(), self.typists.deadline()];
+        let own = [
+            self.reading.deadline(),
+            self.composer.deadline(),
+            self.messages.refresher.deadline(),
+            self.typists.deadline(),
+        ];
         own.into_iter()
-            .chain([self.file_tickets.deadline(), self.client.next_deadline()])
+            .chain([self.files.tickets.deadline(), self.session.client().next_deadline()])
             .flatten()
             .min()
     }
@@ -363,123 +242,138 @@ impl View {
         if let Some(output) = self.outputs.pop_front() {
             return Some(output);
         }
-        std::mem::take(&mut self.changed).then_some(Output::Changed)
+        (std::mem::take(&mut self.changed) | self.conversations.take_changed())
+            .then_some(Output::Changed)
+    }
+
+    /// The results of the user's [`AccountAction`](crate::AccountAction)s.
+    pub const fn account(&self) -> &AccountState {
+        self.account.state()
+    }
+
+    /// Starts from a link. It is presented to the server while there is no account, and redeemed
+    /// once there is one.
+    #[must_use]
+    pub fn by_link(mut self, purpose: LinkPurpose, secret: Secret) -> Self {
+        self.session = self.session.map_client(|client| client.invited(secret.clone()));
+        self.account.set_link(purpose, secret);
+        self
+    }
+
+    /// Whether the user has been asked to confirm the draft by submitting it again.
+    pub fn is_confirming(&self) -> bool {
+        self.conversations.active().is_some_and(|it| it.is_confirming)
+    }
+
+    /// Whether the message with this link is known to be deleted, as opposed to merely not loaded.
+    pub fn is_deleted(&self, link: &str) -> bool {
+        link::parse(link).is_some_and(|message| self.messages.deleted().contains(&message))
+    }
+
+    /// Ends the session instead of making an account if the name is taken, so that the front end can offer to log in.
+    #[must_use]
+    pub fn checking_name(mut self) -> Self {
+        self.session = self.session.map_client(Client::checking_name);
+        self
+    }
+
+    /// Saves all drafts immediately, for a program that is exiting.
+    pub fn keep(&mut self) {
+        let bytes = self.composer.save(&self.conversations, &self.session);
+        self.outputs.push_back(Output::Keep(bytes));
+    }
+
+    /// The user's unfinished uploads, oldest first.
+    pub fn uploads(&self) -> Vec<Upload> {
+        self.files.render_uploads()
+    }
+
+    /// The entry of the user's last loaded message in the active conversation, if they can edit it. While a thread is
+    /// open, only its messages count.
+    pub fn last_editable(&self) -> Option<EntryId> {
+        self.messages.last_editable(&self.preferences, &self.conversations, &self.session)
+    }
+
+    /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
+    pub const fn should_offer_password(&self) -> bool {
+        self.account.should_offer_password()
+    }
+
+    /// The composer's text, even while there is no conversation yet.
+    pub fn draft(&self) -> &str {
+        self.composer.draft(&self.conversations)
+    }
+
+    /// Whether any text will be sent as soon as its recipient is known.
+    pub fn has_more_to_say(&self) -> bool {
+        self.composer.has_waiting_text(&self.session)
     }
 
     /// Does what follows from an input.
     fn drain(&mut self) {
         self.process_client_outputs();
         self.advance_jump();
-        self.sync_push();
-        self.refresh_messages();
-        self.advance_uploads();
-        self.refresh_tickets();
+        self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
+        self.messages.refresh(&mut self.conversations, &mut self.session);
+        self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
+        self.files.refresh_tickets(&self.conversations, &mut self.session);
         self.process_client_outputs();
-        self.refresh_read_position();
+        self.reading.refresh_read_position(
+            &self.navigation,
+            &self.preferences,
+            &mut self.conversations,
+            &self.session,
+        );
     }
 
-    /// Processes the client state machine's outputs, and forwards those for the network.
-    fn process_client_outputs(&mut self) {
-        while let Some(output) = self.client.poll_output() {
+    /// Processes the client state machine's outputs, and forwards those for the network. Returns the key of the last
+    /// entry that it reported.
+    fn process_client_outputs(&mut self) -> Option<Key> {
+        let mut reported = None;
+        while let Some(output) = self.session.poll_output() {
             match output {
                 client::Output::Emit(event) => {
+                    if let ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } =
+                        &event
+                    {
+                        reported = Some(line.key());
+                    }
                     self.on_event(event.clone());
-                    crate::passwords::observe(&mut self.account_state, &event, self.client.token());
+                    self.account.observe(&event, &self.session);
                     self.outputs.push_back(Output::Net(client::Output::Emit(event)));
                 }
-                client::Output::Tell(fact) => self.on_update(&fact),
+                client::Output::Tell(update) => self.on_update(&update),
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }
-    }
-
-    // Helpers shared by child and sibling modules.
-
-    pub(crate) const fn next_entry_id(&mut self) -> EntryId {
-        self.last_line += 1;
-        EntryId(self.last_line)
-    }
-
-    pub(crate) const fn ticket(&mut self) -> Ticket {
-        self.last_ticket += 1;
-        Ticket(self.last_ticket)
-    }
-
-    /// The ticket of the latest request.
-    pub(crate) const fn last_ticket(&self) -> Ticket {
-        Ticket(self.last_ticket)
-    }
-
-    /// How many entries a conversation retains.
-    fn entries_max(&self, conv: ConversationId) -> usize {
-        let inactive = self.conversations.get(&conv).filter(|_| self.active != Some(conv));
-        inactive.map_or(ACTIVE_ENTRIES_MAX, |conversation| conversation.entries_max)
-    }
-
-    /// Returns a conversation, adding it to the list if necessary.
-    pub(crate) fn conversation(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
-        if let ConversationId::Person(account) = conv {
-            self.closed_directs.remove(&account);
-        }
-        if self.conversations.len() >= CONVERSATIONS_MAX && !self.conversations.contains_key(&conv)
-        {
-            let idle = self.conversations.iter().filter(|(conv, _)| Some(**conv) != self.active);
-            let idle = idle.min_by_key(|(_, c)| (!c.draft.is_empty(), c.visited));
-            if let Some(idle) = idle.map(|(conv, _)| *conv) {
-                self.forget(idle);
-            }
-        }
-        self.conversations.entry(conv).or_insert_with(|| Conversation::new(name.to_owned()))
-    }
-
-    pub(crate) fn me(&self) -> AccountId {
-        self.client.account().unwrap_or_default()
-    }
-
-    pub(crate) fn clock_ms(&self) -> u64 {
-        self.client.clock_ms(self.now)
-    }
-
-    /// Sends a request on behalf of a conversation.
-    pub(crate) fn request(
-        &mut self,
-        conv: ConversationId,
-        asked: RequestPurpose,
-        ask: client::Ask,
-    ) {
-        let ticket = self.ticket();
-        self.requests.insert(ticket, (conv, asked));
-        self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask }));
-    }
-
-    /// Sends a numbered feature request on behalf of a conversation.
-    pub(crate) fn request_feature<F>(
-        &mut self,
-        conv: ConversationId,
-        asked: RequestPurpose,
-        feature: &F,
-    ) where
-        F: chatty_core::chat::features::Feature,
-    {
-        let ticket = self.ticket();
-        self.requests.insert(ticket, (conv, asked));
-        self.client.ask(self.now, ticket, feature);
+        reported
     }
 
     /// Adds a local note to a conversation.
-    pub(crate) fn show_note(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
-        let entry = entry_text::note(self.next_entry_id(), kind, text, self.clock_ms());
-        if let Some(conversation) = self.conversations.get_mut(&conv) {
-            conversation.lines.note(entry);
-        }
-        self.changed = true;
+    fn show_note(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
+        self.conversations.show_note(conv, kind, text, &self.session);
     }
 
-    pub(crate) fn show_in_active(&mut self, kind: EntryKind, text: String) {
-        match self.active {
-            Some(front) => self.show_note(front, kind, text),
-            None if self.early_notes.len() < EARLY_MAX => self.early_notes.push((kind, text)),
-            None => {}
+    fn show_in_active(&mut self, kind: EntryKind, text: String) {
+        self.conversations.show_in_active(kind, text, &self.session);
+    }
+
+    /// Restores the previous run's state and its unsent messages.
+    fn restore_state(&mut self, mut saved: SavedState, journal: &Journal) {
+        let people = std::mem::take(&mut saved.names.people);
+        self.conversations.restore(saved);
+        for (&nth, message) in journal.messages() {
+            let to = match (&message.to, journal.room(nth)) {
+                (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
+                (to, _) => to.clone(),
+            };
+            self.restore(Ticket::restored(nth), &to, &message.text, journal.extras(nth));
+        }
+        for (account, name) in people {
+            if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
+            {
+                conversation.name = name;
+            }
         }
     }
 }

@@ -125,12 +125,12 @@ impl Page {
                 HostCommand::KeepDrafts(drafts) => self.drafts = drafts,
                 HostCommand::KeepOutbox(batch, outbox) => {
                     self.outbox = outbox;
-                    self.machine().kept(now, batch);
+                    self.machine().outbox_saved(now, batch);
                 }
                 HostCommand::KeepToken(token) => self.token = token,
-                HostCommand::Changed | HostCommand::Call(_) => {}
+                HostCommand::Changed | HostCommand::Notify(_) => {}
                 HostCommand::PickFile => self.file_pickers += 1,
-                HostCommand::Ended(over) => self.ended = Some(over),
+                HostCommand::Ended(end) => self.ended = Some(end),
             }
         }
     }
@@ -155,8 +155,8 @@ impl Page {
             Request::Attach(attach) => {
                 self.names.push(attach.nick);
                 match self.refusal {
-                    Some((code, why)) => {
-                        let (request, reason) = (RequestId(0), why.to_owned());
+                    Some((code, cause)) => {
+                        let (request, reason) = (RequestId(0), cause.to_owned());
                         Item::Refused(Refused { request, code, reason, retry_ms: 0 })
                     }
                     None => Item::Welcome(welcome(clock_ms)),
@@ -170,7 +170,7 @@ impl Page {
                 let Open { request, room, .. } = kit::read(&open);
                 opened(request, &room)
             }
-            Request::Feature(asked) => Item::Done(Plain { request: asked.request }),
+            Request::Feature(feature) => Item::Done(Plain { request: feature.request }),
             Request::Send(send) => {
                 self.sent.push(send);
                 return None;
@@ -230,9 +230,9 @@ fn starts_at_own_server_and_fails_over() {
 fn unacknowledged_message_is_resent_once_by_next_tab() {
     let mut page = Page::default().open();
     page.types("anchor is out");
-    let said: Vec<Mid> = page.sent().iter().map(|(_, mid)| *mid).collect();
+    let sent: Vec<Mid> = page.sent().iter().map(|(_, mid)| *mid).collect();
     let page = page.close().open();
-    assert_eq!(page.sent(), [("anchor is out", said[0])]);
+    assert_eq!(page.sent(), [("anchor is out", sent[0])]);
 }
 
 #[test]
@@ -243,6 +243,13 @@ fn message_sent_offline_waits_for_next_tab() {
     page.types("is anybody there");
     let page = page.close().open();
     assert_eq!(page.sent().iter().map(|(text, _)| *text).collect::<Vec<_>>(), ["is anybody there"]);
+}
+
+#[test]
+fn typed_request_is_executed() {
+    let mut page = Page::default().open();
+    page.act(r#"{"request":{"ban":{"nick":"bob","duration_ms":0,"reason":"2h of spam"}}}"#);
+    assert!(page.screen()["active"]["entries"].to_string().contains("Banned bob."));
 }
 
 #[test]
@@ -259,7 +266,7 @@ fn draft_survives_closing_the_tab() {
 fn hidden_tab_pings_rarely_but_detects_vanished_server() {
     let mut page = Page::default().open();
     let now = page.at_ms;
-    page.machine().sees(now, Visibility::Hidden);
+    page.machine().set_visibility(now, Visibility::Hidden);
     page.advance(60_000.0);
     page.pings = 0;
     page.advance(300_000.0);
@@ -306,34 +313,34 @@ fn slow_link_is_kept_when_tab_becomes_visible() {
     for piece in long.chunks(1000).take(5) {
         let now = page.at_ms;
         page.machine().bytes_in(now, conn, piece);
-        page.machine().sees(now, Visibility::Visible);
+        page.machine().set_visibility(now, Visibility::Visible);
         page.advance(1000.0);
     }
     assert_eq!(page.dialled, [S1]);
     page.advance(1100.0);
     let now = page.at_ms;
-    page.machine().sees(now, Visibility::Visible);
+    page.machine().set_visibility(now, Visibility::Visible);
     page.advance(1600.0);
     assert_eq!(page.dialled, [S1, S2], "nothing came for a while");
 }
 
 #[test]
 fn foreign_token_is_distinguished_from_other_rejections() {
-    for (code, why, over) in [
+    for (code, reason, end) in [
         (Code::BadToken, FOREIGN_TOKEN, EndReason::Stranger(FOREIGN_TOKEN.into())),
         (Code::BadToken, "taken back", EndReason::Locked("taken back".into())),
         (Code::Forbidden, "no", EndReason::Refused("no".into())),
     ] {
-        let page = Page { refusal: Some((code, why)), token: vec![9], ..Page::default() };
-        assert_eq!(page.open().ended, Some(over));
+        let page = Page { refusal: Some((code, reason)), token: vec![9], ..Page::default() };
+        assert_eq!(page.open().ended, Some(end));
     }
 }
 
 #[test]
 fn foreign_outbox_does_not_lock_user_out() {
     let (to, text) = (Target::Room("deck".into()), "anchor is out".to_owned());
-    let said = Note::Said { nth: 1, to, text, level: Level::Stored };
-    let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), said]);
+    let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), sent]);
     let page = Page { outbox, ..Page::default() }.open();
     assert!(matches!(page.ended, Some(EndReason::Refused(_))), "{:?}", page.ended);
     assert_eq!(page.close().open().screen()["connection"], "connected");
@@ -359,8 +366,8 @@ fn time_on_welcome_screen_is_not_an_outage() {
 fn connection_errors_are_worded_for_browsers() {
     let mut page = Page { silent: vec![S1], ..Page::default() }.open();
     page.advance(150.0);
-    let why = &page.screen()["connection"]["connecting"]["errors"];
-    assert_eq!(*why, serde_json::json!([format!("{S1}: not responding")]));
+    let reason = &page.screen()["connection"]["connecting"]["errors"];
+    assert_eq!(*reason, serde_json::json!([format!("{S1}: not responding")]));
 }
 
 #[test]

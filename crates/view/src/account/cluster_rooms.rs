@@ -11,10 +11,12 @@ use chatty_core::session::Participant;
 use chatty_core::types::sort;
 use chatty_core::types::strings::name::fold;
 
+use crate::account::Account;
 use crate::commands::format::listed;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, RoomSummary};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// What to do with the room list, which arrives in chunks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,63 +39,114 @@ impl ClusterRoomAction {
     }
 }
 
-impl View {
+impl Account {
     /// Starts scanning the cluster's rooms.
-    pub(crate) fn scan_cluster_rooms(&mut self, conv: ConversationId, care: ClusterRoomAction) {
-        self.account_state.rooms.clear();
+    pub(super) fn scan_cluster_rooms(
+        &mut self,
+        conv: ConversationId,
+        action: ClusterRoomAction,
+        session: &mut Session,
+    ) {
+        self.state.rooms.clear();
         let first = GetCensus::Rooms(RoomId::new(0));
-        self.request_feature(conv, RequestPurpose::ClusterRooms { care, behind: 0 }, &first);
+        session.request_feature(conv, RequestPurpose::ClusterRooms { action, behind: 0 }, &first);
     }
 
     /// Handles the rooms that arrived after the first `behind`.
     pub(crate) fn on_cluster_rooms(
-        &mut self,
+        &self,
         conv: ConversationId,
-        care: ClusterRoomAction,
+        action: ClusterRoomAction,
         behind: usize,
+        conversations: &mut Conversations,
+        session: &mut Session,
     ) {
-        let rooms = &self.account_state.rooms;
-        let is_it =
-            |place: &&RoomSummary| care.room().is_some_and(|room| fold(&place.name) == fold(room));
-        let found = rooms.iter().find(is_it).map(|place| place.id);
-        let (count, last) = (rooms.len(), rooms.last().map(|place| place.id));
-        match (care, found, last) {
+        let rooms = &self.state.rooms;
+        let is_match = |summary: &&RoomSummary| {
+            action.room().is_some_and(|room| fold(&summary.name) == fold(room))
+        };
+        let found = rooms.iter().find(is_match).map(|summary| summary.id);
+        let (count, last) = (rooms.len(), rooms.last().map(|summary| summary.id));
+        match (action, found, last) {
             (ClusterRoomAction::Appoint(person, _), Some(room), _) => {
-                self.appoint(conv, room, &person)
+                appoint(conv, room, &person, session)
             }
             (ClusterRoomAction::Delete(name), Some(room), _) => {
                 let text = format!("Deleted {name} and all its messages.");
-                self.request_feature(conv, RequestPurpose::Done(text), &DeleteRoom { room });
+                session.request_feature(conv, RequestPurpose::Done(text), &DeleteRoom { room });
             }
-            (care, _, Some(last)) if count.saturating_sub(behind) >= LIST_ENTRIES_MAX => {
-                let next = RequestPurpose::ClusterRooms { care, behind: count };
-                self.request_feature(conv, next, &GetCensus::Rooms(last));
+            (action, _, Some(last)) if count.saturating_sub(behind) >= LIST_ENTRIES_MAX => {
+                let next = RequestPurpose::ClusterRooms { action, behind: count };
+                session.request_feature(conv, next, &GetCensus::Rooms(last));
             }
-            (ClusterRoomAction::List, ..) => self.show_cluster_rooms(conv),
+            (ClusterRoomAction::List, ..) => self.show_cluster_rooms(conv, conversations, session),
             (ClusterRoomAction::Appoint(_, name) | ClusterRoomAction::Delete(name), ..) => {
-                self.show_note(conv, EntryKind::Error, format!("there is no room {name}"));
+                conversations.show_note(
+                    conv,
+                    EntryKind::Error,
+                    format!("there is no room {name}"),
+                    session,
+                );
             }
         }
     }
 
-    pub(crate) fn appoint(&mut self, conv: ConversationId, room: RoomId, person: &Participant) {
-        let text = format!("{} is now a moderator of that room.", person.nick);
-        let appoint = Appoint { room, account: person.account, rank: Rank::Op };
-        self.request_feature(conv, RequestPurpose::Done(text), &appoint);
-    }
-
     /// Shows the rooms, those without moderators first.
-    fn show_cluster_rooms(&mut self, conv: ConversationId) {
-        let mut rooms: Vec<&RoomSummary> = self.account_state.rooms.iter().collect();
-        sort::by_key(&mut rooms, |place| (place.moderators > 0, fold(&place.name)));
-        let mut text = listed(rooms.iter().map(|place| describe_room(place)), rooms.len());
-        if rooms.first().is_some_and(|place| place.moderators == 0) {
+    fn show_cluster_rooms(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let mut rooms: Vec<&RoomSummary> = self.state.rooms.iter().collect();
+        sort::by_key(&mut rooms, |summary| (summary.moderators > 0, fold(&summary.name)));
+        let mut text = listed(rooms.iter().map(|summary| describe_room(summary)), rooms.len());
+        if rooms.first().is_some_and(|summary| summary.moderators == 0) {
             text.push_str(
                 "\n/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room.",
             );
         }
-        self.show_note(conv, EntryKind::Info, format!("All rooms in the cluster:\n{text}"));
+        conversations.show_note(
+            conv,
+            EntryKind::Info,
+            format!("All rooms in the cluster:\n{text}"),
+            session,
+        );
     }
+
+    pub(crate) fn delete_room(
+        &mut self,
+        name: &str,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let conv = conversations.room_named(name);
+        match conv {
+            ConversationId::Room(room) if conversations.contains_key(&conv) => {
+                session.request_feature(conv, RequestPurpose::Leave, &DeleteRoom { room });
+            }
+            _ => {
+                if let Some(active) = conversations.active_id() {
+                    self.scan_cluster_rooms(
+                        active,
+                        ClusterRoomAction::Delete(name.to_owned()),
+                        session,
+                    );
+                }
+            }
+        }
+    }
+}
+
+pub(super) fn appoint(
+    conv: ConversationId,
+    room: RoomId,
+    person: &Participant,
+    session: &mut Session,
+) {
+    let text = format!("{} is now a moderator of that room.", person.nick);
+    let appoint = Appoint { room, account: person.account, rank: Rank::Op };
+    session.request_feature(conv, RequestPurpose::Done(text), &appoint);
 }
 
 fn describe_room(RoomSummary { name, members, moderators, .. }: &RoomSummary) -> String {

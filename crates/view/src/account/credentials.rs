@@ -11,52 +11,64 @@ use chatty_core::chat::features::room::webhooks::{
 use chatty_core::id::RoomId;
 use chatty_core::session::Fact;
 
-use super::{NO_CONVERSATION, Refresh};
+use crate::account::{Account, NO_CONVERSATION, Refresh};
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
-pub(super) fn load(view: &mut View, room: Option<RoomId>, purpose: RequestPurpose) {
-    match room {
-        Some(room) => view.request_feature(NO_CONVERSATION, purpose, &ListWebhooks::new(room)),
-        None => view.request_feature(NO_CONVERSATION, purpose, &ListApiTokens::default()),
+impl Account {
+    pub(super) fn create_credential(
+        &mut self,
+        room: Option<RoomId>,
+        name: String,
+        session: &mut Session,
+    ) {
+        let then = Refresh::Credentials(room);
+        match room {
+            Some(room) => self.send_request(&CreateWebhook::new(room, name), then, session),
+            None => self.send_request(&CreateApiToken::new(name), then, session),
+        }
     }
-}
 
-pub(super) fn create(view: &mut View, room: Option<RoomId>, name: String) {
-    let then = Refresh::Credentials(room);
-    match room {
-        Some(room) => view.send_account_request(&CreateWebhook::new(room, name), then),
-        None => view.send_account_request(&CreateApiToken::new(name), then),
-    }
-}
-
-pub(super) fn revoke(view: &mut View, room: Option<RoomId>, id: String) {
-    view.account_state.new_credential.take_if(|new| new.id == id);
-    let then = Refresh::Credentials(room);
-    match (room, id.parse()) {
-        (Some(room), _) => view.send_account_request(&RevokeWebhook::new(room, id), then),
-        (None, Ok(id)) => view.send_account_request(&RevokeApiToken::new(id), then),
-        (None, Err(_)) => {
-            view.account_state.status = RequestStatus::Failed("That is not a token's ID.".into());
+    pub(super) fn revoke_credential(
+        &mut self,
+        room: Option<RoomId>,
+        id: String,
+        session: &mut Session,
+    ) {
+        self.state.new_credential.take_if(|new| new.id == id);
+        let then = Refresh::Credentials(room);
+        match (room, id.parse()) {
+            (Some(room), _) => self.send_request(&RevokeWebhook::new(room, id), then, session),
+            (None, Ok(id)) => self.send_request(&RevokeApiToken::new(id), then, session),
+            (None, Err(_)) => {
+                self.state.status = RequestStatus::Failed("That is not a token's ID.".into());
+            }
         }
     }
 }
 
+pub(super) fn load(room: Option<RoomId>, purpose: RequestPurpose, session: &mut Session) {
+    match room {
+        Some(room) => session.request_feature(NO_CONVERSATION, purpose, &ListWebhooks::new(room)),
+        None => session.request_feature(NO_CONVERSATION, purpose, &ListApiTokens::default()),
+    }
+}
+
 /// Stores an update about credentials. Returns whether it was one.
-pub(super) fn store(state: &mut AccountState, fact: &Fact) -> bool {
-    if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(fact) {
+pub(super) fn store(state: &mut AccountState, update: &Fact) -> bool {
+    if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(update) {
         let items = webhooks.into_iter().map(of_webhook).collect();
         state.credentials = Some(CredentialList { room: Some(room), items });
-    } else if let Some(ApiTokenList { tokens, .. }) = ApiTokenList::read(fact) {
+    } else if let Some(ApiTokenList { tokens, .. }) = ApiTokenList::read(update) {
         let items = tokens.into_iter().map(of_token).collect();
         state.credentials = Some(CredentialList { room: None, items });
     } else if let Some(CreatedWebhook { room, info, urls, warning, .. }) =
-        CreatedWebhook::read(fact)
+        CreatedWebhook::read(update)
     {
         state.new_credential =
             Some(NewCredential { room: Some(room), id: info.id, secrets: urls, warning });
-    } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(fact) {
+    } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(update) {
         let (id, secrets) = (info.id.to_string(), vec![secret]);
         state.new_credential = Some(NewCredential { room: None, id, secrets, warning: None });
     } else {

@@ -4,9 +4,10 @@ use chatty_core::chat::features::account::delete::DeleteAccount;
 use chatty_core::id::AccountId;
 
 use crate::commands::grammar::required_nick;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The error while no server has said which account is the user's own.
 pub(super) const NOT_CONNECTED: &str = "You are not connected yet. Try again in a moment.";
@@ -62,14 +63,20 @@ impl Deletion {
 
 /// Sends the request. `account` is `None` for the user's own.
 pub(super) fn delete(
-    view: &mut View,
     conversation: ConversationId,
     deletion: &Deletion,
     account: Option<AccountId>,
+    conversations: &mut Conversations,
+    session: &mut Session,
 ) {
-    let Some(account) = account.or(view.client.account()) else {
-        return view.show_note(conversation, EntryKind::Error, NOT_CONNECTED.into());
+    let Some(account) = account.or(session.client().account()) else {
+        return conversations.show_note(
+            conversation,
+            EntryKind::Error,
+            NOT_CONNECTED.into(),
+            session,
+        );
     };
     let request = DeleteAccount::new(account, deletion.messages);
-    view.request_feature(conversation, RequestPurpose::Done(deletion.result()), &request);
+    session.request_feature(conversation, RequestPurpose::Done(deletion.result()), &request);
 }

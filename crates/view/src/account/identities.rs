@@ -6,48 +6,54 @@ use chatty_core::chat::features::admin::identities::{
 };
 use chatty_core::id::AccountId;
 
-use super::NO_CONVERSATION;
+use crate::account::{Account, NO_CONVERSATION};
 use crate::model::IdentitySummary;
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The most identities that are stored. Servers import no more than this.
 const IDENTITIES_MAX: usize = 100_000;
 
-/// Requests the page that follows this identity.
-pub(super) fn load(view: &mut View, after: AccountId) {
-    view.request_feature(NO_CONVERSATION, RequestPurpose::Background, &ListIdentities::new(after));
+impl Account {
+    /// Merges a chunk into the list, so that a reload doesn't empty it meanwhile. Identities are never removed.
+    pub(super) fn store_identities(&mut self, chunk: IdentityList, session: &mut Session) {
+        let all = &mut self.state.identities;
+        let mut page_end = None;
+        for ImportedIdentity { id, profile, holder, public_rooms, private_rooms, .. } in
+            chunk.identities
+        {
+            let IdentityProfile { name, source, source_id, is_bot, .. } = profile;
+            let holder = holder.map(|(_, nick)| nick);
+            let summary = IdentitySummary {
+                id,
+                name,
+                source,
+                source_id,
+                is_bot,
+                holder,
+                public_rooms,
+                private_rooms,
+            };
+            let (at, has_room) =
+                (all.partition_point(|other| other.id < id), all.len() < IDENTITIES_MAX);
+            match all.get_mut(at) {
+                Some(known) if known.id == id => *known = summary,
+                _ if has_room => all.insert(at, summary),
+                _ => return,
+            }
+            page_end = (at + 1).is_multiple_of(LIST_ENTRIES_MAX).then_some(id);
+        }
+        if let Some(last) = page_end {
+            load(last, session);
+        }
+    }
 }
 
-/// Merges a chunk into the list, so that a reload doesn't empty it meanwhile. Identities are never removed.
-pub(super) fn store(view: &mut View, chunk: IdentityList) {
-    let all = &mut view.account_state.identities;
-    let mut page_end = None;
-    for ImportedIdentity { id, profile, holder, public_rooms, private_rooms, .. } in
-        chunk.identities
-    {
-        let IdentityProfile { name, source, source_id, is_bot, .. } = profile;
-        let holder = holder.map(|(_, nick)| nick);
-        let summary = IdentitySummary {
-            id,
-            name,
-            source,
-            source_id,
-            is_bot,
-            holder,
-            public_rooms,
-            private_rooms,
-        };
-        let (at, has_room) =
-            (all.partition_point(|other| other.id < id), all.len() < IDENTITIES_MAX);
-        match all.get_mut(at) {
-            Some(known) if known.id == id => *known = summary,
-            _ if has_room => all.insert(at, summary),
-            _ => return,
-        }
-        page_end = (at + 1).is_multiple_of(LIST_ENTRIES_MAX).then_some(id);
-    }
-    if let Some(last) = page_end {
-        load(view, last);
-    }
+/// Requests the page that follows this identity.
+pub(super) fn load(after: AccountId, session: &mut Session) {
+    session.request_feature(
+        NO_CONVERSATION,
+        RequestPurpose::Background,
+        &ListIdentities::new(after),
+    );
 }

@@ -2,7 +2,9 @@
 //! owner's commands. Most take two requests: a lookup of the user, then the action.
 
 use chatty_core::chat::features::account::devices::{ListDevices, RevokeDevice};
+use chatty_core::chat::features::account::login::Login;
 use chatty_core::chat::features::account::password::ChangePassword;
+use chatty_core::chat::features::account::register::RegisterAccount;
 use chatty_core::chat::features::account::reset::MakeResetLink;
 use chatty_core::chat::features::admin::free_name::FreeName;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
@@ -13,13 +15,17 @@ use chatty_core::session::Participant;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::calendar::utc_minute;
 
-use crate::account::cluster_rooms::ClusterRoomAction;
+use crate::account::Account;
+use crate::account::admin::set_cluster_role;
+use crate::account::cluster_rooms::{ClusterRoomAction, appoint};
 use crate::account::deletion::{self, Deletion};
 use crate::commands::format::{listed, people};
 use crate::commands::grammar::{optional_target, required_nick, split};
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -108,49 +114,64 @@ impl AccountCommand {
     }
 }
 
-impl View {
-    pub(crate) fn run_account_command(&mut self, front: ConversationId, errand: AccountCommand) {
-        if let AccountCommand::Password(typed) = errand {
-            return self.type_password(front, typed);
+impl Account {
+    pub(crate) fn run_command(
+        &mut self,
+        active: ConversationId,
+        command: AccountCommand,
+        composer: &mut Composer,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        if let AccountCommand::Password(typed) = command {
+            return self.type_password(active, typed, composer, conversations, session);
         }
-        if let AccountCommand::Delete(own @ Deletion { nick: None, .. }) = &errand {
-            return deletion::delete(self, front, own, None);
+        if let AccountCommand::Delete(own @ Deletion { nick: None, .. }) = &command {
+            return deletion::delete(active, own, None, conversations, session);
         }
-        match errand.target_nick().map(|nick| format!("@{nick}")) {
+        match command.target_nick().map(|nick| format!("@{nick}")) {
             Some(room) => {
-                self.request(front, RequestPurpose::AccountLookup(errand), Ask::Who { room })
+                session.request(active, RequestPurpose::AccountLookup(command), Ask::Who { room })
             }
-            None => {
-                self.request_feature(front, RequestPurpose::AccountLookup(errand), &ListDevices {})
-            }
+            None => session.request_feature(
+                active,
+                RequestPurpose::AccountLookup(command),
+                &ListDevices {},
+            ),
         }
     }
 
     /// Continues a command once its user or the device list has been looked up.
-    pub(crate) fn on_account_lookup(
+    pub(crate) fn on_lookup(
         &mut self,
         conv: ConversationId,
-        errand: AccountCommand,
+        command: AccountCommand,
         answer: Answer,
+        conversations: &mut Conversations,
+        session: &mut Session,
     ) {
         let person = match answer {
             Answer::Who(found) => found.people.into_iter().next(),
             _ => None,
         };
-        match (errand, person) {
-            (AccountCommand::Devices, _) => self.show_devices(conv),
-            (AccountCommand::LogOut(device), _) => self.log_out(conv, &device),
-            (AccountCommand::Whois(_), Some(person)) => self.show_whois(conv, person),
+        match (command, person) {
+            (AccountCommand::Devices, _) => self.show_devices(conv, conversations, session),
+            (AccountCommand::LogOut(device), _) => {
+                self.log_out(conv, &device, conversations, session)
+            }
+            (AccountCommand::Whois(_), Some(person)) => {
+                show_whois(conv, person, conversations, session)
+            }
             (AccountCommand::Unsuspend(_), Some(Participant { account, nick, .. })) => {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
-                self.request_feature(
+                session.request_feature(
                     conv,
                     RequestPurpose::Done(format!("{nick} is no longer suspended.")),
                     &suspend,
                 );
             }
             (AccountCommand::ResetPassword(_), Some(Participant { account, nick, .. })) => {
-                self.request_feature(
+                session.request_feature(
                     conv,
                     RequestPurpose::ResetLink(nick),
                     &MakeResetLink { account },
@@ -158,45 +179,32 @@ impl View {
             }
             (AccountCommand::FreeName(_), Some(Participant { account, nick, .. })) => {
                 let text = format!("The name {nick} is available again.");
-                self.request_feature(conv, RequestPurpose::Done(text), &FreeName { account });
+                session.request_feature(conv, RequestPurpose::Done(text), &FreeName { account });
             }
             (AccountCommand::Delete(request), Some(person)) => {
-                deletion::delete(self, conv, &request, Some(person.account));
+                deletion::delete(conv, &request, Some(person.account), conversations, session);
             }
             (AccountCommand::Appoint(_, None), Some(person)) => match conv {
-                ConversationId::Room(room) => self.appoint(conv, room, &person),
-                ConversationId::Person(_) => self.show_needs_room(conv),
+                ConversationId::Room(room) => appoint(conv, room, &person, session),
+                ConversationId::Person(_) => conversations.show_needs_room(conv, session),
             },
             (AccountCommand::Appoint(_, Some(room)), Some(person)) => {
-                self.scan_cluster_rooms(conv, ClusterRoomAction::Appoint(person, room));
+                self.scan_cluster_rooms(conv, ClusterRoomAction::Appoint(person, room), session);
             }
             (AccountCommand::ClusterRole(_, rank), Some(person)) => {
-                self.set_cluster_role(conv, &person, rank)
+                set_cluster_role(conv, &person, rank, session)
             }
             _ => {}
         }
     }
 
-    /// Shows who a user is and where they are connected, with the account ID, which survives name
-    /// changes.
-    fn show_whois(&mut self, conv: ConversationId, mut person: Participant) {
-        let there = self.conversations.get(&conv).map(|c| c.members.people.as_slice());
-        let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
-        let mut why = "";
-        if let Some(there) = there {
-            person.rank = there.role.into();
-            if let Presence::Away { reason: told, .. } = &there.presence {
-                why = told.as_str();
-            }
-        }
-        let why = if why.is_empty() { String::new() } else { format!("; away: {why}") };
-        let account = person.account;
-        let text = format!("{}{why}\naccount {account}", people(vec![person]).trim_start());
-        self.show_note(conv, EntryKind::Info, text);
-    }
-
-    fn show_devices(&mut self, conv: ConversationId) {
-        let (devices, now_ms) = (&self.account_state.devices, self.clock_ms());
+    fn show_devices(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let (devices, now_ms) = (&self.state.devices, session.clock_ms());
         let mut text = if devices.is_empty() {
             "Your account exists only on this device. Use /register NAME PASS to keep it."
                 .to_owned()
@@ -205,27 +213,33 @@ impl View {
                 listed(devices.iter().map(|device| describe_device(device, now_ms)), devices.len());
             format!("You are logged in on:\n{all}\nUse /logout DEVICE to log one out.")
         };
-        for reset in &self.account_state.resets {
+        for reset in &self.state.resets {
             let (at, by) = (utc_minute(reset.at_ms), &reset.by);
             text += &format!("\nYour password was reset on {at} with a link from {by}.");
         }
-        self.show_note(conv, EntryKind::Info, text);
+        conversations.show_note(conv, EntryKind::Info, text, session);
     }
 
     /// Logs out the device with this name, or the only one whose name contains it.
-    fn log_out(&mut self, conv: ConversationId, typed: &str) {
+    fn log_out(
+        &self,
+        conv: ConversationId,
+        typed: &str,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         match self.device_named(typed) {
             Some((device, name)) => {
                 let text = format!("Logged out {name}.");
-                self.request_feature(conv, RequestPurpose::Done(text), &RevokeDevice { device });
+                session.request_feature(conv, RequestPurpose::Done(text), &RevokeDevice { device });
             }
-            None => self.show_devices(conv),
+            None => self.show_devices(conv, conversations, session),
         }
     }
 
     fn device_named(&self, typed: &str) -> Option<(DeviceId, String)> {
         let typed = Some(typed.to_lowercase()).filter(|typed| !typed.is_empty())?;
-        let devices = &self.account_state.devices;
+        let devices = &self.state.devices;
         let whole = devices.iter().find(|device| device.name.to_lowercase() == typed);
         let mut near = devices.iter().filter(|device| device.name.to_lowercase().contains(&typed));
         let found = match (whole, near.next(), near.next()) {
@@ -238,8 +252,15 @@ impl View {
 
     /// Changes the password one step at a time, because passwords can contain spaces and two do not
     /// fit on one line.
-    fn type_password(&mut self, conv: ConversationId, typed: Option<Secret>) {
-        let (next, text) = match (std::mem::take(&mut self.account_state.begun), typed) {
+    fn type_password(
+        &mut self,
+        conv: ConversationId,
+        typed: Option<Secret>,
+        composer: &mut Composer,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let (next, text) = match (std::mem::take(&mut self.state.password_change), typed) {
             (_, None) => (
                 PasswordChange::Nothing,
                 "Enter your current password. It is hidden as you type.".to_owned(),
@@ -251,12 +272,12 @@ impl View {
                 Ok(()) => {
                     (PasswordChange::New { old, new }, "Enter the new password again.".to_owned())
                 }
-                Err(why) => (PasswordChange::Old(old), why),
+                Err(reason) => (PasswordChange::Old(old), reason),
             },
             (PasswordChange::New { old, new }, Some(again)) if new == again => {
                 let text = "Password changed. Your other devices must log in again.";
                 let change = ChangePassword { old, new };
-                return self.request_feature(
+                return session.request_feature(
                     conv,
                     RequestPurpose::Renewed(text.to_owned()),
                     &change,
@@ -264,20 +285,75 @@ impl View {
             }
             (PasswordChange::New { .. }, Some(_)) => {
                 let text = "The passwords don't match, so nothing was changed";
-                return self.show_note(
+                return conversations.show_note(
                     conv,
                     EntryKind::Error,
                     format!("{text}. Type /password to try again."),
+                    session,
                 );
             }
         };
-        self.account_state.begun = next;
-        self.show_note(conv, EntryKind::Info, text);
-        if self.draft().is_empty() {
+        self.state.password_change = next;
+        conversations.show_note(conv, EntryKind::Info, text, session);
+        if composer.draft(conversations).is_empty() {
             // Prefill the command, so that the next input is not sent as a message.
-            self.set_draft("/password ".to_owned());
+            composer.set_draft("/password ".to_owned(), conversations, session);
         }
     }
+
+    pub(crate) fn cancel_password_change(&mut self) {
+        self.state.password_change = PasswordChange::Nothing;
+    }
+
+    pub(crate) fn run_register(
+        &self,
+        active: ConversationId,
+        name: String,
+        password: Secret,
+        session: &mut Session,
+    ) {
+        let text = format!("You registered {name}. Use /login {name} on other devices.");
+        let register = RegisterAccount { name, password, device: self.device() };
+        session.request_feature(active, RequestPurpose::Renewed(text), &register);
+    }
+
+    pub(crate) fn run_login(
+        &self,
+        active: ConversationId,
+        name: String,
+        password: Secret,
+        composer: &mut Composer,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let login = Login { name, password, device: self.device() };
+        if let Err(failure) = composer.log_in(login, conversations, session) {
+            conversations.show_note(active, EntryKind::Error, failure.to_string(), session);
+        }
+    }
+}
+
+/// Shows who a user is and where they are connected, with the account ID, which survives name
+/// changes.
+fn show_whois(
+    conv: ConversationId,
+    mut person: Participant,
+    conversations: &mut Conversations,
+    session: &Session,
+) {
+    let there = conversations.get(&conv).map(|c| c.members.people.as_slice());
+    let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
+    let mut reason = "";
+    if let Some(there) = there {
+        person.rank = there.role.into();
+        if let Presence::Away { reason: given, .. } = &there.presence {
+            reason = given.as_str();
+        }
+    }
+    let reason = if reason.is_empty() { String::new() } else { format!("; away: {reason}") };
+    let account = person.account;
+    let text = format!("{}{reason}\naccount {account}", people(vec![person]).trim_start());
+    conversations.show_note(conv, EntryKind::Info, text, session);
 }
 
 fn describe_device(device: &DeviceSummary, now_ms: u64) -> String {

@@ -8,13 +8,17 @@ use chatty_core::event::Rank;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{ParsedInput, parse};
-use crate::commands::messages::MessageCommand;
+use crate::commands::messages::{MessageCommand, message_to_delete};
 use crate::commands::moderation::{ModerationCommand, RoomSetting};
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::conversations::sending::message_count;
 use crate::conversations::state::{Conversation, ConversationStatus};
-use crate::messages::composer::Mode;
+use crate::messages::Messages;
 use crate::model::{ConversationId, EntryKind, HistoryState};
-use crate::view::{PAGE, View};
+use crate::preferences::Preferences;
+use crate::session::Session;
+use crate::view::PAGE;
 
 /// The most messages that one text becomes without a question.
 const UNCONFIRMED_MESSAGES_MAX: usize = 3;
@@ -44,45 +48,38 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
     Some(format!("{effect}. You can't undo it."))
 }
 
-impl View {
-    /// Whether the user has been asked to confirm the draft by submitting it again.
-    pub fn is_confirming(&self) -> bool {
-        self.active.and_then(|id| self.conversations.get(&id)).is_some_and(|it| it.is_confirming)
-    }
-}
-
-/// Submits the draft, or asks for confirmation first.
-pub(crate) fn submit(view: &mut View) {
-    if let Some(active) = view.active
-        && view.awaits().is_none()
-        && !matches!(view.composer_mode(), Some(Mode::Edit(_)))
-        && let Some(warning) = warning(view, active)
-        && !is_confirmed(view, active)
-    {
-        let question =
-            format!("{warning} Press Enter again to confirm, or clear the text to cancel.");
-        return view.show_note(active, EntryKind::Error, question);
-    }
-    view.submit_draft();
-}
-
 /// Whether the user has been asked about this draft already. If not, it records that they are asked now.
-fn is_confirmed(view: &mut View, active: ConversationId) -> bool {
+pub(crate) fn is_confirmed(
+    active: ConversationId,
+    composer: &Composer,
+    messages: &Messages,
+    preferences: &Preferences,
+    conversations: &mut Conversations,
+    session: &Session,
+) -> bool {
     // A message that arrives after the question can change which one the same command deletes.
-    let deleted = match parse(view.draft()) {
+    let deleted = match parse(composer.draft(conversations)) {
         ParsedInput::Message(MessageCommand::Delete { words }) => {
-            view.message_to_delete(active, &words).and_then(|entry| entry.message())
+            message_to_delete(active, &words, messages, preferences, conversations, session)
+                .and_then(|entry| entry.message())
         }
         _ => None,
     };
-    let Some(conversation) = view.conversations.get_mut(&active) else { return true };
+    let Some(conversation) = conversations.get_mut(&active) else { return true };
     let is_same = std::mem::replace(&mut conversation.confirming_deletion, deleted) == deleted;
     std::mem::replace(&mut conversation.is_confirming, true) && is_same
 }
 
-fn warning(view: &View, active: ConversationId) -> Option<String> {
-    let conversation = |id| view.conversations.get(&id);
-    match parse(view.draft()) {
+pub(crate) fn warning(
+    active: ConversationId,
+    composer: &Composer,
+    messages: &Messages,
+    preferences: &Preferences,
+    conversations: &Conversations,
+    session: &Session,
+) -> Option<String> {
+    let conversation = |id| conversations.get(&id);
+    match parse(composer.draft(conversations)) {
         ParsedInput::Text(text)
         | ParsedInput::Marked(_, text)
         | ParsedInput::In(_, text)
@@ -96,7 +93,14 @@ fn warning(view: &View, active: ConversationId) -> Option<String> {
         }
         // The question does not repeat the text, which would then outlive the message.
         ParsedInput::Message(MessageCommand::Delete { words }) => {
-            let author = view.author_of(view.message_to_delete(active, &words)?)?;
+            let author = session.author_of(message_to_delete(
+                active,
+                &words,
+                messages,
+                preferences,
+                conversations,
+                session,
+            )?)?;
             let whose = if author.is_me { "your".to_owned() } else { format!("{}'s", author.nick) };
             let which = if words.is_empty() { "" } else { " with that text" };
             Some(format!(
@@ -104,11 +108,13 @@ fn warning(view: &View, active: ConversationId) -> Option<String> {
             ))
         }
         ParsedInput::Delete(name)
-            if conversation(view.room_named(&name)).is_some_and(is_unused) =>
+            if conversation(conversations.room_named(&name)).is_some_and(is_unused) =>
         {
             None
         }
-        ParsedInput::Moderation(ModerationCommand::Room(_)) if view.is_public(active) => None,
+        ParsedInput::Moderation(ModerationCommand::Room(_)) if conversations.is_public(active) => {
+            None
+        }
         // These fail outside a room.
         ParsedInput::Moderation(_) if matches!(active, ConversationId::Person(_)) => None,
         command => irreversible(&command),
@@ -119,7 +125,7 @@ fn warning(view: &View, active: ConversationId) -> Option<String> {
 fn is_unused(room: &Conversation) -> bool {
     let is_message =
         |kind| matches!(kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice);
-    let messages = room.lines.window(PAGE as usize, None, |entry| is_message(entry.kind));
+    let messages = room.timeline.window(PAGE as usize, None, |entry| is_message(entry.kind));
     room.status == ConversationStatus::Open
         && room.members.total <= 1
         && messages.lines.is_empty()

@@ -42,13 +42,13 @@ fn person(person: &Participant) -> String {
         Rank::Op => " (moderator)",
         Rank::Member => "",
     };
-    let place = match person.servers.as_slice() {
+    let position = match person.servers.as_slice() {
         [] => "away".to_owned(),
         servers => {
             format!("at {}", servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", "))
         }
     };
-    format!("  {}{rank}, {place}", person.nick)
+    format!("  {}{rank}, {position}", person.nick)
 }
 
 /// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
@@ -130,9 +130,9 @@ mod tests {
             participant("Bob", Rank::Member, &["s1", "s2"]),
             participant("dan", Rank::Op, &["s2"]),
         ];
-        let told =
+        let text =
             "  dan (moderator), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
-        assert_eq!(people(all), told);
+        assert_eq!(people(all), text);
     }
 
     #[test]
@@ -154,8 +154,8 @@ mod tests {
     #[test]
     fn large_room_names_everyone() {
         let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
-        let told = people((1..=2000).map(name).collect());
-        assert_eq!(told.lines().count(), LISTED_MAX + 1);
-        assert!(told.contains("\n  and 1800 more: p0201, p0202, ") && told.ends_with(", p2000"));
+        let text = people((1..=2000).map(name).collect());
+        assert_eq!(text.lines().count(), LISTED_MAX + 1);
+        assert!(text.contains("\n  and 1800 more: p0201, p0202, ") && text.ends_with(", p2000"));
     }
 }

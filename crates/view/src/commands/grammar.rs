@@ -177,23 +177,23 @@ const PERHAPS_A_PASSWORD: &str = "Not sent, because it may contain a password. T
 
 /// Parses a line of input, in linear time.
 pub fn parse(line: &str) -> ParsedInput {
-    let mut said = parse_trimmed(line);
+    let mut input = parse_trimmed(line);
     // Trailing spaces are part of a password, as they are at a prompt or in a form.
     if let ParsedInput::Register(_, Some(password))
     | ParsedInput::Login(_, Some(password))
-    | ParsedInput::Account(AccountCommand::Password(Some(password))) = &mut said
+    | ParsedInput::Account(AccountCommand::Password(Some(password))) = &mut input
     {
         let spaces = line[line.trim_end().len()..].split(['\r', '\n']).next().unwrap_or_default();
         *password = Secret::new(format!("{}{spaces}", password.reveal()));
     }
-    said
+    input
 }
 
 fn parse_trimmed(line: &str) -> ParsedInput {
     let line = line.trim_end();
     // Pasted text may contain invisible characters.
     let bare = line.trim_start_matches(is_invisible);
-    let said = match bare.strip_prefix('/') {
+    let input = match bare.strip_prefix('/') {
         // Anything that is not a command is a message, but a typo must not send a password.
         Some(after) => after_slash(after).or_else(|| {
             password_at(bare).map(|_| ParsedInput::Invalid(PERHAPS_A_PASSWORD.to_owned()))
@@ -201,7 +201,7 @@ fn parse_trimmed(line: &str) -> ParsedInput {
         None if bare.is_empty() => Some(ParsedInput::Nothing),
         None => hashtag(bare.trim_end_matches(is_invisible)),
     };
-    said.unwrap_or_else(|| ParsedInput::Text(line.trim_start_matches(['\r', '\n']).to_owned()))
+    input.unwrap_or_else(|| ParsedInput::Text(line.trim_start_matches(['\r', '\n']).to_owned()))
 }
 
 /// `#name` and nothing else, if it could be the name of a room.
@@ -224,7 +224,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
     if let Some((first, _)) = after.split_once('\n') {
         // Multi-line input is a message. But a direct message or a password must not be sent to a
         // room.
-        let is_said = matches!(
+        let is_message = matches!(
             command(first),
             Some(
                 ParsedInput::Marked(..)
@@ -240,7 +240,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
             )
         );
         let whole = command(after);
-        return whole.filter(|whole| is_said || matches!(whole, ParsedInput::In(..)));
+        return whole.filter(|whole| is_message || matches!(whole, ParsedInput::In(..)));
     }
     command(after)
 }
@@ -261,13 +261,13 @@ fn command(after: &str) -> Option<ParsedInput> {
     if FOLDERS.contains(&folder) || !typed.starts_with(char::is_alphabetic) {
         return None;
     }
-    let why = unknown_command(typed);
+    let reason = unknown_command(typed);
     if is_irc_login(typed) {
         // Don't suggest a way to send a password.
-        return Some(ParsedInput::Invalid(why));
+        return Some(ParsedInput::Invalid(reason));
     }
     Some(ParsedInput::Invalid(format!(
-        "{why} To send it as a message, start with two slashes: //{}",
+        "{reason} To send it as a message, start with two slashes: //{}",
         truncated(typed)
     )))
 }
@@ -377,14 +377,14 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
 
 /// Translates IRC's `/mode +o bob` and similar. All other modes are room settings.
 fn mode(arguments: &str) -> Result<ParsedInput, String> {
-    let (mode, whom) = split(arguments);
-    let (nick, _) = split(whom);
+    let (mode, target) = split(arguments);
+    let (nick, _) = split(target);
     let is_mask = nick.contains(['!', '*']);
     Ok(match mode {
         "+o" => ParsedInput::Role(required_nick("op", nick)?, Rank::Op),
         "-o" => ParsedInput::Role(required_nick("deop", nick)?, Rank::Member),
-        "+b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("ban", whom)?),
-        "-b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("unban", whom)?),
+        "+b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("ban", target)?),
+        "-b" if !is_mask => ParsedInput::Moderation(moderation::parse_command("unban", target)?),
         _ => ParsedInput::Moderation(moderation::parse_command("room", arguments)?),
     })
 }

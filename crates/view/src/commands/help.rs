@@ -38,20 +38,20 @@ pub fn for_rank(rank: Option<Rank>) -> Vec<HelpRow> {
         let is_aside = [MESSAGES, OWNER, ALSO].contains(&command.group);
         is_offered && !is_aside && (rank.is_some() || word != ROOM_ONLY)
     };
-    let mut told = to_rows(COMMANDS.iter().filter(fits));
+    let mut rows = to_rows(COMMANDS.iter().filter(fits));
     for (group, does) in SPECIALIST_GROUPS {
-        if told.iter().all(|told| told.heading != group) {
+        if rows.iter().all(|rows| rows.heading != group) {
             let typed = format!("/help {}", group.to_lowercase());
-            told.push(HelpRow { heading: "", typed, does });
+            rows.push(HelpRow { heading: "", typed, does });
         }
     }
-    told
+    rows
 }
 
 /// The commands under a heading that only some users need.
 pub fn specialist_group(heading: &str) -> Option<Vec<HelpRow>> {
-    let is_asked = |(group, _): &&(&str, &str)| group.to_lowercase() == heading.to_lowercase();
-    SPECIALIST_GROUPS.iter().find(is_asked).map(|(group, _)| under(group))
+    let is_requested = |(group, _): &&(&str, &str)| group.to_lowercase() == heading.to_lowercase();
+    SPECIALIST_GROUPS.iter().find(is_requested).map(|(group, _)| under(group))
 }
 
 /// All commands under a heading, ignoring case.
@@ -61,8 +61,8 @@ fn under(heading: &str) -> Vec<HelpRow> {
 }
 
 /// Help on one command, or on all under a heading.
-pub(crate) fn about(asked: &str) -> String {
-    let typed = asked.trim_matches(is_invisible).trim_start_matches('/');
+pub(crate) fn about(subject: &str) -> String {
+    let typed = subject.trim_matches(is_invisible).trim_start_matches('/');
     let rows = rows_of(typed);
     if rows.is_empty() {
         let rows = under(typed);
@@ -82,31 +82,31 @@ fn explained(row: &Command) -> String {
 
 fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
     let mut group = "";
-    let told = commands.map(|command| {
+    let rows = commands.map(|command| {
         let heading = if command.group == group { "" } else { command.group };
         group = command.group;
         HelpRow { heading, typed: command.usage.to_owned(), does: command.what }
     });
-    told.collect()
+    rows.collect()
 }
 
 /// Formats rows in columns, for a front end without its own help screen. It must be shown as
 /// [`crate::Span::Block`].
-pub(crate) fn text(told: &[HelpRow]) -> String {
-    let width = told.iter().map(|row| row.heading.len() + 1).fold(7, usize::max);
+pub(crate) fn text(rows: &[HelpRow]) -> String {
+    let width = rows.iter().map(|row| row.heading.len() + 1).fold(7, usize::max);
     let row = |HelpRow { heading, typed, does }: &HelpRow| {
         format!("{heading:<width$}{typed:<38}{does}").trim_end().to_owned()
     };
-    told.iter().map(row).collect::<Vec<_>>().join("\n")
+    rows.iter().map(row).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn words(told: Vec<HelpRow>) -> Vec<String> {
-        let word = |told: HelpRow| told.typed.split([' ', ',']).next().unwrap().to_owned();
-        told.into_iter().map(word).collect()
+    fn words(rows: Vec<HelpRow>) -> Vec<String> {
+        let word = |rows: HelpRow| rows.typed.split([' ', ',']).next().unwrap().to_owned();
+        rows.into_iter().map(word).collect()
     }
 
     /// The commands that are listed only for the higher rank.
@@ -139,16 +139,16 @@ mod tests {
             SPECIALIST_GROUPS.map(|(heading, _)| text(&under(heading))).join("\n") + "\n" + &help;
         assert!(all.lines().all(|line| line.chars().count() <= 80), "{all}");
         // Each usage is followed by a space.
-        let is_told = |row: &Command| all.contains(&format!("{} ", row.usage));
-        assert!(COMMANDS.iter().all(is_told), "{all}");
+        let is_reported = |row: &Command| all.contains(&format!("{} ", row.usage));
+        assert!(COMMANDS.iter().all(is_reported), "{all}");
     }
 
     #[test]
     fn the_help_on_one_command_has_an_example() {
         let join =
             "/join ROOM [KEY]\njoin or create a room\nExample: /join tea\nAliases: /j, /open";
-        for asked in ["join", "/JOIN", "j"] {
-            assert_eq!(about(asked), join);
+        for subject in ["join", "/JOIN", "j"] {
+            assert_eq!(about(subject), join);
         }
         assert_eq!(about("joni"), "Unknown command /joni. Did you mean /join?");
         let ways = ["/appoint NICK [ROOM]\n", "\n/appoint NICK as inviter\n"];

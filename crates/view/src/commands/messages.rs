@@ -1,12 +1,14 @@
 //! The commands about messages, for front ends without a pointer. Like `/pin`, they choose a message by its text.
 
 use chatty_core::types::message::MessageRef;
-use chatty_core::types::strings::name::fold;
 
 use crate::commands::grammar::{optional_target, split};
+use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
-use crate::model::{ConversationId, EntryId, EntryKind};
-use crate::view::View;
+use crate::messages::Messages;
+use crate::model::{ConversationId, EntryId};
+use crate::preferences::Preferences;
+use crate::session::Session;
 
 /// A command about messages. `words` chooses the last message that contains them, or the last one if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,129 +102,45 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
     })
 }
 
-const NO_MATCH: &str =
+pub(crate) const NO_MATCH: &str =
     "No loaded message fits. Scroll up to it, find it with /search, or wait until it is sent.";
-const NONE_OF_YOURS: &str =
-    "There is no message of yours here that you can edit, or it is still being sent.";
 
-impl View {
-    /// Runs a command. If it fails, `draft` returns to the composer.
-    pub(crate) fn run_message_command(
-        &mut self,
-        conv: ConversationId,
-        command: MessageCommand,
-        draft: &str,
-    ) {
-        let result = self.try_message_command(conv, command);
-        if let Err(problem) = result {
-            self.show_note(conv, EntryKind::Error, problem.into());
-        }
-        if result != Ok(true) {
-            self.set_draft(draft.to_owned());
-        }
-    }
+/// The last message that contains these words and fits.
+pub(crate) fn choose(
+    words: &str,
+    fits: impl Fn(MessageRef, &RawEntry) -> bool,
+    preferences: &Preferences,
+    conversations: &Conversations,
+    session: &Session,
+) -> Result<EntryId, &'static str> {
+    let words = words.to_lowercase();
+    let has_words = |entry: &RawEntry| entry.labelled(&entry.text).to_lowercase().contains(&words);
+    let found = conversations.last_message(
+        |message, entry| fits(message, entry) && has_words(entry),
+        preferences,
+        session,
+    );
+    found.map(|entry| entry.id).ok_or(NO_MATCH)
+}
 
-    /// Returns whether the command's text was accepted, or else a problem that the user has not been shown yet.
-    fn try_message_command(
-        &mut self,
-        conv: ConversationId,
-        command: MessageCommand,
-    ) -> Result<bool, &'static str> {
-        let me = self.me();
-        match command {
-            MessageCommand::Edit(text) => {
-                let id = self.last_editable().ok_or(NONE_OF_YOURS)?;
-                if !text.is_empty() {
-                    return Ok(self.edit_entry(id, &text));
-                }
-                self.start_edit(id);
-            }
-            MessageCommand::Delete { words } => {
-                let id = self.message_to_delete(conv, &words).ok_or(NO_MATCH)?.id;
-                self.delete_entry(id);
-            }
-            MessageCommand::Reply { nick, text } => {
-                let nick = nick.as_deref().map(fold);
-                let id = self.choose("", |message, entry| match (&nick, &entry.who) {
-                    (Some(nick), Some((_, author))) => *nick == fold(author),
-                    _ => message.author != me,
-                })?;
-                return Ok(self.reply_to_entry(id, &text));
-            }
-            MessageCommand::React { emoji, words, add } => {
-                let qualified = crate::emoji::lookup(&emoji).unwrap_or(&emoji);
-                let id = self.choose(&words, |_, entry| {
-                    add || entry.reactions.iter().any(|r| r.emoji == qualified && r.includes(me))
-                })?;
-                self.react(id, qualified, Some(add));
-            }
-            MessageCommand::Thread { words } => {
-                let was_open = self.thread_reply().is_some();
-                self.close_thread(conv);
-                if !(was_open && words.is_empty()) {
-                    let id = self.choose(&words, |_, entry| {
-                        !words.is_empty() || entry.reply.is_some() || entry.replies > 0
-                    })?;
-                    self.open_thread(id);
-                }
-            }
-            MessageCommand::Permalink { words } => {
-                self.show_link(self.choose(&words, |_, _| true)?)
-            }
-            MessageCommand::Search(query) if query.is_empty() => match self.render_search() {
-                Some(search) if search.has_more => self.search_more(),
-                Some(_) => {
-                    return Err("There are no more results. /search WORDS starts a new search.");
-                }
-                None => return Err("Usage: /search WORDS [in:ROOM] [from:NICK]"),
-            },
-            MessageCommand::Search(query) => self.start_search(&query),
-            MessageCommand::Notify { all, room } => {
-                let room = room.map_or(conv, |name| self.conversation_named(&name));
-                self.set_notification_level(room, all)?;
-            }
-            MessageCommand::Goto(place) if place.is_empty() => self.jump_to_latest(conv),
-            MessageCommand::Goto(place) => match place.parse::<usize>() {
-                Ok(number) => {
-                    let hits = self.render_search().unwrap_or_default().hits;
-                    let hit = number.checked_sub(1).and_then(|index| hits.get(index));
-                    self.open_message(&hit.ok_or("No search result has that number.")?.link);
-                }
-                Err(_) => self.open_message(&place),
-            },
-            MessageCommand::Upload(_) | MessageCommand::Save(_) => {
-                return Err(
-                    "That command only works in the terminal. In a browser, use the buttons.",
-                );
-            }
-            MessageCommand::Cancel => {
-                let last = self.uploads().pop().ok_or("There is no transfer to cancel.")?;
-                self.cancel_upload(last.id);
-                let text = format!("Cancelled the upload of {}.", last.name);
-                self.show_note(conv, EntryKind::Info, text);
-            }
-        }
-        Ok(true)
-    }
-
-    /// The last message that contains these words and fits.
-    fn choose(
-        &self,
-        words: &str,
-        fits: impl Fn(MessageRef, &RawEntry) -> bool,
-    ) -> Result<EntryId, &'static str> {
-        let words = words.to_lowercase();
-        let has_words =
-            |entry: &RawEntry| entry.labelled(&entry.text).to_lowercase().contains(&words);
-        let found = self.last_message(|message, entry| fits(message, entry) && has_words(entry));
-        found.map(|entry| entry.id).ok_or(NO_MATCH)
-    }
-
-    /// The message that `/delete-message` deletes.
-    pub(crate) fn message_to_delete(&self, conv: ConversationId, words: &str) -> Option<&RawEntry> {
-        let id = self.choose(words, |message, _| {
-            self.can_delete(conv, message) && (message.author == self.me() || !words.is_empty())
-        });
-        self.conversations.get(&conv)?.entry(id.ok()?)
-    }
+/// The message that `/delete-message` deletes.
+pub(crate) fn message_to_delete<'a>(
+    conv: ConversationId,
+    words: &str,
+    messages: &Messages,
+    preferences: &Preferences,
+    conversations: &'a Conversations,
+    session: &Session,
+) -> Option<&'a RawEntry> {
+    let id = choose(
+        words,
+        |message, _| {
+            messages.can_delete(conv, message, conversations, session)
+                && (message.author == session.me() || !words.is_empty())
+        },
+        preferences,
+        conversations,
+        session,
+    );
+    conversations.get(&conv)?.entry(id.ok()?)
 }

@@ -15,9 +15,11 @@ use chatty_core::id::RoomId;
 
 use crate::commands::grammar::{incomplete, required_nick, split};
 use crate::commands::restrictions;
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The notice for a user who makes a room public.
 const NOW_PUBLIC_NOTICE: &str =
@@ -72,9 +74,9 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
     let nick = || required_nick(command, first);
     Ok(match command {
         "ban" => {
-            let (time, why) = split(more);
+            let (time, reason) = split(more);
             match parse_duration_ms(time) {
-                Some(for_ms) => ModerationCommand::Ban(nick()?, for_ms, why.to_owned()),
+                Some(for_ms) => ModerationCommand::Ban(nick()?, for_ms, reason.to_owned()),
                 None => ModerationCommand::Ban(nick()?, 0, more.to_owned()),
             }
         }
@@ -93,10 +95,10 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
 }
 
 /// Parses a room setting, given by its name or as an IRC mode.
-pub(crate) fn parse_setting(said: &str) -> Option<RoomSetting> {
-    let said = said.to_lowercase();
-    let said = said.strip_prefix("writers ").unwrap_or(&said);
-    Some(match if said.starts_with(['+', '-']) { split(said).0 } else { said.trim() } {
+pub(crate) fn parse_setting(input: &str) -> Option<RoomSetting> {
+    let input = input.to_lowercase();
+    let input = input.strip_prefix("writers ").unwrap_or(&input);
+    Some(match if input.starts_with(['+', '-']) { split(input).0 } else { input.trim() } {
         "public" | "open" | "-i" => RoomSetting::Join(Door::Open),
         "invited" | "closed" | "private" | "+i" => RoomSetting::Join(Door::Invited),
         "listed" | "-s" | "-p" => RoomSetting::Listing(Listing::Listed),
@@ -125,7 +127,7 @@ pub fn parse_duration_ms(text: &str) -> Option<u64> {
 
 /// Describes a room's settings.
 fn describe_rules(name: &str, rules: RoomRules) -> String {
-    let door = match rules.door {
+    let join_policy = match rules.door {
         Door::Open => "public",
         Door::Invited => "private",
     };
@@ -139,119 +141,127 @@ fn describe_rules(name: &str, rules: RoomRules) -> String {
         Writers::Registered => "only registered users can post",
         Writers::Ops => "only moderators can post",
     };
-    format!("{name} is {door} and {listing}; {writers}")
+    format!("{name} is {join_policy} and {listing}; {writers}")
 }
 
-impl View {
-    pub(crate) fn run_moderation(&mut self, front: ConversationId, order: ModerationCommand) {
-        let room = match (front, &order) {
-            (ConversationId::Room(room), _) => room,
-            // Creating a group needs no room.
-            (ConversationId::Person(_), ModerationCommand::Group(_)) => Default::default(),
-            (ConversationId::Person(_), _) => return self.show_needs_room(front),
-        };
-        match order {
-            ModerationCommand::Ban(nick, for_ms, reason) => {
-                let text = format!("Banned {nick}. Use /unban {nick} to lift the ban.");
-                let sentence = BanAction::Banned { for_ms, reason };
-                let ban = Ban { room, whom: UserRef::Nick(nick), sentence };
-                self.request_feature(front, RequestPurpose::Done(text), &ban);
-            }
-            ModerationCommand::Unban(nick) => {
-                let text = format!("Unbanned {nick}.");
-                let ban = Ban { room, whom: UserRef::Nick(nick), sentence: BanAction::Lifted };
-                self.request_feature(front, RequestPurpose::Done(text), &ban);
-            }
-            ModerationCommand::Quiet(nick, to) => {
-                let text = match to {
-                    Switch::On => {
-                        format!("{nick} is now read-only. Use /unquiet {nick} to undo this.")
-                    }
-                    Switch::Off => format!("{nick} can post again."),
-                };
-                let quiet = SetReadOnly { room, whom: UserRef::Nick(nick), to };
-                self.request_feature(front, RequestPurpose::Done(text), &quiet);
-            }
-            ModerationCommand::Admit(nick) => self.admit(front, room, nick),
-            ModerationCommand::Transfer(nick) => {
-                let hand_over = TransferRoom { room, to: UserRef::Nick(nick) };
-                self.request_feature(front, RequestPurpose::Nothing, &hand_over);
-            }
-            ModerationCommand::Room(Some(rule)) => {
-                // No confirmation is needed, because everyone in the room receives the new
-                // settings.
-                let mut asked = RequestPurpose::Nothing;
-                let mut set = SetRoom { room, door: None, listing: None, writers: None };
-                match rule {
-                    RoomSetting::Join(door) => {
-                        set.door = Some(door);
-                        if door == Door::Open && !self.is_public(front) {
-                            asked = RequestPurpose::Done(NOW_PUBLIC_NOTICE.into());
-                        }
-                    }
-                    RoomSetting::Listing(listing) => set.listing = Some(listing),
-                    RoomSetting::Writers(writers) => set.writers = Some(writers),
+pub(crate) fn run_moderation(
+    active: ConversationId,
+    command: ModerationCommand,
+    composer: &mut Composer,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    let room = match (active, &command) {
+        (ConversationId::Room(room), _) => room,
+        // Creating a group needs no room.
+        (ConversationId::Person(_), ModerationCommand::Group(_)) => Default::default(),
+        (ConversationId::Person(_), _) => return conversations.show_needs_room(active, session),
+    };
+    match command {
+        ModerationCommand::Ban(nick, for_ms, reason) => {
+            let text = format!("Banned {nick}. Use /unban {nick} to lift the ban.");
+            let action = BanAction::Banned { for_ms, reason };
+            let ban = Ban { room, whom: UserRef::Nick(nick), sentence: action };
+            session.request_feature(active, RequestPurpose::Done(text), &ban);
+        }
+        ModerationCommand::Unban(nick) => {
+            let text = format!("Unbanned {nick}.");
+            let ban = Ban { room, whom: UserRef::Nick(nick), sentence: BanAction::Lifted };
+            session.request_feature(active, RequestPurpose::Done(text), &ban);
+        }
+        ModerationCommand::Quiet(nick, to) => {
+            let text = match to {
+                Switch::On => {
+                    format!("{nick} is now read-only. Use /unquiet {nick} to undo this.")
                 }
-                self.request_feature(front, asked, &set);
+                Switch::Off => format!("{nick} can post again."),
+            };
+            let quiet = SetReadOnly { room, whom: UserRef::Nick(nick), to };
+            session.request_feature(active, RequestPurpose::Done(text), &quiet);
+        }
+        ModerationCommand::Admit(nick) => admit(active, room, nick, session),
+        ModerationCommand::Transfer(nick) => {
+            let request = TransferRoom { room, to: UserRef::Nick(nick) };
+            session.request_feature(active, RequestPurpose::Nothing, &request);
+        }
+        ModerationCommand::Room(Some(rule)) => {
+            // No confirmation is needed, because everyone in the room receives the new
+            // settings.
+            let mut purpose = RequestPurpose::Nothing;
+            let mut set = SetRoom { room, door: None, listing: None, writers: None };
+            match rule {
+                RoomSetting::Join(join_policy) => {
+                    set.door = Some(join_policy);
+                    if join_policy == Door::Open && !conversations.is_public(active) {
+                        purpose = RequestPurpose::Done(NOW_PUBLIC_NOTICE.into());
+                    }
+                }
+                RoomSetting::Listing(listing) => set.listing = Some(listing),
+                RoomSetting::Writers(writers) => set.writers = Some(writers),
             }
-            ModerationCommand::Room(None) => {
-                self.show_rules(front);
-                restrictions::load(self, room, RequestPurpose::Restrictions);
-            }
-            ModerationCommand::Restrict(mode) => {
-                let change = restrictions::change(self, room, mode);
-                self.request_feature(front, RequestPurpose::Restricted, &change);
-            }
-            ModerationCommand::Group(people) => {
-                let people = people.into_iter().map(UserRef::Nick).collect();
-                self.request_feature(
-                    front,
-                    RequestPurpose::Group,
-                    &CreateGroup { name: None, people },
-                );
-                self.type_ahead("the new room".into());
-            }
+            session.request_feature(active, purpose, &set);
+        }
+        ModerationCommand::Room(None) => {
+            show_rules(active, conversations, session);
+            restrictions::load(room, RequestPurpose::Restrictions, conversations, session);
+        }
+        ModerationCommand::Restrict(mode) => {
+            let change = restrictions::change(room, mode, conversations);
+            session.request_feature(active, RequestPurpose::Restricted, &change);
+        }
+        ModerationCommand::Group(people) => {
+            let people = people.into_iter().map(UserRef::Nick).collect();
+            session.request_feature(
+                active,
+                RequestPurpose::Group,
+                &CreateGroup { name: None, people },
+            );
+            composer.type_ahead("the new room".into(), conversations, session);
         }
     }
+}
 
-    /// Admits a user to a room, and confirms in the conversation where it was requested.
-    pub(crate) fn admit(&mut self, front: ConversationId, room: RoomId, nick: String) {
-        let text = format!("{nick} can now join, and is notified if online.");
-        let let_in = AdmitUser { room, whom: UserRef::Nick(nick) };
-        self.request_feature(front, RequestPurpose::Done(text), &let_in);
-    }
+/// Admits a user to a room, and confirms in the conversation where it was requested.
+pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session: &mut Session) {
+    let text = format!("{nick} can now join, and is notified if online.");
+    let request = AdmitUser { room, whom: UserRef::Nick(nick) };
+    session.request_feature(active, RequestPurpose::Done(text), &request);
+}
 
-    /// Whether a room is known to be public.
-    pub(crate) fn is_public(&self, conv: ConversationId) -> bool {
-        let rules = self.conversations.get(&conv).and_then(|conversation| conversation.rules);
-        rules.is_some_and(|rules| rules.door == Door::Open)
-    }
+fn show_rules(conv: ConversationId, conversations: &mut Conversations, session: &Session) {
+    let Some(conversation) = conversations.get(&conv) else { return };
+    let text = describe_rules(&conversation.name, conversation.rules.unwrap_or_default());
+    let how = "To change it: /room public, private, listed, hidden, all, members, registered or moderated";
+    conversations.show_note(conv, EntryKind::Info, format!("{text}. {how}"), session);
+}
 
-    fn show_rules(&mut self, conv: ConversationId) {
-        let Some(conversation) = self.conversations.get(&conv) else { return };
-        let text = describe_rules(&conversation.name, conversation.rules.unwrap_or_default());
-        let how = "To change it: /room public, private, listed, hidden, all, members, registered or moderated";
-        self.show_note(conv, EntryKind::Info, format!("{text}. {how}"));
-    }
-
-    /// Handles an update of a room's settings.
-    pub(crate) fn on_room_details(&mut self, is: RoomDetails) {
-        let RoomDetails { room, name, rules, to_you } = is;
-        match to_you {
-            RoomRelation::Joinable { by } => {
-                self.show_in_active(
+/// Handles an update of a room's settings.
+pub(crate) fn on_room_details(
+    details: RoomDetails,
+    conversations: &mut Conversations,
+    session: &Session,
+) {
+    let RoomDetails { room, name, rules, to_you } = details;
+    match to_you {
+        RoomRelation::Joinable { by } => {
+            conversations.show_in_active(
+                EntryKind::Info,
+                format!("{by} invited you to {name}: /join {name}"),
+                session,
+            );
+        }
+        RoomRelation::Open => {
+            let conv = ConversationId::Room(room);
+            conversations.on_room_renamed(conv, &name, session);
+            let Some(conversation) = conversations.get_mut(&conv) else { return };
+            let before = conversation.rules.replace(rules);
+            if before.is_some_and(|before| before != rules) {
+                conversations.show_note(
+                    conv,
                     EntryKind::Info,
-                    format!("{by} invited you to {name}: /join {name}"),
+                    describe_rules(&name, rules),
+                    session,
                 );
-            }
-            RoomRelation::Open => {
-                let conv = ConversationId::Room(room);
-                self.on_room_renamed(conv, &name);
-                let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-                let before = conversation.rules.replace(rules);
-                if before.is_some_and(|before| before != rules) {
-                    self.show_note(conv, EntryKind::Info, describe_rules(&name, rules));
-                }
             }
         }
     }
@@ -263,14 +273,14 @@ mod tests {
 
     #[test]
     fn ban_takes_optional_duration_and_reason() {
-        for (rest, for_ms, why) in [
+        for (rest, for_ms, reason) in [
             ("bob", 0, ""),
             ("@bob 2h", 7_200_000, ""),
             ("bob 30m too loud", 1_800_000, "too loud"),
             ("bob too loud", 0, "too loud"),
             ("bob 0m", 0, "0m"),
         ] {
-            let ban = ModerationCommand::Ban("bob".into(), for_ms, why.into());
+            let ban = ModerationCommand::Ban("bob".into(), for_ms, reason.into());
             assert_eq!(parse_command("ban", rest), Ok(ban), "{rest}");
         }
     }
@@ -283,7 +293,7 @@ mod tests {
             ("writers ops", "+m", RoomSetting::Writers(Writers::Ops)),
         ] {
             assert_eq!(
-                [ours, theirs].map(|said| parse_command("room", said)),
+                [ours, theirs].map(|input| parse_command("room", input)),
                 [Ok(ModerationCommand::Room(Some(rule))), Ok(ModerationCommand::Room(Some(rule)))]
             );
         }

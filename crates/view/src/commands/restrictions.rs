@@ -4,10 +4,13 @@ use chatty_core::chat::features::room::modes::{GetRoomModes, MaskList, RoomMode,
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::id::RoomId;
 
+use crate::account::Account;
 use crate::commands::grammar::{required_nick, split};
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, RestrictionKind};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 const USAGE: &str = "/room [no] key KEY, limit NUMBER, topic-lock, voice NICK, ban-mask MASK, except-mask MASK or invite-mask MASK";
 
@@ -50,36 +53,57 @@ pub(crate) fn mode(kind: RestrictionKind, value: &str, on: bool) -> Result<RoomM
 }
 
 /// The request that changes a restriction of a listed room.
-pub(crate) fn change(view: &View, room: RoomId, mode: RoomMode) -> SetRoomMode {
-    SetRoomMode { room: reference(view, room), mode }
+pub(crate) fn change(room: RoomId, mode: RoomMode, conversations: &Conversations) -> SetRoomMode {
+    SetRoomMode { room: reference(room, conversations), mode }
 }
 
 /// Requests a listed room's restrictions, which arrive in the account state.
-pub(crate) fn load(view: &mut View, room: RoomId, purpose: RequestPurpose) {
-    view.request_feature(ConversationId::Room(room), purpose, &GetRoomModes(reference(view, room)));
+pub(crate) fn load(
+    room: RoomId,
+    purpose: RequestPurpose,
+    conversations: &Conversations,
+    session: &mut Session,
+) {
+    session.request_feature(
+        ConversationId::Room(room),
+        purpose,
+        &GetRoomModes(reference(room, conversations)),
+    );
 }
 
-fn reference(view: &View, room: RoomId) -> String {
-    let conversation = view.conversations.get(&ConversationId::Room(room));
+fn reference(room: RoomId, conversations: &Conversations) -> String {
+    let conversation = conversations.get(&ConversationId::Room(room));
     conversation.map(|conversation| conversation.room_reference(room)).unwrap_or_default()
 }
 
 /// Shows the restrictions that have just been loaded.
-pub(crate) fn show(view: &mut View, conversation: ConversationId) {
-    let Some(restrictions) = &view.account_state.restrictions else { return };
+pub(crate) fn show(
+    conversation: ConversationId,
+    account: &Account,
+    conversations: &mut Conversations,
+    session: &Session,
+) {
+    let Some(restrictions) = &account.state().restrictions else { return };
     let text = match restrictions.lines().join("\n") {
         lines if lines.is_empty() => format!("No other restrictions. To add one: {USAGE}"),
         // Preformatted, because masks contain asterisks.
         lines => format!("Restrictions (to remove one: /room no …):\n```\n{lines}\n```"),
     };
-    view.show_note(conversation, EntryKind::Info, text);
+    conversations.show_note(conversation, EntryKind::Info, text, session);
 }
 
 /// Joins a room with a key, once it is known to exist: the two words may also be a new room's name.
-pub(crate) fn join_with_key(view: &mut View, active: ConversationId, name: String, key: String) {
+pub(crate) fn join_with_key(
+    active: ConversationId,
+    name: String,
+    key: String,
+    composer: &mut Composer,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
     let purpose = RequestPurpose::JoinWithKey(name.clone(), key);
-    view.request_feature(active, purpose, &FindRoom { name: name.clone() });
-    view.type_ahead(name);
+    session.request_feature(active, purpose, &FindRoom { name: name.clone() });
+    composer.type_ahead(name, conversations, session);
 }
 
 #[cfg(test)]
@@ -104,7 +128,7 @@ mod tests {
         }
         assert_eq!(["private", "+i", ""].map(parse), [Ok(None), Ok(None), Ok(None)]);
         for incomplete in ["key", "limit many", "no voice"] {
-            assert!(parse(incomplete).is_err_and(|why| why.starts_with("Usage: /room")));
+            assert!(parse(incomplete).is_err_and(|reason| reason.starts_with("Usage: /room")));
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::model::{DeliveryState, EntryId, EntryKind, author_label};
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
     let event = &line.event;
     let (besides, details) = (event.besides(), event.details());
-    let names_me = me.is_some_and(|me| besides.mentions.contains(&me));
+    let mentions_me = me.is_some_and(|me| besides.mentions.contains(&me));
     let (kind, nick, text) = match event.body()? {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
@@ -43,7 +43,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         text,
         file: details.file.map(Arc::from),
         state: DeliveryState::Replicated,
-        mentions_me: names_me,
+        mentions_me,
         reply: details.reply,
         edit: edit.map(|edit| edit.mid),
         reactions,
@@ -153,12 +153,16 @@ fn describe_event(body: Body, is_ban: bool) -> Option<(String, String)> {
         Body::Join(body) => (body.nick, "joined".into()),
         Body::Leave(body) => (body.nick, "left".into()),
         Body::Kick(body) => {
-            let why =
+            let reason =
                 if body.reason.is_empty() { String::new() } else { format!(": {}", body.reason) };
-            let whom = body.account_nick;
+            let target = body.account_nick;
             (
                 body.nick,
-                if is_ban { format!("banned {whom}{why}") } else { format!("removed {whom}{why}") },
+                if is_ban {
+                    format!("banned {target}{reason}")
+                } else {
+                    format!("removed {target}{reason}")
+                },
             )
         }
         Body::Role(body) => {

@@ -11,14 +11,14 @@ use chatty_core::session::{Mode, by_id};
 use chatty_core::time::{Key, Time};
 use chatty_core::types::message::MessageRef;
 
+use crate::composer::modes;
+use crate::conversations::divider::Divider;
 use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, Timeline};
 use crate::conversations::topic::RoomTopic;
-use crate::messages::composer;
 use crate::messages::copies::Referenced;
 use crate::messages::refresh::Staleness;
 use crate::messages::thread::OpenThread;
 use crate::model::{ConversationId, EntryId, MemberList};
-use crate::view::Divider;
 
 /// The view's state of one room or direct conversation.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub(crate) struct Conversation {
     pub(crate) pins: u16,
     /// The note that lists the pinned messages, and those messages.
     pub(crate) pins_note: Option<(EntryId, Vec<MessageRef>)>,
-    pub(crate) lines: Timeline,
+    pub(crate) timeline: Timeline,
     pub(crate) thread: Option<OpenThread>,
     pub(crate) referenced: Referenced,
     pub(crate) staleness: Staleness,
@@ -48,7 +48,7 @@ pub(crate) struct Conversation {
     pub(crate) is_confirming: bool,
     /// The message whose deletion they were asked to confirm.
     pub(crate) confirming_deletion: Option<MessageRef>,
-    pub(crate) composer_mode: Option<composer::Mode>,
+    pub(crate) composer_mode: Option<modes::Mode>,
     pub(crate) status: ConversationStatus,
     /// How to open it. A join requested while offline happens as soon as a server responds.
     pub(crate) mode: Mode,
@@ -103,9 +103,9 @@ pub(crate) struct UnreadCounts {
 
 impl UnreadCounts {
     /// Counts one more message.
-    pub(crate) fn add(&mut self, key: Key, calls: bool) {
+    pub(crate) fn add(&mut self, key: Key, notifies: bool) {
         self.unread = self.unread.saturating_add(1).min(UNREAD_COUNT_MAX);
-        self.mentions = self.mentions.saturating_add(u8::from(calls)).min(UNREAD_COUNT_MAX);
+        self.mentions = self.mentions.saturating_add(u8::from(notifies)).min(UNREAD_COUNT_MAX);
         self.first = Some(self.first.map_or(key, |first| first.min(key)));
     }
 
@@ -128,7 +128,7 @@ impl Conversation {
             topic: RoomTopic::default(),
             pins: 0,
             pins_note: None,
-            lines: Timeline::default(),
+            timeline: Timeline::default(),
             thread: None,
             referenced: Referenced::new(),
             staleness: Staleness::default(),
@@ -177,7 +177,7 @@ impl Conversation {
         let Some(read) = self.read else { return Vec::new() };
         let marked = self.marked.map(|(key, _)| key);
         let mut last: BTreeMap<Log, Key> = BTreeMap::new();
-        for entry in self.lines.newest_first() {
+        for entry in self.timeline.newest_first() {
             let Some(key) = entry.key.filter(|key| *key <= read) else { continue };
             if marked.is_some_and(|marked| key < marked) {
                 break;
@@ -189,9 +189,9 @@ impl Conversation {
 }
 
 /// Joins two drafts of one conversation with a line break.
-pub(crate) fn join_drafts(half: String, more: String) -> String {
-    let gap = if half.is_empty() || more.is_empty() { "" } else { "\n" };
-    half + gap + &more
+pub(crate) fn join_drafts(existing: String, more: String) -> String {
+    let gap = if existing.is_empty() || more.is_empty() { "" } else { "\n" };
+    existing + gap + &more
 }
 
 /// The room ID under which a conversation is stored.

@@ -61,7 +61,7 @@ pub(crate) struct RawEntry {
 /// The loaded entries of one conversation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
-    placed: BTreeMap<EntryPosition, RawEntry>,
+    positioned: BTreeMap<EntryPosition, RawEntry>,
     /// Outgoing messages, in the order sent.
     outgoing: VecDeque<(Ticket, RawEntry)>,
     ids: BTreeMap<EntryId, EntryPosition>,
@@ -153,12 +153,13 @@ impl Timeline {
 
     /// Moves a message to an earlier key, if it is here under a later one. Returns whether anything changed.
     pub(crate) fn move_up(&mut self, message: Identity, key: Key, time_ms: u64) -> bool {
-        let place = self.by_identity.get(&(message.account, message.mid)).copied();
-        let place = place.filter(|place| key < place.0 && place.1 == 0 && !self.has(key));
-        let Some(place) = place else { return false };
+        let position = self.by_identity.get(&(message.account, message.mid)).copied();
+        let position =
+            position.filter(|position| key < position.0 && position.1 == 0 && !self.has(key));
+        let Some(position) = position else { return false };
         // Before the loaded entries it would hide a gap. It comes back with its page.
         let is_above = self.is_above_loaded(key);
-        if let Some(entry) = self.take(place).filter(|_| !is_above) {
+        if let Some(entry) = self.take(position).filter(|_| !is_above) {
             self.put(EntryPosition(key, 0), RawEntry { key: Some(key), time_ms, ..entry });
         }
         true
@@ -172,13 +173,13 @@ impl Timeline {
     /// The position of this entry, if it is loaded.
     fn position_of(&self, key: Key, entry: &RawEntry) -> Option<EntryPosition> {
         let identity = entry.who.as_ref().map(|(account, _)| *account).zip(entry.mid);
-        let place = identity.and_then(|identity| self.by_identity.get(&identity).copied());
-        place.or_else(|| self.has(key).then_some(EntryPosition(key, 0)))
+        let position = identity.and_then(|identity| self.by_identity.get(&identity).copied());
+        position.or_else(|| self.has(key).then_some(EntryPosition(key, 0)))
     }
 
     /// Appends a local note after all positioned entries.
     pub(crate) fn note(&mut self, entry: RawEntry) {
-        let last = self.placed.last_key_value().map_or(Key::MIN, |(place, _)| place.0);
+        let last = self.positioned.last_key_value().map_or(Key::MIN, |(position, _)| position.0);
         self.last_note += 1;
         self.put(EntryPosition(last, self.last_note), entry);
     }
@@ -186,10 +187,10 @@ impl Timeline {
     /// Moves notes from before the first event to the end, because nobody would see them at the
     /// top.
     pub(crate) fn lower_notes(&mut self) {
-        let early = self.placed.range(..=EntryPosition(Key::MIN, u64::MAX));
-        let early: Vec<EntryPosition> = early.map(|(place, _)| *place).collect();
-        for place in early {
-            if let Some(entry) = self.take(place) {
+        let early = self.positioned.range(..=EntryPosition(Key::MIN, u64::MAX));
+        let early: Vec<EntryPosition> = early.map(|(position, _)| *position).collect();
+        for position in early {
+            if let Some(entry) = self.take(position) {
                 self.note(entry);
             }
         }
@@ -209,41 +210,42 @@ impl Timeline {
 
     /// A positioned message, by its author and message ID.
     pub(crate) fn message_mut(&mut self, account: AccountId, mid: Mid) -> Option<&mut RawEntry> {
-        let place = self.by_identity.get(&(account, mid))?;
-        self.placed.get_mut(place)
+        let position = self.by_identity.get(&(account, mid))?;
+        self.positioned.get_mut(position)
     }
 
     /// A message that a server has stored.
     pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
-        let entry = self.placed.get(self.by_identity.get(&(message.author, message.mid))?);
+        let entry = self.positioned.get(self.by_identity.get(&(message.author, message.mid))?);
         entry.filter(|entry| entry.key.is_some())
     }
 
     /// Removes a deleted message.
     pub(crate) fn delete(&mut self, message: MessageRef) {
-        if let Some(place) = self.by_identity.get(&(message.author, message.mid)).copied()
-            && let Some(entry) = self.take(place)
+        if let Some(position) = self.by_identity.get(&(message.author, message.mid)).copied()
+            && let Some(entry) = self.take(position)
         {
             self.vacated.truncate(VACATED_MAX - 1);
-            self.vacated.push_front((entry.id, place));
+            self.vacated.push_front((entry.id, position));
         }
     }
 
     /// Where an entry is, or was until it was deleted.
-    fn place_of(&self, id: EntryId) -> Option<EntryPosition> {
-        let vacated = || self.vacated.iter().find(|(of, _)| *of == id).map(|(_, place)| *place);
+    fn position_by_id(&self, id: EntryId) -> Option<EntryPosition> {
+        let vacated =
+            || self.vacated.iter().find(|(of, _)| *of == id).map(|(_, position)| *position);
         self.ids.get(&id).copied().or_else(vacated)
     }
 
     /// The entries that no server has stored: notes and failed messages, and then outgoing ones.
     pub(crate) fn unsent(&self) -> impl Iterator<Item = &RawEntry> {
-        let failed = self.placed.values().filter(|entry| entry.key.is_none());
+        let failed = self.positioned.values().filter(|entry| entry.key.is_none());
         failed.chain(self.outgoing.iter().map(|(_, entry)| entry))
     }
 
     /// What its replies reply to.
     pub(crate) fn replies(&self) -> impl Iterator<Item = Reply> {
-        let all = self.placed.values().chain(self.outgoing.iter().map(|(_, entry)| entry));
+        let all = self.positioned.values().chain(self.outgoing.iter().map(|(_, entry)| entry));
         all.filter_map(|entry| entry.reply)
     }
 
@@ -253,25 +255,25 @@ impl Timeline {
 
     /// Any positioned entry.
     pub(crate) fn get(&self, id: EntryId) -> Option<&RawEntry> {
-        self.placed.get(self.ids.get(&id)?)
+        self.positioned.get(self.ids.get(&id)?)
     }
 
     pub(crate) fn remove(&mut self, id: EntryId) -> Option<RawEntry> {
-        let place = self.ids.get(&id).copied()?;
-        self.take(place)
+        let position = self.ids.get(&id).copied()?;
+        self.take(position)
     }
 
-    fn put(&mut self, place: EntryPosition, entry: RawEntry) {
+    fn put(&mut self, position: EntryPosition, entry: RawEntry) {
         self.had_replies |= entry.reply.is_some();
-        self.ids.insert(entry.id, place);
+        self.ids.insert(entry.id, position);
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
-            self.by_identity.insert((*account, mid), place);
+            self.by_identity.insert((*account, mid), position);
         }
-        self.placed.insert(place, entry);
+        self.positioned.insert(position, entry);
     }
 
-    fn take(&mut self, place: EntryPosition) -> Option<RawEntry> {
-        let entry = self.placed.remove(&place)?;
+    fn take(&mut self, position: EntryPosition) -> Option<RawEntry> {
+        let entry = self.positioned.remove(&position)?;
         self.ids.remove(&entry.id);
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
             self.by_identity.remove(&(*account, mid));
@@ -290,7 +292,7 @@ impl Timeline {
     /// Replaces all entries with one that may lie far before them. Only the user's unsent messages stay.
     pub(crate) fn detach_at(&mut self, key: Key, entry: RawEntry) {
         self.clear();
-        let notes = self.placed.values().filter(|note| note.state == DeliveryState::Replicated);
+        let notes = self.positioned.values().filter(|note| note.state == DeliveryState::Replicated);
         for id in Vec::from_iter(notes.map(|note| note.id)) {
             self.remove(id);
         }
@@ -328,10 +330,10 @@ impl Timeline {
     }
 
     fn forget(&mut self, is_gone: impl Fn(Key) -> bool) {
-        let gone = self.placed.iter().filter(|(_, entry)| entry.key.is_some_and(&is_gone));
-        let gone: Vec<EntryPosition> = gone.map(|(place, _)| *place).collect();
-        for place in gone {
-            self.take(place);
+        let gone = self.positioned.iter().filter(|(_, entry)| entry.key.is_some_and(&is_gone));
+        let gone: Vec<EntryPosition> = gone.map(|(position, _)| *position).collect();
+        for position in gone {
+            self.take(position);
         }
     }
 
@@ -351,17 +353,17 @@ impl Timeline {
 
     /// Whether an entry has this key.
     pub(crate) fn has(&self, key: Key) -> bool {
-        self.placed.contains_key(&EntryPosition(key, 0))
+        self.positioned.contains_key(&EntryPosition(key, 0))
     }
 
     /// The key of the last entry.
     pub(crate) fn newest(&self) -> Option<Key> {
-        self.placed.values().rev().find_map(|entry| entry.key)
+        self.positioned.values().rev().find_map(|entry| entry.key)
     }
 
     /// The key of the first entry.
     pub(crate) fn oldest(&self) -> Option<Key> {
-        self.placed.values().find_map(|entry| entry.key)
+        self.positioned.values().find_map(|entry| entry.key)
     }
 
     pub(crate) const fn above(&self) -> OlderEntries {
@@ -387,21 +389,21 @@ impl Timeline {
 
     /// The positioned entries, newest first.
     pub(crate) fn newest_first(&self) -> impl Iterator<Item = &RawEntry> {
-        self.placed.values().rev()
+        self.positioned.values().rev()
     }
 
     /// Evicts entries over the limit: the oldest, or the newest while the user reads far back.
     pub(crate) fn trim(&mut self, max: usize, keep: KeepEnd) {
-        if self.placed.len() > max && keep == KeepEnd::Oldest {
+        if self.positioned.len() > max && keep == KeepEnd::Oldest {
             self.stop_paging();
         }
-        while self.placed.len() > max {
+        while self.positioned.len() > max {
             let end = match keep {
-                KeepEnd::Newest => self.placed.first_key_value(),
-                KeepEnd::Oldest => self.placed.last_key_value(),
+                KeepEnd::Newest => self.positioned.first_key_value(),
+                KeepEnd::Oldest => self.positioned.last_key_value(),
             };
-            let Some(place) = end.map(|(place, _)| *place) else { return };
-            self.take(place);
+            let Some(position) = end.map(|(position, _)| *position) else { return };
+            self.take(position);
             match keep {
                 KeepEnd::Newest => self.above = OlderEntries::Unloaded,
                 KeepEnd::Oldest => self.below = NewerEntries::Evicted,
@@ -411,12 +413,12 @@ impl Timeline {
 
     /// Evicts entries from the end that is further from `seen`, the lowest entry on screen.
     pub(crate) fn trim_around(&mut self, max: usize, seen: Option<EntryId>) {
-        if self.placed.len() <= max {
+        if self.positioned.len() <= max {
             return;
         }
-        let seen = seen.and_then(|line| self.ids.get(&line));
+        let seen = seen.and_then(|id| self.ids.get(&id));
         let is_far_above =
-            seen.is_some_and(|seen| self.placed.range(*seen..).nth(max / 2).is_some());
+            seen.is_some_and(|seen| self.positioned.range(*seen..).nth(max / 2).is_some());
         self.trim(max, if is_far_above { KeepEnd::Oldest } else { KeepEnd::Newest });
     }
 
@@ -428,10 +430,10 @@ impl Timeline {
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Option<EntryId> {
         let from = match from {
-            Some(id) => Bound::Excluded(self.place_of(id)?),
+            Some(id) => Bound::Excluded(self.position_by_id(id)?),
             None => Bound::Unbounded,
         };
-        let below = self.placed.range((from, Bound::Unbounded)).map(|(_, entry)| entry);
+        let below = self.positioned.range((from, Bound::Unbounded)).map(|(_, entry)| entry);
         below.filter(|entry| wanted(entry)).nth(by.saturating_sub(1)).map(|entry| entry.id)
     }
 
@@ -440,7 +442,7 @@ impl Timeline {
         if self.above != OlderEntries::Nothing && self.oldest().is_none_or(|oldest| key < oldest) {
             return EntryLocation::OlderEntries;
         }
-        let mut below = self.placed.range(EntryPosition(key, 0)..).map(|(_, entry)| entry);
+        let mut below = self.positioned.range(EntryPosition(key, 0)..).map(|(_, entry)| entry);
         let first = below.find(|entry| entry.key.is_some() && wanted(entry));
         first.map_or(EntryLocation::Nowhere, |entry| EntryLocation::Here(entry.id))
     }
@@ -467,23 +469,24 @@ impl Timeline {
     /// the next wanted entry. Notes have no key, and outgoing messages follow all others.
     pub(crate) fn seen_upto(&self, id: EntryId, wanted: impl Fn(&RawEntry) -> bool) -> Option<Key> {
         let end = match self.ids.get(&id) {
-            Some(place) => {
-                let mut below = self.placed.range((Bound::Excluded(*place), Bound::Unbounded));
+            Some(position) => {
+                let mut below =
+                    self.positioned.range((Bound::Excluded(*position), Bound::Unbounded));
                 let next = below.find(|(_, entry)| wanted(entry)).map(|(next, _)| *next);
                 next.map_or(Bound::Unbounded, Bound::Excluded)
             }
             None if self.outgoing.iter().any(|(_, entry)| entry.id == id) => Bound::Unbounded,
             None => return None,
         };
-        let mut seen = self.placed.range((Bound::Unbounded, end)).rev();
+        let mut seen = self.positioned.range((Bound::Unbounded, end)).rev();
         seen.find_map(|(_, entry)| entry.key)
     }
 
     /// Whether one entry precedes another. Outgoing messages follow all others.
-    pub(crate) fn is_above(&self, line: EntryId, other: EntryId) -> bool {
-        match (self.ids.get(&line), self.ids.get(&other)) {
-            (Some(line), Some(other)) => line < other,
-            (line, _) => line.is_some(),
+    pub(crate) fn is_above(&self, id: EntryId, other: EntryId) -> bool {
+        match (self.ids.get(&id), self.ids.get(&other)) {
+            (Some(id), Some(other)) => id < other,
+            (id, _) => id.is_some(),
         }
     }
 
@@ -494,30 +497,30 @@ impl Timeline {
         upto: Option<EntryId>,
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Window<'_> {
-        let upto = upto.and_then(|id| self.place_of(id));
+        let upto = upto.and_then(|id| self.position_by_id(id));
         let own = self.outgoing.iter().map(|(_, entry)| entry);
-        let mut lines: Vec<&RawEntry> = Vec::new();
+        let mut entries: Vec<&RawEntry> = Vec::new();
         let mut newer = 0;
         match upto {
-            None => lines.extend(own.rev().take(count)),
+            None => entries.extend(own.rev().take(count)),
             Some(upto) => {
-                let below = self.placed.range((Bound::Excluded(upto), Bound::Unbounded));
+                let below = self.positioned.range((Bound::Excluded(upto), Bound::Unbounded));
                 newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();
             }
         }
         let end = if let NewerEntries::Paging(after) = self.below { after } else { Key::MAX };
         let last = upto.unwrap_or(EntryPosition(end, u64::MAX));
         let mut above =
-            self.placed.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
-        lines.extend(above.by_ref().take(count.saturating_sub(lines.len())));
+            self.positioned.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
+        entries.extend(above.by_ref().take(count.saturating_sub(entries.len())));
         let older = match self.above {
             _ if above.next().is_some() => HistoryState::Loaded,
             OlderEntries::Unloaded => HistoryState::Unloaded,
             OlderEntries::Loading => HistoryState::Loading,
             OlderEntries::Nothing => HistoryState::Complete,
         };
-        lines.reverse();
-        Window { lines, older, newer }
+        entries.reverse();
+        Window { lines: entries, older, newer }
     }
 }
 

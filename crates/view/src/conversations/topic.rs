@@ -5,9 +5,10 @@ use chatty_core::event::Body;
 use chatty_core::session::{Line, Page};
 use chatty_core::time::Key;
 
+use crate::conversations::Conversations;
 use crate::model::ConversationId;
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The topic of a room, as far as it is known here.
 #[derive(Clone, Debug, Default)]
@@ -77,42 +78,32 @@ enum OrderKnown {
     No,
 }
 
-impl View {
+impl Conversations {
     /// Updates a room's topic, if this event sets it.
-    pub(crate) fn on_topic(&mut self, line: &Line) {
+    pub(crate) fn on_topic(&mut self, line: &Line, session: &mut Session) {
         let conv = ConversationId::Room(line.event.room);
         let Some(Body::Topic(set)) = line.event.body() else { return };
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let Some(conversation) = self.listed.get_mut(&conv) else { return };
         if conversation.topic.apply_live(line.key(), set.text) == OrderKnown::No {
-            self.request_topic_event(conv);
-        }
-    }
-
-    /// Asks the server which event set a room's topic. With a server too old to answer, the
-    /// likelier topic stays until the room is reopened.
-    pub(crate) fn request_topic_event(&mut self, conv: ConversationId) {
-        if let ConversationId::Room(room) = conv {
-            self.cancel_topic_request(conv);
-            self.request_feature(conv, RequestPurpose::TopicAuthor, &TopicLine { room });
-        }
-    }
-
-    /// Drops a pending topic request, because its response would be older than the reopened room's
-    /// state.
-    pub(crate) fn cancel_topic_request(&mut self, conv: ConversationId) {
-        let before =
-            self.requests.iter().find(|(_, asked)| **asked == (conv, RequestPurpose::TopicAuthor));
-        if let Some(ticket) = before.map(|(ticket, _)| *ticket) {
-            self.requests.remove(&ticket);
+            request_topic_event(conv, session);
         }
     }
 
     pub(crate) fn on_topic_event(&mut self, conv: ConversationId, page: &Page) {
         let Some(line) = page.lines.last() else { return };
         if let Some(Body::Topic(set)) = line.event.body()
-            && let Some(conversation) = self.conversations.get_mut(&conv)
+            && let Some(conversation) = self.listed.get_mut(&conv)
         {
             conversation.topic.apply_confirmed(line.key(), set.text);
         }
+    }
+}
+
+/// Asks the server which event set a room's topic. With a server too old to answer, the
+/// likelier topic stays until the room is reopened.
+pub(crate) fn request_topic_event(conv: ConversationId, session: &mut Session) {
+    if let ConversationId::Room(room) = conv {
+        session.cancel_topic_request(conv);
+        session.request_feature(conv, RequestPurpose::TopicAuthor, &TopicLine { room });
     }
 }

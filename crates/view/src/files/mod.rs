@@ -6,22 +6,31 @@ mod uploads;
 use chatty_core::event::Identity;
 
 use crate::conversations::timeline::RawEntry;
+use crate::files::tickets::Tickets;
+use crate::files::uploads::Uploads;
 use crate::model::{ConversationId, FileStatus, FileSummary};
-use crate::view::View;
-pub(crate) use tickets::Tickets;
+use crate::session::Session;
 pub use uploads::Destination;
-pub(crate) use uploads::Uploads;
 
-impl View {
+/// The files of messages. Uploads need tickets, and end when the tickets report them replicated.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Files {
+    pub(crate) tickets: Tickets,
+    pub(crate) uploads: Uploads,
+}
+
+impl Files {
     /// An entry's file, with its ticket and its upload.
-    pub(crate) fn render_file(
+    pub(crate) fn render(
         &self,
         conv: ConversationId,
         entry: &RawEntry,
+        session: &Session,
     ) -> Option<FileSummary> {
         let mut file = FileSummary::new(entry.file.clone()?);
-        let message: Option<Identity> = entry.message().map(|message| self.identity(conv, message));
-        (file.ticket, file.state) = self.file_tickets.get(message);
+        let message: Option<Identity> =
+            entry.message().map(|message| session.identity(conv, message));
+        (file.ticket, file.state) = self.tickets.get(message);
         file.upload = self.upload_of(entry.id, message);
         if let Some(upload) = &file.upload
             && !matches!(file.state, FileStatus::Stored | FileStatus::Replicated)

@@ -11,11 +11,13 @@ use chatty_core::event::Identity;
 use chatty_core::time::Time;
 use chatty_core::types::file::FileState;
 
+use crate::conversations::Conversations;
 use crate::conversations::timeline::Timeline;
+use crate::files::Files;
 use crate::messages::MessageRequest;
 use crate::model::{ConversationId, FileStatus};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The delay before a file's state is first read again. It doubles every time.
 const POLL_FIRST: Duration = Duration::from_millis(250);
@@ -147,31 +149,31 @@ impl Tickets {
     }
 }
 
-impl View {
+impl Files {
     /// Sends the next request for tickets, if one is due.
-    pub(crate) fn refresh_tickets(&mut self) {
-        let (active, now) = (self.active.unwrap_or_default(), self.now);
-        if self.file_tickets.check_at.take_if(|at| *at <= now).is_some() {
-            self.file_tickets.check();
+    pub(crate) fn refresh_tickets(&mut self, conversations: &Conversations, session: &mut Session) {
+        let (active, now) = (conversations.active_id().unwrap_or_default(), session.now());
+        if self.tickets.check_at.take_if(|at| *at <= now).is_some() {
+            self.tickets.check();
         }
-        let tickets = &self.file_tickets;
-        if tickets.checked == Some(active) || tickets.is_requesting || !self.has_annotations() {
+        let tickets = &self.tickets;
+        if tickets.checked == Some(active) || tickets.is_requesting || !session.has_annotations() {
             return;
         }
         let mut wanted = Vec::from_iter(self.uploads.messages());
-        if let Some(conversation) = self.conversations.get(&active) {
+        if let Some(conversation) = conversations.get(&active) {
             let loaded = conversation.timelines().flat_map(Timeline::newest_first);
             let all = loaded.chain(conversation.referenced.values().flatten());
             let files = all.filter(|entry| entry.file.is_some()).filter_map(|it| it.message());
-            wanted.extend(files.map(|message| self.identity(active, message)));
+            wanted.extend(files.map(|message| session.identity(active, message)));
         }
-        (self.file_tickets.checked, self.file_tickets.check_at) = (Some(active), None);
-        let batch = self.file_tickets.next_batch(now, &wanted);
+        (self.tickets.checked, self.tickets.check_at) = (Some(active), None);
+        let batch = self.tickets.next_batch(now, &wanted);
         if let Some(room) = batch.first().map(|message| message.room) {
-            self.file_tickets.is_requesting = true;
+            self.tickets.is_requesting = true;
             let request = GetFileTickets::new(room, batch.into_iter().map(Into::into).collect());
             let purpose = RequestPurpose::Messages(MessageRequest::FileTickets);
-            self.request_feature(active, purpose, &request);
+            session.request_feature(active, purpose, &request);
         }
     }
 }

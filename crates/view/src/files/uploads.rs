@@ -4,22 +4,23 @@ use std::sync::Arc;
 
 use chatty_core::chat::features::timeline::files::CheckUpload;
 use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::{Identity, TEXT_BYTES_MAX};
+use chatty_core::event::Identity;
 use chatty_core::session::Code;
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::Reply;
 use chatty_core::types::strings::hex;
 
+use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
-use crate::messages::actions::Change;
-use crate::messages::composer::Mode;
-use crate::messages::{MessageRequest, link};
+use crate::files::Files;
+use crate::messages::actions::{Change, change_in};
+use crate::messages::{MessageRequest, Messages, link};
 use crate::model::{
-    ConversationId, EntryId, EntryKind, FileMessage, FileStatus, PreparedFile, RequestStatus,
-    Upload, UploadCheck, UploadId, UploadReport,
+    ConversationId, EntryId, EntryKind, FileStatus, PreparedFile, RequestStatus, Upload,
+    UploadCheck, UploadId, UploadReport,
 };
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The maximum number of unfinished uploads, and of remembered checks.
 const UPLOADS_MAX: usize = 100;
@@ -27,15 +28,15 @@ const UPLOADS_MAX: usize = 100;
 /// Where a message goes, and what it replies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Destination {
-    conv: ConversationId,
-    reply: Option<Reply>,
+    pub(crate) conv: ConversationId,
+    pub(crate) reply: Option<Reply>,
 }
 
 /// The unfinished uploads and the latest checks, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Uploads {
     pending: Vec<PendingUpload>,
-    pub(crate) checks: Vec<UploadCheck>,
+    checks: Vec<UploadCheck>,
 }
 
 #[derive(Clone, Debug)]
@@ -72,6 +73,14 @@ impl PendingUpload {
 }
 
 impl Uploads {
+    pub(crate) fn checks(&self) -> &[UploadCheck] {
+        &self.checks
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.pending.len() >= UPLOADS_MAX
+    }
+
     pub(super) fn messages(&self) -> impl Iterator<Item = Identity> {
         self.pending.iter().filter_map(PendingUpload::message)
     }
@@ -128,8 +137,8 @@ impl Uploads {
     pub(crate) fn on_checked(&mut self, size: u64, failure: Option<&Failure>) {
         if let Some(check) = self.checks.iter_mut().find(|check| check.size == size) {
             check.status = match failure {
-                Some(Failure::Refused(code, why)) if *code != Code::Busy => {
-                    RequestStatus::Failed(why.clone())
+                Some(Failure::Refused(code, reason)) if *code != Code::Busy => {
+                    RequestStatus::Failed(reason.clone())
                 }
                 _ => RequestStatus::Done,
             };
@@ -137,18 +146,18 @@ impl Uploads {
     }
 }
 
-impl View {
+impl Files {
     /// The user's unfinished uploads, oldest first.
-    pub fn uploads(&self) -> Vec<Upload> {
+    pub(crate) fn render_uploads(&self) -> Vec<Upload> {
         let listed = self.uploads.pending.iter().filter(|upload| !upload.is_cancelled);
         listed.map(|upload| self.render_upload(upload)).collect()
     }
 
     pub(super) fn upload_of(&self, entry: EntryId, message: Option<Identity>) -> Option<Upload> {
-        let is_it = |upload: &&PendingUpload| {
+        let is_match = |upload: &&PendingUpload| {
             upload.is_shown_as(entry) || (message.is_some() && upload.message() == message)
         };
-        self.uploads.pending.iter().find(is_it).map(|upload| self.render_upload(upload))
+        self.uploads.pending.iter().find(is_match).map(|upload| self.render_upload(upload))
     }
 
     fn render_upload(&self, upload: &PendingUpload) -> Upload {
@@ -158,13 +167,18 @@ impl View {
             size: upload.file.size,
             hash: hex::encode(&upload.file.hash),
             link: upload.message().map(link::format),
-            ticket: self.file_tickets.get(upload.message()).0,
+            ticket: self.tickets.get(upload.message()).0,
             sent_bytes: upload.sent_bytes,
             error: upload.error.clone(),
         }
     }
 
-    pub(crate) fn check_upload(&mut self, size: u64) {
+    pub(crate) fn check_upload(
+        &mut self,
+        size: u64,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
         let checks = &mut self.uploads.checks;
         checks.retain(|check| check.size != size);
         if checks.len() >= UPLOADS_MAX {
@@ -172,180 +186,162 @@ impl View {
         }
         checks.push(UploadCheck { size, status: RequestStatus::Pending });
         let purpose = RequestPurpose::Messages(MessageRequest::CheckUpload(size));
-        self.request_feature(self.active.unwrap_or_default(), purpose, &CheckUpload::new(size));
-    }
-
-    /// Where [`Action::SubmitInThread`](crate::Action::SubmitInThread) would send a message now, for a file that
-    /// still has to be prepared. It ends the composer's reply mode.
-    ///
-    /// # Errors
-    /// Why the user can't send a message now.
-    pub fn take_destination(&mut self) -> Result<Destination, String> {
-        let conv = self.active.ok_or("No conversation is open yet")?;
-        if let Some(why) = self.awaits().or_else(|| self.read_only_reason(conv)) {
-            return Err(why);
-        }
-        self.changed = true;
-        let reply = self.take_reply(conv).or_else(|| self.thread_root(conv));
-        Ok(Destination { conv, reply })
-    }
-
-    fn take_reply(&mut self, conv: ConversationId) -> Option<Reply> {
-        let mode = &mut self.conversations.get_mut(&conv)?.composer_mode;
-        let &Mode::Reply(reply) = mode.as_ref()? else { return None };
-        *mode = None;
-        Some(reply)
-    }
-
-    fn thread_root(&self, conv: ConversationId) -> Option<Reply> {
-        self.thread_reply().filter(|(of, _)| *of == conv).map(|(_, reply)| reply)
-    }
-
-    pub(crate) fn send_prepared(&mut self, message: &FileMessage) {
-        let Some(file) = message.file.to_attachment() else {
-            return self.trouble("The file was not sent, because its hash is malformed.".into());
-        };
-        let conv = message.conversation;
-        let reply = if message.in_thread { self.thread_root(conv) } else { self.take_reply(conv) };
-        self.start_upload(Destination { conv, reply }, file, &message.caption);
-    }
-
-    pub(crate) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
-        let (Destination { conv, reply }, caption) = (to, caption.trim());
-        let problem = if self.is_logging_in() {
-            Some("you are still logging in")
-        } else if !self.conversations.contains_key(&conv) {
-            Some("its conversation was closed")
-        } else if self.uploads.pending.len() >= UPLOADS_MAX {
-            Some("too many uploads are unfinished")
-        } else {
-            None
-        };
-        if let Some(problem) = problem {
-            return self
-                .trouble(format!("Not sent, because {problem}: {}", file.text_with(caption)));
-        }
-        if let Some(message) = self.unfinished_copy(conv, &file, caption) {
-            return self.resume(conv, message, file);
-        }
-        // A caption that is too long follows as a message of its own.
-        let fits = file.text_with(caption).len() <= TEXT_BYTES_MAX;
-        self.send_part(conv, if fits { caption } else { "" }, reply, Some(Arc::new(file)));
-        if !fits {
-            self.send(conv, caption, reply);
-        }
+        session.request_feature(
+            conversations.active_id().unwrap_or_default(),
+            purpose,
+            &CheckUpload::new(size),
+        );
     }
 
     /// The user's loaded message with this file, if its upload was interrupted.
-    fn unfinished_copy(
+    pub(crate) fn unfinished_copy(
         &self,
         conv: ConversationId,
         file: &Attachment,
         caption: &str,
+        conversations: &Conversations,
+        session: &Session,
     ) -> Option<Identity> {
-        self.conversations.get(&conv)?.lines.newest_first().find_map(|entry| {
+        conversations.get(&conv)?.timeline.newest_first().find_map(|entry| {
             let is_same = entry.file.as_deref() == Some(file)
                 && (caption.is_empty() || caption == entry.text);
-            let own = entry.message().filter(|message| is_same && message.author == self.me())?;
-            let shown = self.render_file(conv, entry)?;
+            let own =
+                entry.message().filter(|message| is_same && message.author == session.me())?;
+            let shown = self.render(conv, entry, session)?;
             let is_interrupted = match shown.state {
                 FileStatus::Uploading => shown.upload.is_none(),
                 state => state == FileStatus::Incomplete,
             };
-            is_interrupted.then(|| self.identity(conv, own))
+            is_interrupted.then(|| session.identity(conv, own))
         })
     }
 
-    pub(crate) fn resume_upload(&mut self, link: &str, file: &PreparedFile) {
-        if let Some(message) = link::parse(link).filter(|message| message.account == self.me())
+    pub(crate) fn resume_upload(
+        &mut self,
+        link: &str,
+        file: &PreparedFile,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        if let Some(message) = link::parse(link).filter(|message| message.account == session.me())
             && let Some(file) = file.to_attachment()
-            && self.uploads.pending.len() < UPLOADS_MAX
+            && !self.uploads.is_full()
         {
-            self.resume(self.conversation_in(message.room).unwrap_or_default(), message, file);
+            self.resume(
+                conversations.in_room(message.room, session).unwrap_or_default(),
+                message,
+                file,
+                conversations,
+            );
         }
     }
 
-    fn resume(&mut self, conv: ConversationId, message: Identity, file: Attachment) {
-        let id = self.next_entry_id();
+    pub(crate) fn resume(
+        &mut self,
+        conv: ConversationId,
+        message: Identity,
+        file: Attachment,
+        conversations: &mut Conversations,
+    ) {
+        let id = conversations.next_entry_id();
         match self.uploads.pending.iter_mut().find(|upload| upload.message() == Some(message)) {
             Some(upload) => upload.error = None,
             None => self.uploads.add(id, conv, Arc::new(file), Stage::Stored(message)),
         }
-        self.file_tickets.check();
+        self.tickets.check();
     }
 
-    pub(crate) fn report_upload(&mut self, id: UploadId, report: UploadReport) {
+    pub(crate) fn report_upload(
+        &mut self,
+        id: UploadId,
+        report: UploadReport,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
         let Some(upload) = self.uploads.get_mut(id) else { return };
         match report {
             UploadReport::Progress(bytes) => upload.sent_bytes = bytes.min(upload.file.size),
-            UploadReport::Failed(why) => {
-                let text = format!("The upload of {} failed: {why}", upload.file.name);
-                upload.error = Some(why);
+            UploadReport::Failed(reason) => {
+                let text = format!("The upload of {} failed: {reason}", upload.file.name);
+                upload.error = Some(reason);
                 // Its own conversation shows the error with the file.
-                if self.active != Some(upload.conv) {
-                    self.show_in_active(EntryKind::Error, text);
+                if conversations.active_id() != Some(upload.conv) {
+                    conversations.show_in_active(EntryKind::Error, text, session);
                 }
             }
             UploadReport::Replicated => {
                 if let Some(message) = upload.message() {
-                    self.file_tickets.set_replicated(message);
+                    self.tickets.set_replicated(message);
                 }
             }
         }
     }
 
-    pub(crate) fn retry_upload(&mut self, id: UploadId) {
-        let Some(upload) = self.uploads.get_mut(id) else { return };
+    /// Restarts an upload. If it is its message that failed, returns the entry to send again.
+    pub(crate) fn retry_upload(&mut self, id: UploadId) -> Option<EntryId> {
+        let upload = self.uploads.get_mut(id)?;
         match upload.stage {
-            Stage::Unsent(_, entry) => self.resend(entry),
+            Stage::Unsent(_, entry) => Some(entry),
             Stage::Stored(_) => {
                 upload.error = None;
-                self.file_tickets.renew();
+                self.tickets.renew();
+                None
             }
         }
     }
 
-    pub(crate) fn cancel_upload(&mut self, id: UploadId) {
+    pub(crate) fn cancel_upload(&mut self, id: UploadId, conversations: &mut Conversations) {
         let Some(upload) = self.uploads.get_mut(id) else { return };
         upload.is_cancelled = true;
         if let Stage::Unsent(ticket, entry) = upload.stage
-            && let Some(conversation) = self.conversations.get_mut(&upload.conv)
-            && conversation.lines.take_outgoing(ticket).is_none()
-            && conversation.lines.get(entry).is_some_and(|entry| entry.key.is_none())
+            && let Some(conversation) = conversations.get_mut(&upload.conv)
+            && conversation.timeline.take_outgoing(ticket).is_none()
+            && conversation.timeline.get(entry).is_some_and(|entry| entry.key.is_none())
         {
-            conversation.lines.remove(entry);
+            conversation.timeline.remove(entry);
         }
     }
 
     /// Follows the uploads' messages, and drops the uploads that have ended.
-    pub(crate) fn advance_uploads(&mut self) {
+    pub(crate) fn advance_uploads(
+        &mut self,
+        messages: &Messages,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         let mut pending = std::mem::take(&mut self.uploads.pending);
         let before = pending.len();
-        pending.retain_mut(|upload| self.advance_upload(upload));
-        self.changed |= pending.len() != before;
+        pending.retain_mut(|upload| self.advance_upload(upload, messages, conversations, session));
+        conversations.mark_changed(pending.len() != before);
         self.uploads.pending = pending;
     }
 
     /// Returns whether the upload goes on.
-    fn advance_upload(&mut self, upload: &mut PendingUpload) -> bool {
+    fn advance_upload(
+        &mut self,
+        upload: &mut PendingUpload,
+        messages: &Messages,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) -> bool {
         if let Stage::Unsent(ticket, entry) = upload.stage {
-            let entry = self.conversations.get(&upload.conv).and_then(|c| c.lines.get(entry));
+            let entry = conversations.get(&upload.conv).and_then(|c| c.timeline.get(entry));
             // Even a message that was given up can turn out to be stored.
             let Some(message) = entry.and_then(RawEntry::message) else {
-                return entry.is_some() || self.saying.contains_key(&ticket);
+                return entry.is_some() || conversations.outbox.contains(ticket);
             };
             (upload.stage, upload.error) =
-                (Stage::Stored(self.identity(upload.conv, message)), None);
+                (Stage::Stored(session.identity(upload.conv, message)), None);
         }
         let Some(message) = upload.message() else { return true };
         // A resumed upload can precede the list of conversations.
-        upload.conv = self.conversation_in(message.room).unwrap_or(upload.conv);
+        upload.conv = conversations.in_room(message.room, session).unwrap_or(upload.conv);
         if upload.is_cancelled {
-            self.change_in(upload.conv, message, Change::Delete);
+            change_in(upload.conv, message, Change::Delete, session);
             return false;
         }
-        self.file_tickets.want(message);
-        self.file_tickets.get(Some(message)).1 != FileStatus::Replicated
-            && !self.deleted.contains(&message)
+        self.tickets.want(message);
+        self.tickets.get(Some(message)).1 != FileStatus::Replicated
+            && !messages.deleted().contains(&message)
     }
 }

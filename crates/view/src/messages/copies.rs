@@ -6,18 +6,22 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, RoomId};
+use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::time::Key;
 use chatty_core::types::message::{Annotations, MessageRef, MessageUpdate};
 use chatty_core::types::sort;
 
-use super::composer::Mode;
-use crate::conversations::entry_text;
-use crate::conversations::state::{Conversation, room_of};
+use crate::composer::modes::Mode;
+use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{NewerEntries, RawEntry, Timeline};
+use crate::conversations::{Conversations, entry_text};
+use crate::files::Files;
+use crate::messages::Messages;
 use crate::model::{ConversationId, EntryId, EntryKind};
-use crate::view::View;
+use crate::navigation::Navigation;
+use crate::search::Searcher;
+use crate::session::Session;
 
 /// How many deleted messages are remembered, and how many erased accounts.
 const DELETED_MAX: usize = 16_384;
@@ -62,22 +66,24 @@ pub(crate) type Referenced = BTreeMap<MessageRef, Option<RawEntry>>;
 impl Conversation {
     /// Its timeline, and that of its open thread.
     pub(crate) fn timelines(&self) -> impl Iterator<Item = &Timeline> {
-        [&self.lines].into_iter().chain(self.thread.as_ref().map(|thread| &thread.replies))
+        [&self.timeline].into_iter().chain(self.thread.as_ref().map(|thread| &thread.replies))
     }
 
     pub(crate) fn timelines_mut(&mut self) -> impl Iterator<Item = &mut Timeline> {
-        [&mut self.lines].into_iter().chain(self.thread.as_mut().map(|thread| &mut thread.replies))
+        [&mut self.timeline]
+            .into_iter()
+            .chain(self.thread.as_mut().map(|thread| &mut thread.replies))
     }
 
     /// Any copy of a message.
     pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
-        let loaded = self.timelines().find_map(|lines| lines.message(message));
+        let loaded = self.timelines().find_map(|timeline| timeline.message(message));
         loaded.or_else(|| self.referenced.get(&message)?.as_ref())
     }
 
     /// The entry that a front end refers to.
     pub(crate) fn entry(&self, id: EntryId) -> Option<&RawEntry> {
-        let loaded = self.timelines().find_map(|lines| lines.get(id));
+        let loaded = self.timelines().find_map(|timeline| timeline.get(id));
         loaded.or_else(|| self.referenced.values().flatten().find(|entry| entry.id == id))
     }
 
@@ -88,26 +94,25 @@ impl Conversation {
     }
 }
 
-impl View {
-    /// The listed conversation that is stored under this room ID.
-    pub(crate) fn conversation_in(&self, room: RoomId) -> Option<ConversationId> {
-        if self.conversations.contains_key(&ConversationId::Room(room)) {
-            return Some(ConversationId::Room(room));
-        }
-        let directs = self.conversations.range(ConversationId::Person(AccountId::new(0))..);
-        directs.map(|(conv, _)| *conv).find(|conv| room_of(*conv, self.me()) == room)
-    }
-
+impl Messages {
     /// The entry for an event, unless users do not see it or it is known to be deleted.
-    pub(crate) fn entry_of(&mut self, conv: ConversationId, line: &Line) -> Option<RawEntry> {
+    pub(crate) fn entry_of(
+        &self,
+        conv: ConversationId,
+        line: &Line,
+        files: &mut Files,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> Option<RawEntry> {
         if line.identity().is_some_and(|message| self.deleted.contains(&message)) {
             return None;
         }
-        let mut entry = entry_text::entry(self.next_entry_id(), line, self.client.account())?;
+        let mut entry =
+            entry_text::entry(conversations.next_entry_id(), line, session.client().account())?;
         if entry.file.is_some() {
-            self.file_tickets.check();
+            files.tickets.check();
         }
-        let conversation = self.conversations.get(&conv);
+        let conversation = conversations.get(&conv);
         if let Some(held) = entry.message().and_then(|message| conversation?.message(message)) {
             entry.keep_later_edit(held);
         }
@@ -119,104 +124,116 @@ impl View {
         &mut self,
         conv: ConversationId,
         lines: &[Line],
+        files: &mut Files,
+        conversations: &mut Conversations,
+        session: &Session,
     ) -> Vec<(Key, RawEntry)> {
         self.refresher.check(conv);
-        lines.iter().filter_map(|line| Some((line.key(), self.entry_of(conv, line)?))).collect()
+        lines
+            .iter()
+            .filter_map(|line| {
+                Some((line.key(), self.entry_of(conv, line, files, conversations, session)?))
+            })
+            .collect()
     }
 
     /// Updates the copies of a message that the server has sent, for whatever reason.
-    pub(crate) fn absorb(&mut self, line: &Line) {
+    pub(crate) fn absorb(
+        &self,
+        line: &Line,
+        files: &mut Files,
+        search: &mut Searcher,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
         let Some(message) = line.identity() else { return };
         let annotations = line.event.details().annotations.unwrap_or_default();
-        self.changed |= self.update_hit(message, &annotations);
-        let Some(conv) = self.conversation_of(line) else { return };
-        let conversation = self.conversations.get(&conv);
+        conversations.mark_changed(search.update_hit(message, &annotations));
+        let Some(conv) = session.conversation_of(line) else { return };
+        let conversation = conversations.get(&conv);
         if conversation.is_some_and(|c| c.referenced.get(&message.into()) == Some(&None)) {
-            let entry = self.entry_of(conv, line);
-            if let Some(conversation) = self.conversations.get_mut(&conv) {
+            let entry = self.entry_of(conv, line, files, conversations, session);
+            if let Some(conversation) = conversations.get_mut(&conv) {
                 conversation.referenced.insert(message.into(), entry);
             }
-            self.changed = true;
+            conversations.mark_changed(true);
         }
-        self.annotate(conv, message.into(), &annotations);
+        annotate(conv, message.into(), &annotations, conversations);
     }
 
-    pub(super) fn on_message_update(&mut self, update: &MessageUpdate) {
+    pub(crate) fn on_update(
+        &mut self,
+        update: &MessageUpdate,
+        navigation: &mut Navigation,
+        search: &mut Searcher,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         let MessageUpdate { message, annotations, .. } = update;
         if annotations.is_deleted {
-            return self.on_deleted(*message);
+            return self.on_deleted(*message, navigation, search, conversations, session);
         }
-        self.update_hit(*message, annotations);
-        let Some(conv) = self.conversation_in(message.room) else { return };
-        self.annotate(conv, (*message).into(), annotations);
+        search.update_hit(*message, annotations);
+        let Some(conv) = conversations.in_room(message.room, session) else { return };
+        annotate(conv, (*message).into(), annotations, conversations);
         // After a gap, the client holds back the pages that it has read, and this message may be on one.
-        if self.client.is_rereading() {
-            self.mark_all_stale(conv);
+        if session.client().is_rereading() {
+            self.mark_all_stale(conv, conversations);
         }
     }
 
-    fn annotate(&mut self, conv: ConversationId, message: MessageRef, annotations: &Annotations) {
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        conversation.staleness.settle(message);
-        for lines in conversation.timelines_mut() {
-            if let Some(entry) = lines.message_mut(message.author, message.mid) {
-                self.changed |= entry.annotate(annotations);
-            }
-        }
-        if let Some(Some(entry)) = conversation.referenced.get_mut(&message) {
-            self.changed |= entry.annotate(annotations);
-        }
-    }
-
-    pub(super) fn on_deleted(&mut self, message: Identity) {
+    pub(crate) fn on_deleted(
+        &mut self,
+        message: Identity,
+        navigation: &mut Navigation,
+        search: &mut Searcher,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         self.deleted.insert(message);
-        self.drop_deleted_hits();
-        if let Some(conv) = self.conversation_in(message.room) {
-            self.remove_copies(conv, message.into());
+        search.drop_deleted_hits(&self.deleted);
+        if let Some(conv) = conversations.in_room(message.room, session) {
+            remove_copies(conv, message.into(), navigation, conversations, session);
         }
     }
 
     /// Removes all messages of an account that was deleted with them.
-    pub(super) fn on_erased(&mut self, account: AccountId) {
+    pub(super) fn on_erased(
+        &mut self,
+        account: AccountId,
+        navigation: &mut Navigation,
+        search: &mut Searcher,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         self.deleted.insert_account(account);
-        self.drop_deleted_hits();
-        let held = self.conversations.iter().flat_map(|(conv, conversation)| {
+        search.drop_deleted_hits(&self.deleted);
+        let held = conversations.iter().flat_map(|(conv, conversation)| {
             let theirs = conversation.held().into_iter().filter(|held| held.author == account);
             theirs.map(|message| (*conv, message))
         });
         for (conv, message) in Vec::from_iter(held) {
-            self.remove_copies(conv, message);
-        }
-    }
-
-    fn remove_copies(&mut self, conv: ConversationId, message: MessageRef) {
-        let unsent = self.client.ticket_of(message.mid).filter(|_| message.author == self.me());
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        conversation.timelines_mut().for_each(|lines| lines.delete(message));
-        conversation.referenced.remove(&message);
-        conversation.staleness.settle(message);
-        if let Some(ticket) = unsent {
-            conversation.lines.take_outgoing(ticket);
-        }
-        let lines = &conversation.lines;
-        let has_lost_place = lines.below() == NewerEntries::Evicted && lines.newest().is_none();
-        if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == message)
-        {
-            conversation.end_composer_mode();
-            let text = "The message that you were editing was deleted.";
-            self.show_note(conv, EntryKind::Info, text.into());
-        }
-        if has_lost_place {
-            self.jump_to_latest(conv);
+            remove_copies(conv, message, navigation, conversations, session);
         }
     }
 
     /// Shows the pinned messages in a note that follows their edits and deletions. It replaces the previous one.
-    pub(crate) fn show_pins(&mut self, conv: ConversationId, lines: &[Line]) {
-        let entries = self.entries_of(conv, lines);
-        let note =
-            entry_text::note(self.next_entry_id(), EntryKind::Info, String::new(), self.clock_ms());
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+    pub(crate) fn show_pins(
+        &mut self,
+        conv: ConversationId,
+        lines: &[Line],
+        files: &mut Files,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let entries = self.entries_of(conv, lines, files, conversations, session);
+        let note = entry_text::note(
+            conversations.next_entry_id(),
+            EntryKind::Info,
+            String::new(),
+            session.clock_ms(),
+        );
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
         let mut pinned = Vec::new();
         for (_, entry) in entries {
             if let Some(message) = entry.message() {
@@ -225,8 +242,56 @@ impl View {
             }
         }
         if let Some((previous, _)) = conversation.pins_note.replace((note.id, pinned)) {
-            conversation.lines.remove(previous);
+            conversation.timeline.remove(previous);
         }
-        conversation.lines.note(note);
+        conversation.timeline.note(note);
+    }
+}
+
+fn annotate(
+    conv: ConversationId,
+    message: MessageRef,
+    annotations: &Annotations,
+    conversations: &mut Conversations,
+) {
+    let Some(conversation) = conversations.get_mut(&conv) else { return };
+    conversation.staleness.settle(message);
+    let mut has_changed = false;
+    for timeline in conversation.timelines_mut() {
+        if let Some(entry) = timeline.message_mut(message.author, message.mid) {
+            has_changed |= entry.annotate(annotations);
+        }
+    }
+    if let Some(Some(entry)) = conversation.referenced.get_mut(&message) {
+        has_changed |= entry.annotate(annotations);
+    }
+    conversations.mark_changed(has_changed);
+}
+
+fn remove_copies(
+    conv: ConversationId,
+    message: MessageRef,
+    navigation: &mut Navigation,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    let unsent = session.client().ticket_of(message.mid).filter(|_| message.author == session.me());
+    let Some(conversation) = conversations.get_mut(&conv) else { return };
+    conversation.timelines_mut().for_each(|timeline| timeline.delete(message));
+    conversation.referenced.remove(&message);
+    conversation.staleness.settle(message);
+    if let Some(ticket) = unsent {
+        conversation.timeline.take_outgoing(ticket);
+    }
+    let timeline = &conversation.timeline;
+    let has_lost_position =
+        timeline.below() == NewerEntries::Evicted && timeline.newest().is_none();
+    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == message) {
+        conversation.end_composer_mode();
+        let text = "The message that you were editing was deleted.";
+        conversations.show_note(conv, EntryKind::Info, text.into(), session);
+    }
+    if has_lost_position {
+        navigation.jump_to_latest(conv, conversations, session);
     }
 }

@@ -1,36 +1,25 @@
-//! What happens to messages after they are sent: edits, deletions, reactions, replies and threads, and the ways to find
-//! them again, which are links and search. Also typing indicators.
+//! What happens to messages after they are sent: edits, deletions, reactions, replies and threads, and links to them.
 //!
 //! A message can be held in several places at once. [`copies`] applies each change to all of them, and [`refresh`]
 //! reads them again when changes may have been missed.
 
 pub(crate) mod actions;
-pub(crate) mod composer;
 pub(crate) mod copies;
-pub(crate) mod jump;
 pub(crate) mod link;
 pub(crate) mod refresh;
-mod render;
-pub(crate) mod search;
 pub(crate) mod thread;
-pub(crate) mod typing;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::admin::identities::OwnIdentities;
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::files::FileTickets;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::chat::features::timeline::search::SearchResults;
-use chatty_core::chat::features::timeline::typing::Typing;
-use chatty_core::client::{Answer, Failure, Ticket};
-use chatty_core::session::{Fact, Page};
+use chatty_core::id::AccountId;
 use chatty_core::time::Key;
-use chatty_core::types::message::{MessageRef, MessageUpdate};
+use chatty_core::types::message::MessageRef;
 
 use crate::conversations::state::room_of;
+use crate::messages::copies::Deleted;
+use crate::messages::refresh::Refresher;
 use crate::model::ConversationId;
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// Why a request about messages was sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,59 +42,36 @@ pub(crate) enum MessageRequest {
     CheckUpload(u64),
 }
 
-impl View {
-    pub(crate) fn read_messages(
-        &mut self,
-        conv: ConversationId,
-        purpose: MessageRequest,
-        selection: Selection,
-    ) {
-        let read = ReadMessages::new(room_of(conv, self.me()), selection);
-        self.request_feature(conv, RequestPurpose::Messages(purpose), &read);
+/// Keeps the loaded messages current, and knows which of them the user can change.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Messages {
+    deleted: Deleted,
+    pub(crate) refresher: Refresher,
+    /// The imported identities whose messages are the user's own.
+    own_identities: Vec<AccountId>,
+}
+
+impl Messages {
+    pub(crate) const fn deleted(&self) -> &Deleted {
+        &self.deleted
     }
 
-    pub(crate) fn on_message_response(
-        &mut self,
-        ticket: Ticket,
-        conv: ConversationId,
-        purpose: MessageRequest,
-        response: Result<&Answer, &Failure>,
-    ) {
-        let page: Result<&Page, Option<&Failure>> = match response {
-            Ok(Answer::Page(page)) => Ok(page),
-            other => Err(other.err()),
-        };
-        match purpose {
-            MessageRequest::Change(message, change) => {
-                self.on_changed(conv, message, change, response.err());
-            }
-            MessageRequest::Refresh(messages) => self.on_refreshed(conv, &messages, page),
-            MessageRequest::Replies(root, before) => self.on_replies(conv, root, before, page),
-            MessageRequest::Jump => self.on_jump_target(ticket, page),
-            MessageRequest::Newer(after) => self.on_newer_page(conv, after, page),
-            MessageRequest::Search => self.on_search_done(ticket, response.err()),
-            MessageRequest::FileTickets => self.file_tickets.on_response(),
-            MessageRequest::CheckUpload(size) => self.uploads.on_checked(size, response.err()),
-        }
+    pub(crate) fn set_own_identities(&mut self, identities: Vec<AccountId>) {
+        self.own_identities = identities;
     }
 
-    /// Handles an update if it is about messages, and returns whether it was.
-    pub(crate) fn on_message_fact(&mut self, fact: &Fact) -> bool {
-        if let Some(update) = MessageUpdate::read(fact) {
-            self.on_message_update(&update);
-        } else if let Some(stale) = MessagesStale::read(fact) {
-            self.on_messages_stale(stale);
-        } else if let Some(own) = OwnIdentities::read(fact) {
-            self.own_identities = own.identities;
-        } else if let Some(typing) = Typing::read(fact) {
-            self.on_typing(typing);
-        } else if let Some(results) = SearchResults::read(fact) {
-            self.on_search_results(results);
-        } else if let Some(tickets) = FileTickets::read(fact) {
-            self.file_tickets.on_tickets(self.now, tickets);
-        } else {
-            return false;
-        }
-        true
+    /// Forgets what belongs to the previous account. Deletions hold for every account.
+    pub(crate) fn reset(&mut self) {
+        (self.refresher, self.own_identities) = Default::default();
     }
+}
+
+pub(crate) fn read_messages(
+    conv: ConversationId,
+    purpose: MessageRequest,
+    selection: Selection,
+    session: &mut Session,
+) {
+    let read = ReadMessages::new(room_of(conv, session.me()), selection);
+    session.request_feature(conv, RequestPurpose::Messages(purpose), &read);
 }

@@ -13,12 +13,17 @@ use chatty_core::time::Time;
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::sort;
 
-use super::MessageRequest;
-use super::composer::Mode;
+use crate::composer::modes::Mode;
+use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus, room_of};
 use crate::conversations::timeline::Timeline;
+use crate::files::Files;
+use crate::messages::thread::load_replies;
+use crate::messages::{MessageRequest, Messages, read_messages};
 use crate::model::ConversationId;
-use crate::view::View;
+use crate::navigation::Navigation;
+use crate::search::Searcher;
+use crate::session::Session;
 
 /// The delay before a read is repeated, and the time that the echo of an acknowledged message has to arrive.
 const LATER: Duration = Duration::from_secs(1);
@@ -86,12 +91,12 @@ impl Conversation {
             _ => None,
         };
         let root = self.thread.as_ref().map(|thread| thread.root);
-        let pins = self.pins_note.iter().filter(|(note, _)| self.lines.get(*note).is_some());
+        let pins = self.pins_note.iter().filter(|(note, _)| self.timeline.get(*note).is_some());
         let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
         let all = parents.chain(answered).chain(root).chain(pins);
-        sort::set_of(
-            all.filter(|message| self.timelines().all(|lines| lines.message(*message).is_none())),
-        )
+        sort::set_of(all.filter(|message| {
+            self.timelines().all(|timeline| timeline.message(*message).is_none())
+        }))
     }
 
     /// Marks the messages that it holds now as outdated.
@@ -103,37 +108,52 @@ impl Conversation {
     }
 }
 
-impl View {
-    pub(super) fn on_messages_stale(&mut self, stale: MessagesStale) {
+impl Messages {
+    pub(crate) fn on_stale(
+        &mut self,
+        stale: MessagesStale,
+        navigation: &mut Navigation,
+        search: &mut Searcher,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         if let Some(account) = stale.erased {
-            self.on_erased(account);
+            self.on_erased(account, navigation, search, conversations, session);
         }
         let affected = match stale.room {
-            Some(room) => Vec::from_iter(self.conversation_in(room)),
-            None => self.conversations.keys().copied().collect(),
+            Some(room) => Vec::from_iter(conversations.in_room(room, session)),
+            None => conversations.iter().map(|(conv, _)| *conv).collect(),
         };
-        affected.into_iter().for_each(|conv| self.mark_all_stale(conv));
-        self.repeat_search(stale.room);
+        affected.into_iter().for_each(|conv| self.mark_all_stale(conv, conversations));
+        search.repeat(stale.room, session);
     }
 
-    pub(super) fn mark_all_stale(&mut self, conv: ConversationId) {
-        if let Some(conversation) = self.conversations.get_mut(&conv) {
+    pub(super) fn mark_all_stale(
+        &mut self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+    ) {
+        if let Some(conversation) = conversations.get_mut(&conv) {
             conversation.staleness.is_all = true;
             self.refresher.check(conv);
         }
     }
 
     /// Handles a room that the server has opened. No updates arrived while it was closed.
-    pub(crate) fn on_subscribed(&mut self, conv: ConversationId) {
-        if let Some(conversation) = self.conversations.get_mut(&conv) {
+    pub(crate) fn on_subscribed(
+        &mut self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+    ) {
+        if let Some(conversation) = conversations.get_mut(&conv) {
             conversation.distrust();
             self.refresher.check(conv);
         }
     }
 
     /// Asks a new server for the messages that the previous one lacked.
-    pub(crate) fn retry_unanswered(&mut self) {
-        for (conv, conversation) in &mut self.conversations {
+    pub(crate) fn retry_unanswered(&mut self, conversations: &mut Conversations) {
+        for (conv, conversation) in conversations.iter_mut() {
             let Staleness { messages, unanswered, .. } = &mut conversation.staleness;
             if !unanswered.is_empty() {
                 messages.extend(std::mem::take(unanswered));
@@ -143,26 +163,34 @@ impl View {
     }
 
     /// Sends the next read, if one is due.
-    pub(crate) fn refresh_messages(&mut self) {
-        if self.refresher.due.is_empty() || !self.has_annotations() || self.client.is_rereading() {
+    pub(crate) fn refresh(&mut self, conversations: &mut Conversations, session: &mut Session) {
+        if self.refresher.due.is_empty()
+            || !session.has_annotations()
+            || session.client().is_rereading()
+        {
             return;
         }
         while !self.refresher.is_reading {
-            let active = self.active.and_then(|conv| self.refresher.due.take(&conv));
+            let active = conversations.active_id().and_then(|conv| self.refresher.due.take(&conv));
             let Some(conv) = active.or_else(|| self.refresher.due.pop_first()) else { return };
-            let messages = self.messages_to_read(conv);
+            let messages = self.messages_to_read(conv, conversations, session);
             if !messages.is_empty() {
                 self.refresher.is_reading = true;
                 let selection = Selection::These(messages.clone());
-                self.read_messages(conv, MessageRequest::Refresh(messages), selection);
+                read_messages(conv, MessageRequest::Refresh(messages), selection, session);
             }
         }
     }
 
     /// The next messages to read for a conversation, newest first.
-    fn messages_to_read(&mut self, conv: ConversationId) -> Vec<MessageRef> {
-        let room = room_of(conv, self.me());
-        let Some(c) = self.conversations.get_mut(&conv) else { return Vec::new() };
+    fn messages_to_read(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) -> Vec<MessageRef> {
+        let room = room_of(conv, session.me());
+        let Some(c) = conversations.get_mut(&conv) else { return Vec::new() };
         // A room is checked when it opens. Direct conversations always get updates.
         if matches!(conv, ConversationId::Room(_)) && c.status != ConversationStatus::Open {
             return Vec::new();
@@ -182,25 +210,31 @@ impl View {
         });
         needed.extend(&c.staleness.messages);
         if c.thread.as_ref().is_some_and(|thread| thread.is_stale) {
-            self.load_replies(conv, None);
+            load_replies(conv, None, conversations, session);
         }
         needed.into_iter().rev().take(SELECTED_MAX).collect()
     }
 
     /// Handles the response to a read. The messages in it, and the updates before it, are already applied to the copies.
-    pub(super) fn on_refreshed(
+    pub(crate) fn on_refreshed(
         &mut self,
         conv: ConversationId,
         requested: &[MessageRef],
         page: Result<&Page, Option<&Failure>>,
+        files: &mut Files,
+        conversations: &mut Conversations,
+        session: &Session,
     ) {
         self.refresher.is_reading = false;
         if page.is_err_and(|failure| failure.is_some_and(is_temporary)) {
-            return self.refresher.check_later(self.now, conv);
+            return self.refresher.check_later(session.now(), conv);
         }
         let lines = page.map_or(&[][..], |page| page.lines.as_slice());
-        let (entries, room) = (self.entries_of(conv, lines), room_of(conv, self.me()));
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let (entries, room) = (
+            self.entries_of(conv, lines, files, conversations, session),
+            room_of(conv, session.me()),
+        );
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
         let mut missing = sort::set_of(requested.iter().copied());
         for (_, entry) in entries {
             let Some(message) = entry.message().filter(|message| missing.remove(message)) else {
@@ -231,6 +265,6 @@ impl View {
 }
 
 /// Whether the same request may succeed soon.
-pub(super) fn is_temporary(failure: &Failure) -> bool {
+pub(crate) fn is_temporary(failure: &Failure) -> bool {
     matches!(failure, Failure::TimedOut | Failure::Refused(Code::Busy, _))
 }

@@ -186,7 +186,7 @@ pub struct AccountState {
     pub identities: Vec<IdentitySummary>,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
-    pub(crate) begun: PasswordChange,
+    pub(crate) password_change: PasswordChange,
 }
 
 /// The status of an [`AccountAction`].

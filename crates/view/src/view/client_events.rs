@@ -1,83 +1,73 @@
 //! Handles what the servers send: client events, timeline entries and feature updates.
 
 use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::settings::Settings;
+use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::admin::server_list::ServersUpdate;
 use chatty_core::chat::features::members::member_list::MembersUpdate;
 use chatty_core::chat::features::room::policy::RoomDetails;
-use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::conversations::{ConversationsUpdate, LastMessage};
+use chatty_core::chat::features::timeline::files::FileTickets;
 use chatty_core::chat::features::timeline::pins::PinCount;
+use chatty_core::chat::features::timeline::search::SearchResults;
+use chatty_core::chat::features::timeline::typing::Typing;
 use chatty_core::client::ClientEvent;
 use chatty_core::event::Body;
 use chatty_core::session::Fact;
-use chatty_core::types::sort;
+use chatty_core::types::message::MessageUpdate;
 
-use super::{Following, View};
 use crate::commands::format;
+use crate::commands::moderation::on_room_details;
 use crate::connection;
-use crate::conversations::state::Conversation;
-use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, RawEntry};
-use crate::model::{AccountState, ConversationId, EntryKind, RequestStatus};
-use crate::requests::RequestPurpose;
+use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
+use crate::model::{ConversationId, EntryKind};
+use crate::view::View;
 
 impl View {
     pub(super) fn on_event(&mut self, event: ClientEvent) {
         match event {
             ClientEvent::Attached(attached) => {
-                self.connection.attached();
-                let before = self.account.replace(attached.account);
-                if before.is_some_and(|before| before != attached.account) {
+                if self.session.attach_as(attached.account) {
                     self.reset_for_new_account();
                 }
-                if self.account_state.status == RequestStatus::LoggingIn {
-                    self.account_state.status = RequestStatus::Done;
-                }
-                self.following = Following::Requested;
-                let front = self.follow_account();
-                self.watch(front);
-                self.open_link(front);
-                self.is_seen_away = false;
-                if let Some(why) = self.away.clone() {
-                    let away =
-                        chatty_core::chat::features::members::away::SetAway { why: Some(why) };
-                    self.request_feature(front, RequestPurpose::Nothing, &away);
-                }
-                self.resend_marks(attached.outage.unwrap_or_default());
-                self.retry_unanswered();
-                self.file_tickets.renew();
+                let active = self.navigation.active_or_landing(&self.conversations);
+                self.follower.on_attached(active, &mut self.conversations, &mut self.session);
+                self.account.on_attached(active, &mut self.session);
+                self.reading.resend_marks(
+                    attached.outage.unwrap_or_default(),
+                    &mut self.conversations,
+                    &self.session,
+                );
+                self.messages.retry_unanswered(&mut self.conversations);
+                self.files.tickets.renew();
                 self.resume_after_login();
             }
-            ClientEvent::Lost { server, why } => {
-                self.connection.lost(self.now, server.as_str(), &why)
-            }
-            ClientEvent::Unreachable { addr, why } => {
-                self.connection.unreachable(self.now, &addr, &why)
-            }
-            ClientEvent::Held { server, why } => {
-                self.connection.add(server.as_str(), &why);
-                self.show_in_active(EntryKind::Error, connection::held(server.as_str(), &why));
+            ClientEvent::Lost { .. } | ClientEvent::Unreachable { .. } => {}
+            ClientEvent::Held { server, why: reason } => {
+                self.show_in_active(EntryKind::Error, connection::held(server.as_str(), &reason));
             }
             ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
-                self.last_reported = Some(line.key());
                 self.on_entry(&line);
-                self.on_topic(&line);
+                self.conversations.on_topic(&line, &mut self.session);
             }
-            ClientEvent::Message(state) => self.on_delivery_state(&state),
+            ClientEvent::Message(state) => self.conversations.on_delivery_state(
+                &state,
+                &mut self.files,
+                &mut self.messages,
+                &self.session,
+            ),
             ClientEvent::Answered { ticket, answer } => self.on_answer(ticket, answer),
             ClientEvent::Failed { ticket, failure } => self.on_failed(ticket, &failure),
-            ClientEvent::RoomClosed(closed) => self.on_closed(&closed),
+            ClientEvent::RoomClosed(closed) => self.conversations.on_closed(&closed, &self.session),
             ClientEvent::Named { nick, taken } => {
                 self.show_in_active(EntryKind::Info, format::nick_changed(&nick, taken.as_deref()));
             }
-            ClientEvent::Notice(why) if self.account_state.status == RequestStatus::LoggingIn => {
-                self.account_state.status = RequestStatus::Failed(why);
+            ClientEvent::Notice(text) => {
+                self.account.on_notice(text, &mut self.conversations, &self.session)
             }
-            ClientEvent::Notice(text) | ClientEvent::Unkept(text) => {
-                self.show_in_active(EntryKind::Error, text);
-            }
-            ClientEvent::Ended(why) => {
-                self.connection.ended(why.map(|why| why.to_string()).unwrap_or_default());
-                self.discard_ahead();
+            ClientEvent::Unkept(text) => self.show_in_active(EntryKind::Error, text),
+            ClientEvent::Ended(_) => {
+                self.composer.discard_ahead(&mut self.conversations, &self.session);
                 self.keep();
             }
             ClientEvent::Kept(_) => return,
@@ -87,31 +77,29 @@ impl View {
 
     /// Clears all state after a login to another account.
     fn reset_for_new_account(&mut self) {
-        self.conversations.clear();
-        self.closed_directs.clear();
-        self.opened_groups.clear();
-        (self.active, self.away) = (None, None);
-        self.discard_ahead();
-        self.account_state =
-            AccountState { status: self.account_state.status.clone(), ..AccountState::default() };
-        self.settings.clear();
-        self.notify_all.clear();
-        self.own_identities.clear();
-        self.push.reset_for_new_account();
-        self.requests.clear();
-        self.saying.clear();
-        self.orphaned.clear();
-        (self.refresher, self.typists) = Default::default();
-        (self.file_tickets, self.uploads) = Default::default();
-        (self.jump, self.focus, self.search) = (None, None, None);
-        self.save_later();
+        self.conversations.reset();
+        self.composer.discard_ahead(&mut self.conversations, &self.session);
+        self.account.reset();
+        self.push.reset();
+        self.messages.reset();
+        self.navigation.reset();
+        self.search.close();
+        (self.preferences, self.typists, self.files) = Default::default();
+        self.composer.save_later(&self.session);
     }
 
-    pub(super) fn on_update(&mut self, fact: &Fact) {
-        if let Some(mine) = ConversationsUpdate::read(fact) {
-            self.on_conversations(mine);
-        } else if let Some(people) = MembersUpdate::read(fact) {
-            self.sync_own_away(&people);
+    pub(super) fn on_update(&mut self, update: &Fact) {
+        if let Some(list) = ConversationsUpdate::read(update) {
+            self.follower.on_conversations(
+                list,
+                &self.reading,
+                &self.preferences,
+                &mut self.outputs,
+                &mut self.conversations,
+                &mut self.session,
+            );
+        } else if let Some(people) = MembersUpdate::read(update) {
+            self.account.sync_own_away(&people, &self.session);
             if let Some(conversation) =
                 self.conversations.get_mut(&ConversationId::Room(people.room))
             {
@@ -120,144 +108,158 @@ impl View {
                 conversation.members =
                     crate::model::MemberList { total: count, online: here, people };
             }
-        } else if let Some(Settings { mut settings }) = Settings::read(fact) {
-            sort::by(&mut settings, Ord::cmp);
-            self.settings = settings;
-        } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(fact) {
-            self.servers = servers;
-        } else if let Some(is) = RoomDetails::read(fact) {
-            self.on_room_details(is);
-        } else if let Some(pinned) = PinCount::read(fact)
+        } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(update) {
+            self.session.set_servers(servers);
+        } else if let Some(is) = RoomDetails::read(update) {
+            on_room_details(is, &mut self.conversations, &self.session);
+        } else if let Some(pinned) = PinCount::read(update)
             && let Some(conversation) =
                 self.conversations.get_mut(&ConversationId::Room(pinned.room))
         {
             conversation.pins = pinned.lines;
-        } else if !self.on_push_fact(fact) && !self.on_message_fact(fact) {
-            self.on_account_update(fact);
+        } else if !self.preferences.on_update(update)
+            && !self.push.on_update(update)
+            && !self.route_message_update(update)
+        {
+            self.account.on_update(update, &mut self.session);
         }
         self.changed = true;
     }
 
     fn on_entry(&mut self, line: &chatty_core::session::Line) {
-        let me = self.me();
-        let conv = self.conversation_of(line);
-        let Some(mut entry) = self.entry_of(conv.unwrap_or_default(), line) else { return };
-        let Some(conv) = conv else {
-            return self.on_nick_changed(line, entry);
+        let me = self.session.me();
+        let conv = self.session.conversation_of(line);
+        let Some(mut entry) = self.messages.entry_of(
+            conv.unwrap_or_default(),
+            line,
+            &mut self.files,
+            &mut self.conversations,
+            &self.session,
+        ) else {
+            return;
         };
-        let own = (line.event.actor == me).then(|| self.client.ticket_of(line.event.mid)).flatten();
+        let Some(conv) = conv else {
+            return self.conversations.on_nick_changed(line, entry);
+        };
+        let own = (line.event.actor == me)
+            .then(|| self.session.client().ticket_of(line.event.mid))
+            .flatten();
         #[cfg(chatty_bugs)]
         let own = match chatty_core::bugs::is_on(chatty_core::bugs::Bug::OwnByText) {
             true if line.event.actor == me => self.own_by_text(conv, &entry.text),
             _ => own,
         };
         let nick = entry.author_label();
-        let front = self.active;
+        let active = self.conversations.active_id();
         // While the front end is hidden its scroll position does not count, so a returning user
         // finds the newest entries.
-        let lowest = self.lowest.filter(|_| self.is_seen(conv));
+        let lowest = self.reading.position_in(conv, &self.conversations);
         let conversation = match conv {
             ConversationId::Room(room) if !self.conversations.contains_key(&conv) => {
                 // Either a program opened it outside this view, or the room was just closed.
-                let Some(name) = self.client.room_name(room).map(str::to_owned) else { return };
-                self.conversation(conv, &name)
+                let Some(name) = self.session.client().room_name(room).map(str::to_owned) else {
+                    return;
+                };
+                self.conversations.get_or_insert(conv, &name)
             }
-            ConversationId::Room(_) => self.conversation(conv, ""),
+            ConversationId::Room(_) => self.conversations.get_or_insert(conv, ""),
             ConversationId::Person(other) if other == line.event.actor => {
-                self.conversation(conv, &nick)
+                self.conversations.get_or_insert(conv, &nick)
             }
-            ConversationId::Person(_) => self.conversation(conv, &other_nick(line)),
+            ConversationId::Person(_) => self.conversations.get_or_insert(conv, &other_nick(line)),
         };
-        if let Some(said) = own.and_then(|ticket| conversation.lines.take_outgoing(ticket)) {
-            (entry.id, entry.state) = (said.id, said.state);
+        if let Some(outgoing) = own.and_then(|ticket| conversation.timeline.take_outgoing(ticket)) {
+            (entry.id, entry.state) = (outgoing.id, outgoing.state);
         }
-        let most = if front == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
+        let limit =
+            if active == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
         let (key, text, by_me) = (line.key(), entry.labelled(&entry.text), line.event.actor == me);
-        let names_me = entry.mentions_me;
-        let is_said = entry.mid.is_some();
+        let mentions_me = entry.mentions_me;
+        let is_message = entry.mid.is_some();
         conversation.add_to_thread(key, &entry);
-        let is_new = conversation.lines.insert_live(key, entry);
+        let is_new = conversation.timeline.insert_live(key, entry);
         conversation.counts.newest = conversation.counts.newest.max(Some(key));
         if is_new && !by_me && conversation.read.is_some_and(|read| key < read) {
             conversation.late = conversation.late.max(Some(key));
         }
-        conversation.lines.trim_around(most, lowest);
+        conversation.timeline.trim_around(limit, lowest);
         // The entry may quote a message that is not loaded, or have displaced one that is quoted.
-        if conversation.lines.had_replies()
+        if conversation.timeline.had_replies()
             || conversation.thread.is_some()
             || conversation.composer_mode.is_some()
             || conversation.pins_note.is_some()
         {
-            self.refresher.check(conv);
+            self.messages.refresher.check(conv);
         }
-        if is_said {
+        if is_message {
             self.typists.stop(conv, line.event.actor);
         }
-        if !is_new || by_me || !is_said || self.is_ignored(line.event.actor) {
+        if !is_new || by_me || !is_message || self.preferences.is_ignored(line.event.actor) {
             return;
         }
-        let is_muted = self.is_muted(conv);
-        let calls = names_me
+        let is_muted = self.preferences.is_muted(conv, &self.session);
+        let notifies = mentions_me
             || (!is_muted
-                && (matches!(conv, ConversationId::Person(_)) || self.has_highlight(&text)));
-        if self.following == Following::No
-            && !self.is_seen(conv)
+                && (matches!(conv, ConversationId::Person(_))
+                    || self.preferences.has_highlight(&text)));
+        if self.follower.counts_locally()
+            && !self.reading.is_seen(conv, &self.conversations)
             && let Some(conversation) = self.conversations.get_mut(&conv)
         {
-            conversation.counts.add(key, calls);
+            conversation.counts.add(key, notifies);
         }
-        if calls || self.notifies_all(conv) {
-            self.notify(conv, key, line.event.wall_ms, nick, text);
-        }
-    }
-
-    /// The conversation that shows an entry, or `None` for a nickname change, which belongs to no
-    /// room.
-    pub(crate) fn conversation_of(
-        &self,
-        line: &chatty_core::session::Line,
-    ) -> Option<ConversationId> {
-        match line.event.body()? {
-            Body::Direct(direct) if line.event.actor == self.me() => {
-                Some(ConversationId::Person(direct.to))
-            }
-            Body::Direct(_) => Some(ConversationId::Person(line.event.actor)),
-            Body::Nick(_) => None,
-            _ => Some(ConversationId::Room(line.event.room)),
+        if notifies || self.preferences.notifies_all(conv, &self.session) {
+            let (account, time_ms) = (line.event.actor, line.event.wall_ms);
+            self.reading.notify(
+                conv,
+                LastMessage { key, account, nick, text, time_ms },
+                &mut self.outputs,
+                &mut self.conversations,
+            );
         }
     }
 
-    /// Shows a nickname change where that user is visible.
-    fn on_nick_changed(&mut self, line: &chatty_core::session::Line, entry: RawEntry) {
-        let account = line.event.actor;
-        // If the servers list the conversation, use their name for it: this event may be late and
-        // carry an older one.
-        if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
-            && conversation.listed_at.is_none()
-            && let Some(Body::Nick(body)) = line.event.body()
-        {
-            conversation.name = body.nick;
-        }
-        let is_there =
-            |c: &Conversation| c.members.people.iter().any(|person| person.account == account);
-        let Some(front) = self.active else { return };
-        let Some(conversation) = self.conversations.get_mut(&front) else { return };
-        if front == ConversationId::Person(account) || is_there(conversation) {
-            conversation.lines.note(RawEntry { key: None, mid: None, ..entry });
-        }
-    }
-}
-
-/// A deliberately injected bug: see `chatty_core::bugs`.
-#[cfg(chatty_bugs)]
-impl View {
     /// The ticket of an outgoing message with the same text.
+    /// A deliberately injected bug: see `chatty_core::bugs`.
+    #[cfg(chatty_bugs)]
     fn own_by_text(&self, conv: ConversationId, text: &str) -> Option<chatty_core::client::Ticket> {
-        let lines = &self.conversations.get(&conv)?.lines;
-        let says = |ticket: &chatty_core::client::Ticket| {
-            lines.clone().take_outgoing(*ticket).is_some_and(|entry| entry.text == text)
+        let timeline = &self.conversations.get(&conv)?.timeline;
+        let has_text = |ticket: &chatty_core::client::Ticket| {
+            timeline.clone().take_outgoing(*ticket).is_some_and(|entry| entry.text == text)
         };
-        self.saying.keys().copied().find(says)
+        self.conversations.outbox.iter().map(|(ticket, _)| ticket).find(has_text)
+    }
+
+    /// Handles an update if it is about messages, and returns whether it was.
+    fn route_message_update(&mut self, received: &Fact) -> bool {
+        if let Some(update) = MessageUpdate::read(received) {
+            self.messages.on_update(
+                &update,
+                &mut self.navigation,
+                &mut self.search,
+                &mut self.conversations,
+                &mut self.session,
+            );
+        } else if let Some(stale) = MessagesStale::read(received) {
+            self.messages.on_stale(
+                stale,
+                &mut self.navigation,
+                &mut self.search,
+                &mut self.conversations,
+                &mut self.session,
+            );
+        } else if let Some(own) = OwnIdentities::read(received) {
+            self.messages.set_own_identities(own.identities);
+        } else if let Some(typing) = Typing::read(received) {
+            self.typists.on_typing(typing, &self.conversations, &self.session);
+        } else if let Some(results) = SearchResults::read(received) {
+            self.search.on_results(results, &self.messages, &self.conversations, &self.session);
+        } else if let Some(tickets) = FileTickets::read(received) {
+            self.files.tickets.on_tickets(self.session.now(), tickets);
+        } else {
+            return false;
+        }
+        true
     }
 }
 

@@ -2,153 +2,79 @@
 
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::client::Ask;
-use chatty_core::id::AccountId;
-use chatty_core::session::{CloseMode, Mode, check_room};
-use chatty_core::types::sort;
+use chatty_core::session::{CloseMode, Line, Mode, check_room};
 
-use super::removal::advice_after_leaving;
-use super::{CONVERSATIONS_MAX, Following, PAGE, View};
+#[cfg(chatty_bugs)]
+use crate::composer::take_draft_along;
+use crate::conversations::removal::advice_after_leaving;
 use crate::conversations::state::{Conversation, ConversationStatus};
-use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, INACTIVE_ENTRIES_MAX, KeepEnd};
+use crate::follower::Following;
 use crate::model::{ConversationId, EntryId, EntryKind};
+use crate::navigation::jump::JumpStep;
+use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
-
-/// The maximum number of rooms open for live events. For the others, the conversation list provides
-/// unread counts.
-const OPEN_MAX: usize = 32;
+use crate::view::{PAGE, View};
 
 impl View {
     /// Switches to a listed conversation, or to a user who appears in the active one.
-    pub(crate) fn go_to(&mut self, conv: ConversationId) {
+    pub(super) fn go_to(&mut self, conv: ConversationId) {
         if let ConversationId::Person(account) = conv
-            && account != self.me()
+            && account != self.session.me()
             && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
-            && let Some(nick) = self.nick_seen(account)
+            && let Some(nick) = self.conversations.nick_seen(account)
         {
-            self.conversation(conv, &nick);
+            self.conversations.get_or_insert(conv, &nick);
         }
         self.activate(conv);
-        self.cancel_lookup();
-    }
-
-    /// The nickname of a member or author in the active conversation.
-    fn nick_seen(&self, account: AccountId) -> Option<String> {
-        let front = self.conversations.get(&self.active?)?;
-        let here = front.members.people.iter().find(|person| person.account == account);
-        let spoke = || {
-            let mut who = front.lines.newest_first().filter_map(|entry| entry.who.as_ref());
-            who.find(|(other, _)| *other == account).map(|(_, nick)| nick.clone())
-        };
-        here.map(|person| person.nick.clone()).or_else(spoke)
+        self.composer.cancel_lookup(&mut self.conversations, &self.session);
     }
 
     /// Makes a conversation active. Only the user does this, apart from once at startup.
-    pub(crate) fn activate(&mut self, conv: ConversationId) {
-        self.visits += 1;
-        self.back_to = None;
-        let visits = self.visits;
+    pub(super) fn activate(&mut self, conv: ConversationId) {
+        self.navigation.visit(conv, &mut self.conversations);
         #[cfg(chatty_bugs)]
-        self.take_draft_along(conv);
+        take_draft_along(conv, &mut self.conversations);
+        let was_active = self.conversations.active_id() == Some(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        conversation.visited = visits;
-        if conversation.draft.is_empty() {
-            conversation.draft = std::mem::take(&mut self.initial_draft);
-        }
-        let lowest = self.lowest;
-        if self.active != Some(conv) {
+        self.composer.hand_over_draft(conversation);
+        let lowest = self.reading.position();
+        if !was_active {
             conversation.divider = conversation.unread_divider();
-            (self.lowest, self.focus) = (None, None);
+            self.reading.forget_position();
+            self.navigation.clear_focus();
         }
-        if let Some(before) = self.active.replace(conv).filter(|before| *before != conv) {
+        if let Some(before) =
+            self.conversations.set_active(Some(conv)).filter(|before| *before != conv)
+        {
             self.deactivate(before, lowest);
         }
-        for (kind, text) in std::mem::take(&mut self.early_notes) {
-            self.show_note(conv, kind, text);
-        }
-        self.open(conv);
-        self.watch(conv);
-        self.save_later();
+        self.conversations.show_early_notes(conv, &self.session);
+        self.conversations.open(conv, &mut self.session);
+        self.follower.watch(conv, &mut self.conversations, &mut self.session);
+        self.composer.save_later(&self.session);
         self.changed = true;
     }
 
-    /// Handles switching away from a conversation. A room that the user was removed from was listed
-    /// only to show them why.
+    /// Handles switching away from a conversation.
     fn deactivate(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
-        let is_used = self.is_used(conv);
-        self.close_thread(conv);
-        self.refresher.check(conv);
-        if self.conversations.get(&conv).is_some_and(|c| c.lines.is_detached()) {
-            self.jump_to_latest(conv);
+        self.messages.close_thread(conv, &mut self.conversations);
+        self.messages.refresher.check(conv);
+        if self.conversations.get(&conv).is_some_and(|c| c.timeline.is_detached()) {
+            self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        // The entries around the scroll position stay, so that a front end can return to it.
-        let below = lowest.map_or(0, |id| conversation.lines.window(0, Some(id), |_| true).newer);
-        conversation.entries_max = (below + INACTIVE_ENTRIES_MAX).min(ACTIVE_ENTRIES_MAX);
-        conversation.lines.trim(conversation.entries_max, KeepEnd::Newest);
-        if let ConversationId::Room(room) = conv
-            && conversation.is_empty_group()
-            && self.opened_groups.len() < CONVERSATIONS_MAX
-        {
-            self.opened_groups.insert(room);
-        }
-        let is_out = matches!(conversation.status, ConversationStatus::Removed(_));
-        if is_out && conversation.listed_at.is_none() && !is_used {
-            self.conversations.remove(&conv);
-        }
-    }
-
-    /// Requests a conversation's entries, if they are not loaded yet.
-    pub(crate) fn open(&mut self, conv: ConversationId) {
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        if conversation.status != ConversationStatus::Listed {
-            return;
-        }
-        conversation.status = ConversationStatus::Opening;
-        match conv {
-            ConversationId::Room(room) => {
-                let (room, mode) = (conversation.room_reference(room), conversation.mode);
-                self.close_idle();
-                let ask = Ask::Open { room, last: PAGE, mode };
-                self.request(conv, RequestPurpose::Open, ask);
-            }
-            ConversationId::Person(_) => self.load_page(conv, None),
-        }
-    }
-
-    /// Closes the least recently active rooms over the limit.
-    fn close_idle(&mut self) {
-        let is_open = |(conv, c): &(&ConversationId, &Conversation)| {
-            matches!(conv, ConversationId::Room(_))
-                && c.status == ConversationStatus::Open
-                && Some(**conv) != self.active
-        };
-        let mut open: Vec<(u64, ConversationId)> =
-            self.conversations.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
-        sort::by(&mut open, Ord::cmp);
-        // A user may visit many rooms while offline, which then all open at once.
-        let over = (open.len() + 1).saturating_sub(OPEN_MAX);
-        for (_, conv) in open.into_iter().take(over) {
-            let (ConversationId::Room(room), Some(conversation)) =
-                (conv, self.conversations.get_mut(&conv))
-            else {
-                return;
-            };
-            conversation.status = ConversationStatus::Listed;
-            let room = conversation.room_reference(room);
-            self.request(conv, RequestPurpose::Nothing, Ask::Close { room, mode: CloseMode::Keep });
-        }
+        self.conversations.shrink(conv, lowest);
     }
 
     /// Opens a session's first conversation: where the account left off, or the landing room.
-    pub(super) fn open_initial(&mut self) {
-        if let Some(front) = self.active {
-            if let Some(conversation) = self.conversations.get_mut(&front)
+    fn open_initial(&mut self) {
+        if let Some(active) = self.conversations.active_id() {
+            if let Some(conversation) = self.conversations.get_mut(&active)
                 && conversation.status == ConversationStatus::Listed
             {
                 conversation.divider = conversation.unread_divider();
             }
-            return self.open(front);
+            return self.conversations.open(active, &mut self.session);
         }
         let first = |(conv, c): &(&ConversationId, &Conversation)| {
             (std::cmp::Reverse(c.counts.mentions), std::cmp::Reverse(c.counts.unread), **conv)
@@ -156,45 +82,51 @@ impl View {
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
             Some(conv) => self.activate(conv),
             None => {
-                let landing = self.landing.clone();
+                let landing = self.navigation.landing().to_owned();
                 self.join(&landing);
             }
         }
     }
 
     /// Joins a room by name and switches to it.
-    pub(crate) fn join(&mut self, name: &str) {
+    pub(super) fn join(&mut self, name: &str) {
         self.join_with(name, None);
     }
 
     /// Like [`Self::join`], presenting a key if there is one.
-    pub(crate) fn join_with(&mut self, name: &str, key: Option<String>) {
-        let conv = self.room_named(name);
-        let conversation = self.conversation(conv, name);
+    pub(super) fn join_with(&mut self, name: &str, key: Option<String>) {
+        let conv = self.conversations.room_named(name);
+        let conversation = self.conversations.get_or_insert(conv, name);
         (conversation.status, conversation.mode) = (ConversationStatus::Opening, Mode::Join);
         // Let the servers resolve the name, because the old room may have been deleted.
         conversation.has_its_id = false;
         self.activate(conv);
-        self.close_idle();
+        self.conversations.close_idle(&mut self.session);
         let (room, purpose) = (name.to_owned(), RequestPurpose::Open);
         match key {
-            Some(key) => self.request_feature(conv, purpose, &JoinRoom { room, key, last: PAGE }),
-            None => self.request(conv, purpose, Ask::Open { room, last: PAGE, mode: Mode::Join }),
+            Some(key) => {
+                self.session.request_feature(conv, purpose, &JoinRoom { room, key, last: PAGE })
+            }
+            None => self.session.request(
+                conv,
+                purpose,
+                Ask::Open { room, last: PAGE, mode: Mode::Join },
+            ),
         }
     }
 
-    pub(crate) fn go_to_room(&mut self, name: &str) {
-        self.cancel_lookup();
-        if let Err(why) = check_room(name) {
-            return self.show_in_active(EntryKind::Error, why);
+    pub(super) fn go_to_room(&mut self, name: &str) {
+        self.composer.cancel_lookup(&mut self.conversations, &self.session);
+        if let Err(reason) = check_room(name) {
+            return self.show_in_active(EntryKind::Error, reason);
         }
-        let conv = self.room_named(name);
-        self.stop_leaving(conv);
+        let conv = self.conversations.room_named(name);
+        self.conversations.stop_leaving(conv, &mut self.session);
         // A room that was left before this run may still be active. It is then only watched.
         let is_in = |c: &Conversation| match c.status {
             ConversationStatus::Removed(_) => false,
             // A room being joined also counts. Old servers do not send the room list.
-            _ => c.listed_at.is_some() || c.mode == Mode::Join || self.following == Following::No,
+            _ => c.listed_at.is_some() || c.mode == Mode::Join || self.follower.counts_locally(),
         };
         match self.conversations.get(&conv) {
             Some(conversation) if is_in(conversation) => self.activate(conv),
@@ -203,49 +135,21 @@ impl View {
         }
     }
 
-    /// Returning to a room before the leave completes joins it again. The response to the leave is
-    /// ignored.
-    fn stop_leaving(&mut self, conv: ConversationId) {
-        for (of, asked) in self.requests.values_mut() {
-            if *of == conv && *asked == RequestPurpose::Leave {
-                *asked = RequestPurpose::Nothing;
-                if let Some(conversation) = self.conversations.get_mut(&conv) {
-                    conversation.status = ConversationStatus::Removed(String::new());
-                }
-            }
+    pub(super) fn go_to_unread(&mut self) {
+        if let Some(step) = self.navigation.next_unread(
+            &self.follower,
+            &self.preferences,
+            &self.conversations,
+            &self.session,
+        ) {
+            self.activate(step.to);
+            self.navigation.complete_step(step);
+            self.composer.cancel_lookup(&mut self.conversations, &self.session);
         }
     }
 
-    pub(crate) fn look_up_user(&mut self, nick: &str, text: Option<String>) {
-        let Some(front) = self.active else { return };
-        let ask = Ask::Who { room: format!("@{nick}") };
-        self.request(front, RequestPurpose::Person(text), ask);
-        self.type_ahead(nick.to_owned());
-    }
-
-    /// Switches to a conversation with mentions, or else with unread messages, the longest waiting
-    /// first. Once nothing is known to be unread, returns to where the user started.
-    pub(crate) fn go_to_unread(&mut self) {
-        let with_news = self.conversations.iter().filter(|(conv, c)| {
-            let calls_all_the_same =
-                matches!(conv, ConversationId::Room(_)) && c.counts.mentions > 0;
-            c.counts.unread > 0
-                && self.active != Some(**conv)
-                && (calls_all_the_same || !self.is_silenced(**conv))
-        });
-        let next = with_news.min_by_key(|(_, c)| (c.counts.mentions == 0, c.counts.first));
-        let next = next.map(|(conv, _)| *conv);
-        let back = self.back_to.filter(|_| self.knows_all_unread());
-        let Some(to) = next.or(back) else { return };
-        // Returning clears the way back.
-        let back_to = next.and(self.back_to.or(self.active));
-        self.activate(to);
-        self.back_to = back_to;
-        self.cancel_lookup();
-    }
-
     /// Switches to the last active conversation other than this one, which is gone or being left.
-    pub(crate) fn go_to_previous(&mut self, left: ConversationId) {
+    fn go_to_previous(&mut self, left: ConversationId) {
         let others = self.conversations.iter().filter(|(conv, _)| **conv != left);
         let last = others.max_by_key(|(_, c)| c.visited);
         if let Some(conv) = last.map(|(conv, _)| *conv) {
@@ -253,54 +157,54 @@ impl View {
         }
     }
 
-    pub(crate) fn leave(&mut self, conv: ConversationId) {
+    pub(super) fn leave(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else {
             let text = "You can't leave a conversation that is not in your list.";
             return self.show_in_active(EntryKind::Error, text.into());
         };
-        let front = self.active;
+        let active = self.conversations.active_id();
         match conv {
             ConversationId::Room(_)
-                if self.conversations.len() == 1 && conv == self.landing_room() =>
+                if self.conversations.iter().len() == 1
+                    && conv == self.navigation.landing_room(&self.conversations) =>
             {
                 let text = "This is your only conversation. /join another room first, or /quit.";
                 self.show_in_active(EntryKind::Error, text.into());
             }
-            ConversationId::Room(room) if self.removal_reason(conv).is_none() => {
+            ConversationId::Room(room) if self.conversations.removal_reason(conv).is_none() => {
                 let room = conversation.room_reference(room);
-                self.request(
+                self.session.request(
                     conv,
                     RequestPurpose::Leave,
                     Ask::Close { room, mode: CloseMode::Leave },
                 );
                 // Switch immediately, or text typed before the response would disappear with the
                 // room.
-                if self.active == Some(conv) {
+                if self.conversations.active_id() == Some(conv) {
                     self.go_to_previous(conv);
                 }
             }
             _ => {
                 if let ConversationId::Person(account) = conv
-                    && self.closed_directs.len() < CONVERSATIONS_MAX
+                    && self.conversations.close_direct(account)
                 {
-                    self.closed_directs.insert(account);
-                    self.save_later();
+                    self.composer.save_later(&self.session);
                 }
                 self.remove_conversation(conv);
             }
         }
-        if self.active != front && self.is_logging_in() {
+        if self.conversations.active_id() != active && self.composer.is_logging_in() {
             // The input waiting for the login was typed in the room being left.
-            self.cancel_lookup();
+            self.composer.cancel_lookup(&mut self.conversations, &self.session);
         }
     }
 
     /// Handles a completed leave. A draft started there meanwhile is kept, and is not sent to any
     /// other room.
-    pub(crate) fn on_left(&mut self, conv: ConversationId) {
-        let front = self.active;
+    pub(super) fn on_left(&mut self, conv: ConversationId) {
+        let active = self.conversations.active_id();
         let conversation = self.conversations.get_mut(&conv);
-        let written = conversation.filter(|c| front == Some(conv) && !c.draft.is_empty());
+        let written = conversation.filter(|c| active == Some(conv) && !c.draft.is_empty());
         let Some(conversation) = written else { return self.remove_conversation(conv) };
         conversation.listed_at = None;
         if !matches!(conversation.status, ConversationStatus::Removed(_)) {
@@ -312,18 +216,82 @@ impl View {
     }
 
     /// Removes a conversation, and switches to the previous one or else the landing room.
-    pub(crate) fn remove_conversation(&mut self, conv: ConversationId) {
-        self.forget(conv);
-        if self.active == Some(conv) {
-            self.active = None;
+    fn remove_conversation(&mut self, conv: ConversationId) {
+        self.conversations.forget(conv);
+        if self.conversations.active_id() == Some(conv) {
+            self.conversations.set_active(None);
             self.go_to_previous(conv);
-            if self.active.is_none() {
+            if self.conversations.active_id().is_none() {
                 self.open_initial();
             }
         }
     }
 
-    fn landing_room(&self) -> ConversationId {
-        self.room_named(&self.landing)
+    /// Moves a conversation opened by name to its room's real ID.
+    pub(super) fn correct_room_id(&mut self, guessed: ConversationId, room: ConversationId) {
+        if guessed != room && self.conversations.contains_key(&guessed) {
+            self.session.move_requests(guessed, room);
+            self.files.uploads.correct_conversation(guessed, room);
+            self.conversations.change_id(guessed, room);
+            self.composer.save_later(&self.session);
+        }
+    }
+
+    /// Joins a room that is not listed. If that creates it, the user is told, because the name may
+    /// be a typo.
+    fn join_unknown(&mut self, name: &str) {
+        let (conv, room) = (self.conversations.room_named(name), name.to_owned());
+        self.session.request(conv, RequestPurpose::RoomExists, Ask::Topic { room, text: None });
+        self.join(name);
+    }
+
+    /// Takes the next steps of a jump, as far as they are possible.
+    pub(super) fn advance_jump(&mut self) {
+        while let Some(step) = self.navigation.poll_jump(
+            &self.follower,
+            &self.messages,
+            &self.preferences,
+            &mut self.conversations,
+            &mut self.session,
+        ) {
+            match step {
+                JumpStep::Open(conv) => self.go_to(conv),
+                JumpStep::LoadAround(conv, line) => self.load_around(conv, &line),
+                JumpStep::Arrived => {
+                    self.reading.forget_position();
+                    self.changed = true;
+                }
+            }
+        }
+    }
+
+    /// Replaces a conversation's entries with a message, and requests the pages around it.
+    fn load_around(&mut self, conv: ConversationId, line: &Line) {
+        // Markers name loaded entries, so pending ones go out first.
+        send_marks(&mut self.conversations, &mut self.session);
+        let entry = self.messages.entry_of(
+            conv,
+            line,
+            &mut self.files,
+            &mut self.conversations,
+            &self.session,
+        );
+        let (Some(entry), Some(message), Some(conversation)) =
+            (entry, line.identity(), self.conversations.get_mut(&conv))
+        else {
+            return;
+        };
+        conversation.timeline.detach_at(line.key(), entry);
+        // It may have changed while the conversation opened.
+        conversation.staleness.insert(message.into());
+        self.messages.refresher.check(conv);
+        self.reading.stop_seeking();
+        self.conversations.load_older(&mut self.session);
+        self.conversations.load_next_page(conv, &mut self.navigation, &mut self.session);
+    }
+
+    pub(super) fn on_followed(&mut self, following: Following) {
+        self.follower.on_response(following, &mut self.conversations, &self.session);
+        self.open_initial();
     }
 }

@@ -20,13 +20,14 @@ mod typed_requests;
 use std::sync::Arc;
 
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::account::settings::{Setting, Settings};
 use chatty_core::chat::features::admin::census::{CensusPage, GetCensus, Place};
 use chatty_core::chat::features::refusal_detail::RefusalDetail;
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::DeleteRoom;
 use chatty_core::chat::features::room::policy::Door;
 use chatty_core::chat::features::timeline::conversations::{
-    Conversation as Told, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
+    Conversation as Listing, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
 use chatty_core::chat::features::timeline::files::{CheckUpload, SendFile};
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
@@ -68,7 +69,7 @@ struct TestFrontEnd {
     seq: u64,
     conn: Conn,
     age: ServerAge,
-    mine: ConversationsUpdate,
+    account_list: ConversationsUpdate,
     /// The account for each nickname.
     names: Vec<(&'static str, AccountId)>,
     /// Delayed responses to user lookups and follow requests. `None` means that they arrive
@@ -88,18 +89,18 @@ struct TestFrontEnd {
     reads: Vec<RequestId>,
     /// Pending reads of particular messages.
     selections: Vec<(RequestId, Selection)>,
-    said: Vec<Send>,
+    sent: Vec<Send>,
     replies: Vec<(RequestId, SendReply)>,
     files: Vec<(RequestId, Mid, SendFile)>,
     /// Rooms that were opened, and how.
     opens: Vec<(String, Mode)>,
     /// The feature requests that were answered with a plain `Done`.
-    asked: Vec<(u16, Vec<u8>)>,
+    requested: Vec<(u16, Vec<u8>)>,
     /// The cluster's rooms, if the user owns it.
-    places: Vec<Place>,
+    cluster_rooms: Vec<Place>,
     marked: Vec<(RoomId, Key)>,
-    calls: Vec<String>,
-    kept: Vec<u8>,
+    notifications: Vec<String>,
+    saved: Vec<u8>,
     /// The account that the server assigns on the next attach.
     me: AccountId,
     /// The server's version.
@@ -112,14 +113,14 @@ fn room(name: &str) -> ConversationId {
 
 /// A public room in which everyone can post.
 fn open_room(name: &str) -> ConversationKind {
-    let (door, rank, silence) = (Door::Open, Rank::Member, String::new());
-    ConversationKind::Room { name: name.into(), door, rank, silence }
+    let (join_policy, rank, read_only_reason) = (Door::Open, Rank::Member, String::new());
+    ConversationKind::Room { name: name.into(), door: join_policy, rank, silence: read_only_reason }
 }
 
-fn told(name: &str, unread: u8, mentions: u8) -> Told {
+fn listed(name: &str, unread: u8, mentions: u8) -> Listing {
     let key = Key { hlc: Hlc::at_ms(MS), origin: Origin::new(9), seq: 1 };
     let (account, nick, text) = (COOK, "cook".to_owned(), "soup".to_owned());
-    Told {
+    Listing {
         room: RoomId::public(name),
         with: open_room(name),
         unread,
@@ -130,13 +131,13 @@ fn told(name: &str, unread: u8, mentions: u8) -> Told {
 }
 
 impl TestFrontEnd {
-    fn new(age: ServerAge, mine: Vec<Told>, kept: Vec<u8>) -> Self {
-        let mut face = Self::before_any_server(age, mine, kept);
-        face.pass(0);
-        face
+    fn new(age: ServerAge, list: Vec<Listing>, saved: Vec<u8>) -> Self {
+        let mut front_end = Self::before_any_server(age, list, saved);
+        front_end.pass(0);
+        front_end
     }
 
-    fn before_any_server(age: ServerAge, mine: Vec<Told>, kept: Vec<u8>) -> Self {
+    fn before_any_server(age: ServerAge, list: Vec<Listing>, saved: Vec<u8>) -> Self {
         let slot = Slot::new("s1").unwrap();
         let servers = vec![ServerAddr { name: slot, addr: "s1:1".into() }];
         let client = ClientConfig {
@@ -144,14 +145,17 @@ impl TestFrontEnd {
             direct: chatty_core::session::Direct::Take,
             ..Default::default()
         };
-        let config = Config { client, seed: 1, landing: "lobby".into(), kept };
+        let config = Config { client, seed: 1, landing: "lobby".into(), kept: saved };
         Self {
             view: View::new(config),
             at: 0,
             seq: 0,
             conn: Conn(0),
             age,
-            mine: ConversationsUpdate { conversations: mine, ..ConversationsUpdate::default() },
+            account_list: ConversationsUpdate {
+                conversations: list,
+                ..ConversationsUpdate::default()
+            },
             names: vec![("cook", COOK)],
             held: None,
             renamed: None,
@@ -161,15 +165,15 @@ impl TestFrontEnd {
             pages: vec![],
             reads: vec![],
             selections: vec![],
-            said: vec![],
+            sent: vec![],
             replies: vec![],
             files: vec![],
             opens: vec![],
-            asked: vec![],
-            places: vec![],
+            requested: vec![],
+            cluster_rooms: vec![],
             marked: vec![],
-            calls: vec![],
-            kept: vec![],
+            notifications: vec![],
+            saved: vec![],
             me: ME,
             // This version resolves rooms by name only.
             minor: FEATURES_SINCE,
@@ -195,8 +199,8 @@ impl TestFrontEnd {
         self.pass(1000);
     }
 
-    fn act(&mut self, act: Action) {
-        self.view.handle(self.now(), Input::Action(act));
+    fn act(&mut self, action: Action) {
+        self.view.handle(self.now(), Input::Action(action));
         self.work();
     }
 
@@ -212,9 +216,9 @@ impl TestFrontEnd {
     }
 
     /// Delivers an update of one conversation.
-    fn is_told(&mut self, told: Told) {
+    fn receive_listing(&mut self, listing: Listing) {
         self.item(Item::Fact(
-            ConversationsUpdate { conversations: vec![told], ..ConversationsUpdate::default() }
+            ConversationsUpdate { conversations: vec![listing], ..ConversationsUpdate::default() }
                 .to_fact(),
         ));
     }
@@ -233,8 +237,10 @@ impl TestFrontEnd {
                         self.view.handle(self.now(), Input::Net(net));
                     }
                 }
-                Output::Notify(call) => self.calls.push(format!("{}: {}", call.author, call.text)),
-                Output::Keep(kept) => self.kept = kept,
+                Output::Notify(notification) => self
+                    .notifications
+                    .push(format!("{}: {}", notification.author, notification.text)),
+                Output::Keep(saved) => self.saved = saved,
                 Output::Net(_) | Output::Changed => {}
             }
         }
@@ -246,84 +252,90 @@ impl TestFrontEnd {
             Request::Attach(_) => {
                 vec![Item::Welcome(Welcome { account: self.me, minor: self.minor, ..welcome() })]
             }
-            Request::Feature(asked) if asked.number == Login::NUMBER => {
+            Request::Feature(sent) if sent.number == Login::NUMBER => {
                 vec![Item::Fact(LoggedIn { account: self.me, token: vec![2] }.to_fact())]
             }
-            Request::Feature(asked) if asked.number == FollowAccount::NUMBER => {
+            Request::Feature(sent) if sent.number == FollowAccount::NUMBER => {
                 if self.age == ServerAge::FirstRelease {
-                    return vec![refused(asked.request, Code::Unknown)];
+                    return vec![refused(sent.request, Code::Unknown)];
                 }
-                let mine = Item::Fact(self.mine.to_fact());
-                self.hold([vec![mine], done(asked.request)].concat())
+                let list = Item::Fact(self.account_list.to_fact());
+                self.hold([vec![list], done(sent.request)].concat())
             }
-            Request::Feature(asked) if asked.number == ReadMessages::NUMBER => {
-                let read: ReadMessages = postcard::from_bytes(&asked.what).unwrap();
-                self.selections.push((asked.request, read.selection));
+            Request::Feature(sent) if sent.number == ReadMessages::NUMBER => {
+                let read: ReadMessages = postcard::from_bytes(&sent.what).unwrap();
+                self.selections.push((sent.request, read.selection));
                 vec![]
             }
-            Request::Feature(asked) if asked.number == SendReply::NUMBER => {
-                self.replies.push((asked.request, postcard::from_bytes(&asked.what).unwrap()));
+            Request::Feature(sent) if sent.number == SendReply::NUMBER => {
+                self.replies.push((sent.request, postcard::from_bytes(&sent.what).unwrap()));
                 vec![]
             }
-            Request::Feature(asked) if asked.number == SendFile::NUMBER => {
-                let send = postcard::from_bytes(&asked.what).unwrap();
-                self.files.push((asked.request, asked.mid, send));
+            Request::Feature(sent) if sent.number == SendFile::NUMBER => {
+                let send = postcard::from_bytes(&sent.what).unwrap();
+                self.files.push((sent.request, sent.mid, send));
                 vec![]
             }
-            Request::Feature(asked)
-                if asked.number == CheckUpload::NUMBER
-                    && postcard::from_bytes::<u64>(&asked.what).unwrap() > FILE_LIMIT =>
+            Request::Feature(sent)
+                if sent.number == CheckUpload::NUMBER
+                    && postcard::from_bytes::<u64>(&sent.what).unwrap() > FILE_LIMIT =>
             {
-                refused_for(asked.request, Why::Full)
+                refused_for(sent.request, Why::Full)
             }
             // There is nobody to kick.
-            Request::Feature(asked) if asked.number == Kick::NUMBER => {
-                refused_for(asked.request, Why::NoSuchPerson)
+            Request::Feature(sent) if sent.number == Kick::NUMBER => {
+                refused_for(sent.request, Why::NoSuchPerson)
             }
             // The user owns none of these rooms.
-            Request::Feature(asked) if asked.number == DeleteRoom::NUMBER => {
-                vec![refused(asked.request, Code::Forbidden)]
+            Request::Feature(sent) if sent.number == DeleteRoom::NUMBER => {
+                vec![refused(sent.request, Code::Forbidden)]
             }
-            Request::Feature(asked) if asked.number == Nick::NUMBER => {
-                let Nick { request, nick } = postcard::from_bytes(&asked.what).unwrap();
+            Request::Feature(sent) if sent.number == Nick::NUMBER => {
+                let Nick { request, nick } = postcard::from_bytes(&sent.what).unwrap();
                 let taken = self.names.iter().any(|(name, _)| *name == nick).then(|| nick.clone());
                 let nick = if taken.is_some() { format!("{nick}~2") } else { nick };
                 vec![Item::Named(Named { request, nick, taken })]
             }
-            Request::Feature(asked)
-                if asked.number == GetCensus::NUMBER && self.places.is_empty() =>
+            Request::Feature(sent)
+                if sent.number == GetCensus::NUMBER && self.cluster_rooms.is_empty() =>
             {
-                vec![refused(asked.request, Code::Forbidden)]
+                vec![refused(sent.request, Code::Forbidden)]
             }
-            Request::Feature(asked) if asked.number == GetCensus::NUMBER => {
-                let all = CensusPage { people: vec![], rooms: self.places.clone() };
-                [vec![Item::Fact(all.to_fact())], done(asked.request)].concat()
+            Request::Feature(sent) if sent.number == GetCensus::NUMBER => {
+                let all = CensusPage { people: vec![], rooms: self.cluster_rooms.clone() };
+                [vec![Item::Fact(all.to_fact())], done(sent.request)].concat()
             }
-            Request::Feature(asked) if asked.number == TopicLine::NUMBER => {
-                let (request, lines, unreachable) = (asked.request, self.last.clone(), vec![]);
-                vec![Item::Page(Page { request, lines, more: true, complete: true, unreachable })]
+            Request::Feature(sent) if sent.number == TopicLine::NUMBER => {
+                let (request, entries, unreachable) = (sent.request, self.last.clone(), vec![]);
+                vec![Item::Page(Page {
+                    request,
+                    lines: entries,
+                    more: true,
+                    complete: true,
+                    unreachable,
+                })]
             }
-            Request::Feature(asked) if asked.what.windows(5).any(|name| name == b"taken") => {
-                refused_for(asked.request, Why::NameTaken)
+            Request::Feature(sent) if sent.what.windows(5).any(|name| name == b"taken") => {
+                refused_for(sent.request, Why::NameTaken)
             }
-            Request::Feature(asked) if asked.number == CreateGroup::NUMBER => {
-                let CreateGroup { name, .. } = postcard::from_bytes(&asked.what).unwrap();
-                self.asked.push((asked.number, asked.what));
+            Request::Feature(sent) if sent.number == CreateGroup::NUMBER => {
+                let CreateGroup { name, .. } = postcard::from_bytes(&sent.what).unwrap();
+                self.requested.push((sent.number, sent.what));
                 match name {
-                    Some(name) => self.hold(vec![opened(asked.request, &name, vec![])]),
-                    None => done(asked.request),
+                    Some(name) => self.hold(vec![opened(sent.request, &name, vec![])]),
+                    None => done(sent.request),
                 }
             }
-            Request::Feature(asked) => {
-                self.asked.push((asked.number, asked.what));
-                done(asked.request)
+            Request::Feature(sent) => {
+                self.requested.push((sent.number, sent.what));
+                done(sent.request)
             }
             Request::Open(open) => {
                 let open: Open = kit::read(&open);
                 self.opens.push((open.room.clone(), open.mode));
-                let (_, said) = id_and_name(&open.room);
-                let found = self.renamed.filter(|(old, _)| *old == said);
-                let name = found.map_or(said, |(_, name)| name);
+                let (_, posted) = id_and_name(&open.room);
+                let found = self.renamed.filter(|(old, _)| *old == posted);
+                let name = found.map_or(posted, |(_, name)| name);
                 vec![opened(open.request, name, self.last.clone())]
             }
             Request::Topic(topic) => {
@@ -340,12 +352,18 @@ impl TestFrontEnd {
             }
             Request::History(history) => {
                 let History { request, .. } = kit::read(&history);
-                let Some(lines) = self.pages.pop() else {
+                let Some(entries) = self.pages.pop() else {
                     self.reads.push(request);
                     return vec![];
                 };
                 let (more, unreachable) = (!self.pages.is_empty(), vec![]);
-                vec![Item::Page(Page { request, lines, more, complete: true, unreachable })]
+                vec![Item::Page(Page {
+                    request,
+                    lines: entries,
+                    more,
+                    complete: true,
+                    unreachable,
+                })]
             }
             Request::Mark(mark) => {
                 let Mark { request, shown } = kit::read(&mark);
@@ -353,7 +371,7 @@ impl TestFrontEnd {
                 done(request)
             }
             Request::Send(send) => {
-                self.said.push(send);
+                self.sent.push(send);
                 vec![]
             }
             Request::Who(who) => {
@@ -378,9 +396,9 @@ impl TestFrontEnd {
     /// Looks up a user by nickname or account.
     fn who(&self, who: Who) -> Item {
         let typed = who.room.trim_start_matches('@');
-        let is_he =
+        let is_match =
             |(name, account): &&(&str, AccountId)| *name == typed || account.to_string() == typed;
-        let found = self.names.iter().find(is_he);
+        let found = self.names.iter().find(is_match);
         let Some((nick, account)) = found else { return refused(who.request, Code::Unknown) };
         let (account, nick, rank) = (*account, (*nick).to_owned(), Rank::Member);
         let people = vec![Participant { account, nick, rank, member: false, servers: vec![] }];
@@ -389,18 +407,24 @@ impl TestFrontEnd {
     }
 
     /// Delivers the delayed responses.
-    fn answers_come(&mut self) {
+    fn release_responses(&mut self) {
         self.held.take().into_iter().flatten().for_each(|item| self.item(item));
     }
 
     /// Delivers the first pending page.
-    fn page_comes(&mut self, lines: Vec<Sent>) {
+    fn deliver_page(&mut self, entries: Vec<Sent>) {
         let (request, unreachable) = (self.reads.remove(0), vec![]);
-        self.item(Item::Page(Page { request, lines, more: true, complete: true, unreachable }));
+        self.item(Item::Page(Page {
+            request,
+            lines: entries,
+            more: true,
+            complete: true,
+            unreachable,
+        }));
     }
 
     /// Delivers a user's message with this ID.
-    fn hears(&mut self, conv: ConversationId, who: AccountId, text: &str, mid: Mid) {
+    fn receive_message(&mut self, conv: ConversationId, who: AccountId, text: &str, mid: Mid) {
         self.seq += 1;
         let (nick, text) = (if who == ME { "bosun" } else { "cook" }.to_owned(), text.to_owned());
         let (room, body): (RoomId, Body) = match conv {
@@ -421,23 +445,23 @@ impl TestFrontEnd {
             kind: body.kind(),
             body: body.encode(),
         };
-        let line = Sent { origin: Origin::new(9), event: Arc::new(event) };
-        self.item(Item::Event(Shown { line, late: false }));
+        let entry = Sent { origin: Origin::new(9), event: Arc::new(event) };
+        self.item(Item::Event(Shown { line: entry, late: false }));
     }
 
     /// The requests sent for this feature.
-    fn asked<F: Feature>(&self) -> Vec<F> {
-        let asked = self.asked.iter().filter(|(number, _)| *number == F::NUMBER);
-        asked.map(|(_, what)| postcard::from_bytes(what).unwrap()).collect()
+    fn requested<F: Feature>(&self) -> Vec<F> {
+        let sent = self.requested.iter().filter(|(number, _)| *number == F::NUMBER);
+        sent.map(|(_, what)| postcard::from_bytes(what).unwrap()).collect()
     }
 
     fn screen(&self) -> Snapshot {
         self.view.snapshot(&Viewport::new(20, None))
     }
 
-    fn lines(&self) -> Vec<(String, DeliveryState)> {
-        let lines = self.screen().active.unwrap().entries;
-        lines.iter().map(|line| (words(line), line.delivery.clone())).collect()
+    fn entries(&self) -> Vec<(String, DeliveryState)> {
+        let entries = self.screen().active.unwrap().entries;
+        entries.iter().map(|entry| (words(entry), entry.delivery.clone())).collect()
     }
 
     fn list(&self) -> Vec<(String, u8, u8)> {
@@ -462,8 +486,8 @@ fn from_cook(at: u64) -> Sent {
     Sent { origin: Origin::new(9), event: Arc::new(event) }
 }
 
-fn words(line: &TimelineEntry) -> String {
-    line.plain_text()
+fn words(entry: &TimelineEntry) -> String {
+    entry.plain_text()
 }
 
 fn refused(request: RequestId, code: Code) -> Item {
@@ -471,8 +495,11 @@ fn refused(request: RequestId, code: Code) -> Item {
 }
 
 /// A refusal with its detailed reason.
-fn refused_for(request: RequestId, why: Why) -> Vec<Item> {
-    vec![Item::Fact(RefusalDetail { request, why }.to_fact()), refused(request, why.into())]
+fn refused_for(request: RequestId, reason: Why) -> Vec<Item> {
+    vec![
+        Item::Fact(RefusalDetail { request, why: reason }.to_fact()),
+        refused(request, reason.into()),
+    ]
 }
 
 fn welcome() -> Welcome {
@@ -492,8 +519,14 @@ fn welcome() -> Welcome {
     }
 }
 
-fn opened(request: RequestId, name: &str, lines: Vec<Sent>) -> Item {
+fn opened(request: RequestId, name: &str, entries: Vec<Sent>) -> Item {
     let (id, since) = (RoomId::public(name), Hlc::at_ms(MS));
     let room = OpenedRoom { id, name: name.into(), since, topic: "soup".into() };
-    Item::RoomOpened(RoomOpened { request, room, lines, complete: true, unreachable: vec![] })
+    Item::RoomOpened(RoomOpened {
+        request,
+        room,
+        lines: entries,
+        complete: true,
+        unreachable: vec![],
+    })
 }

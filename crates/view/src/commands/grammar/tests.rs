@@ -13,8 +13,8 @@ fn some(text: &str) -> Option<String> {
 
 fn wrong(line: &str) -> String {
     match parse(line) {
-        ParsedInput::Invalid(why) => why,
-        said => panic!("{line} is {said:?}"),
+        ParsedInput::Invalid(reason) => reason,
+        input => panic!("{line} is {input:?}"),
     }
 }
 
@@ -29,7 +29,7 @@ fn plain_text_is_sent_unchanged() {
 
 #[test]
 fn navigation_commands_parse() {
-    for (line, said) in [
+    for (line, input) in [
         ("/join  #tea key", ParsedInput::RoomWithKey("tea".into(), "key".into())),
         ("/join @bob", ParsedInput::Person("bob".into(), None)),
         ("/query #tea", ParsedInput::Room("tea".into())),
@@ -42,13 +42,13 @@ fn navigation_commands_parse() {
         ("/mute @bob", ParsedInput::Mute(some("@bob"), Switch::On)),
         ("/unmute", ParsedInput::Mute(None, Switch::Off)),
     ] {
-        assert_eq!(parse(line), said, "{line}");
+        assert_eq!(parse(line), input, "{line}");
     }
 }
 
 #[test]
 fn room_commands_parse() {
-    for (line, said) in [
+    for (line, input) in [
         ("/me waves  twice", ParsedInput::Marked(Manner::Done, "waves  twice".into())),
         ("/topic", ParsedInput::Topic(None)),
         ("/topic tea at five", ParsedInput::Topic(some("tea at five"))),
@@ -63,13 +63,13 @@ fn room_commands_parse() {
         ("/rename tea", ParsedInput::Rename("tea".into())),
         ("/delete #tea", ParsedInput::Delete("tea".into())),
     ] {
-        assert_eq!(parse(line), said, "{line}");
+        assert_eq!(parse(line), input, "{line}");
     }
 }
 
 #[test]
 fn cluster_commands_parse() {
-    for (line, said) in [
+    for (line, input) in [
         ("/own LINK", ParsedInput::Own("LINK".into())),
         ("/link", ParsedInput::Link(None)),
         ("/link 4", ParsedInput::Link(some("4"))),
@@ -98,14 +98,14 @@ fn cluster_commands_parse() {
         ),
         ("/suspend @bob spam", ParsedInput::Suspend("bob".into(), "spam".into())),
     ] {
-        assert_eq!(parse(line), said, "{line}");
+        assert_eq!(parse(line), input, "{line}");
     }
 }
 
 #[test]
 fn other_programs_commands_parse() {
     let marked = |text: &str| ParsedInput::Marked(Manner::Said, text.into());
-    for (line, said) in [
+    for (line, input) in [
         ("/q bob", ParsedInput::Person("bob".into(), None)),
         ("/q", ParsedInput::Close),
         ("/QUERY ", ParsedInput::Close),
@@ -123,13 +123,13 @@ fn other_programs_commands_parse() {
         ("/say #tea", marked("#tea")),
         ("/shrug who knows", marked(r"who knows ¯\_(ツ)_/¯")),
     ] {
-        assert_eq!(parse(line), said, "{line}");
+        assert_eq!(parse(line), input, "{line}");
     }
 }
 
 #[test]
 fn personal_commands_parse() {
-    for (line, said) in [
+    for (line, input) in [
         ("/nick ann", ParsedInput::Nick("ann".into())),
         ("/away", ParsedInput::Away(some(""))),
         ("/afk out for lunch", ParsedInput::Away(some("out for lunch"))),
@@ -143,7 +143,7 @@ fn personal_commands_parse() {
         ("/", ParsedInput::Help(None)),
         ("/bye", ParsedInput::Quit),
     ] {
-        assert_eq!(parse(line), said, "{line}");
+        assert_eq!(parse(line), input, "{line}");
     }
 }
 
@@ -189,9 +189,9 @@ fn password_is_located_after_every_command_that_takes_one() {
             ParsedInput::Account(AccountCommand::Password(_)) | ParsedInput::Invalid(_)
         ));
     }
-    let told = "Unknown command /nickserv. Use /login NAME PASS to log in.";
-    assert_eq!(wrong("/msg nickserv identify correct"), told);
-    assert_eq!(wrong("/nickserv identify correct"), told);
+    let text = "Unknown command /nickserv. Use /login NAME PASS to log in.";
+    assert_eq!(wrong("/msg nickserv identify correct"), text);
+    assert_eq!(wrong("/nickserv identify correct"), text);
     assert_eq!(["/password", "/msg ns hello", "/logout laptop"].map(password_at), [None; 3]);
 }
 
@@ -268,7 +268,7 @@ fn multiline_input_is_text_unless_addressed_elsewhere() {
 
 #[test]
 fn unknown_command_error_says_what_to_do() {
-    for (line, why) in [
+    for (line, reason) in [
         (
             "/joni tea",
             "Unknown command /joni. Did you mean /join? To send it as a message, start with two slashes: //joni",
@@ -293,16 +293,16 @@ fn unknown_command_error_says_what_to_do() {
             "The role must be inviter, owner or member: /appoint NICK as inviter",
         ),
     ] {
-        assert_eq!(wrong(line), why);
+        assert_eq!(wrong(line), reason);
     }
 }
 
 #[test]
 fn every_alias_parses_like_its_command() {
     for (word, command) in all_words() {
-        let said = parse(&format!("/{command} x"));
-        assert!(!matches!(said, ParsedInput::Invalid(_) | ParsedInput::Text(_)), "/{command}");
-        assert_eq!(parse(&format!("/{word} x")), said, "/{word}");
+        let input = parse(&format!("/{command} x"));
+        assert!(!matches!(input, ParsedInput::Invalid(_) | ParsedInput::Text(_)), "/{command}");
+        assert_eq!(parse(&format!("/{word} x")), input, "/{word}");
     }
     for row in COMMANDS {
         assert!(!matches!(parse(row.example), ParsedInput::Invalid(_)), "{}", row.example);
@@ -328,8 +328,8 @@ proptest! {
         line in ".{0,9}",
         times in 1usize..500,
     ) {
-        if let ParsedInput::Invalid(why) = parse(&(mark + &line.repeat(times))) {
-            prop_assert!(why.chars().count() < 160, "{}", why);
+        if let ParsedInput::Invalid(reason) = parse(&(mark + &line.repeat(times))) {
+            prop_assert!(reason.chars().count() < 160, "{}", reason);
         }
     }
 }

@@ -26,21 +26,21 @@ fn ids(window: &Window<'_>) -> Vec<u64> {
 }
 
 fn lines(count: u64) -> Timeline {
-    let mut lines = Timeline::default();
+    let mut timeline = Timeline::default();
     for n in 1..=count {
-        assert!(lines.insert(key(n), entry(n, Some(n.into()))));
+        assert!(timeline.insert(key(n), entry(n, Some(n.into()))));
     }
-    lines
+    timeline
 }
 
 #[test]
 fn entries_are_ordered_by_key_with_outgoing_last() {
-    let mut lines = Timeline::default();
-    lines.push_outgoing(Ticket(1), entry(9, None));
+    let mut timeline = Timeline::default();
+    timeline.push_outgoing(Ticket(1), entry(9, None));
     for at in [5, 2, 7] {
-        lines.insert(key(at), entry(at, Some(at.into())));
+        timeline.insert(key(at), entry(at, Some(at.into())));
     }
-    assert_eq!(ids(&lines.window(10, None, |_| true)), [2, 5, 7, 9]);
+    assert_eq!(ids(&timeline.window(10, None, |_| true)), [2, 5, 7, 9]);
 }
 
 #[test]
@@ -104,12 +104,12 @@ fn late_entry_before_loaded_range_waits_for_its_page() {
 
 #[test]
 fn early_notes_move_after_first_entry() {
-    let mut lines = Timeline::default();
-    lines.note(entry(10, None));
-    lines.note(entry(11, None));
-    lines.insert(key(1), entry(1, Some(1)));
-    lines.lower_notes();
-    assert_eq!(ids(&lines.window(10, None, |_| true)), [1, 10, 11]);
+    let mut timeline = Timeline::default();
+    timeline.note(entry(10, None));
+    timeline.note(entry(11, None));
+    timeline.insert(key(1), entry(1, Some(1)));
+    timeline.lower_notes();
+    assert_eq!(ids(&timeline.window(10, None, |_| true)), [1, 10, 11]);
 }
 
 #[test]

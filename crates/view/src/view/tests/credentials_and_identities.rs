@@ -13,39 +13,39 @@ use chatty_core::types::secret::Secret;
 use super::*;
 use crate::model::{AccountAction, RequestStatus};
 
-fn front_end() -> TestFrontEnd {
-    TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![])
+fn connected() -> TestFrontEnd {
+    TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![])
 }
 
 #[test]
 fn token_is_created_listed_and_forgotten_when_revoked() {
-    let mut face = front_end();
-    face.act(Action::Account(AccountAction::CreateCredential(None, "bot".into())));
-    assert_eq!(face.asked::<CreateApiToken>(), [CreateApiToken::new("bot".into())]);
-    assert_eq!(face.asked::<ListApiTokens>().len(), 1);
+    let mut front_end = connected();
+    front_end.act(Action::Account(AccountAction::CreateCredential(None, "bot".into())));
+    assert_eq!(front_end.requested::<CreateApiToken>(), [CreateApiToken::new("bot".into())]);
+    assert_eq!(front_end.requested::<ListApiTokens>().len(), 1);
     let token = ApiToken::new("2a".parse().unwrap(), "bot".into(), MS);
-    face.item(Item::Fact(CreatedApiToken::new(token.clone(), Secret::new("horse")).to_fact()));
-    face.item(Item::Fact(ApiTokenList::new(vec![token.clone()]).to_fact()));
-    let state = face.view.account().clone();
+    front_end.item(Item::Fact(CreatedApiToken::new(token.clone(), Secret::new("horse")).to_fact()));
+    front_end.item(Item::Fact(ApiTokenList::new(vec![token.clone()]).to_fact()));
+    let state = front_end.view.account().clone();
     assert!(!format!("{state:?}").contains("horse"));
     assert_eq!(state.new_credential.unwrap().secrets, [Secret::new("horse")]);
 
     let id = state.credentials.unwrap().items.remove(0).id;
-    face.act(Action::Account(AccountAction::RevokeCredential(None, id)));
-    assert_eq!(face.asked::<RevokeApiToken>(), [RevokeApiToken::new(token.id)]);
-    assert_eq!(face.view.account().new_credential, None);
-    face.act(Action::Account(AccountAction::RevokeCredential(None, "no".into())));
-    assert!(matches!(face.view.account().status, RequestStatus::Failed(_)));
+    front_end.act(Action::Account(AccountAction::RevokeCredential(None, id)));
+    assert_eq!(front_end.requested::<RevokeApiToken>(), [RevokeApiToken::new(token.id)]);
+    assert_eq!(front_end.view.account().new_credential, None);
+    front_end.act(Action::Account(AccountAction::RevokeCredential(None, "no".into())));
+    assert!(matches!(front_end.view.account().status, RequestStatus::Failed(_)));
 }
 
 #[test]
 fn loading_a_list_forgets_the_last_secret() {
-    let (mut face, room) = (front_end(), RoomId::public("deck"));
-    face.item(Item::Fact(CreatedWebhook::default().to_fact()));
-    assert!(face.view.account().new_credential.is_some());
-    face.act(Action::Account(AccountAction::LoadCredentials(Some(room))));
-    assert_eq!(face.asked::<ListWebhooks>(), [ListWebhooks::new(room)]);
-    assert_eq!(face.view.account().new_credential, None);
+    let (mut front_end, room) = (connected(), RoomId::public("deck"));
+    front_end.item(Item::Fact(CreatedWebhook::default().to_fact()));
+    assert!(front_end.view.account().new_credential.is_some());
+    front_end.act(Action::Account(AccountAction::LoadCredentials(Some(room))));
+    assert_eq!(front_end.requested::<ListWebhooks>(), [ListWebhooks::new(room)]);
+    assert_eq!(front_end.view.account().new_credential, None);
 }
 
 #[test]
@@ -60,21 +60,21 @@ fn identities_are_paged_and_updated_in_place() {
         }
         Item::Fact(list.to_fact())
     };
-    let (mut face, page) = (front_end(), LIST_ENTRIES_MAX as u128);
-    face.act(Action::Account(AccountAction::LoadIdentities));
+    let (mut front_end, page) = (connected(), LIST_ENTRIES_MAX as u128);
+    front_end.act(Action::Account(AccountAction::LoadIdentities));
     for ids in [1..=10, 11..=page, page + 1..=page + 2] {
-        face.item(chunk(ids, None));
+        front_end.item(chunk(ids, None));
     }
     let pages = [0, page].map(|after| ListIdentities::new(AccountId::new(after)));
-    assert_eq!(face.asked::<ListIdentities>(), pages);
+    assert_eq!(front_end.requested::<ListIdentities>(), pages);
 
-    face.act(Action::Account(AccountAction::AssignIdentity(AccountId::new(1), Some(COOK))));
+    front_end.act(Action::Account(AccountAction::AssignIdentity(AccountId::new(1), Some(COOK))));
     assert_eq!(
-        face.asked::<AssignIdentity>(),
+        front_end.requested::<AssignIdentity>(),
         [AssignIdentity::new(AccountId::new(1), Some(COOK))]
     );
-    assert_eq!(face.asked::<ListIdentities>().len(), 3);
-    face.item(chunk(1..=1, Some("cook")));
-    let all = &face.view.account().identities;
+    assert_eq!(front_end.requested::<ListIdentities>().len(), 3);
+    front_end.item(chunk(1..=1, Some("cook")));
+    let all = &front_end.view.account().identities;
     assert_eq!((all.len(), all[0].holder.as_deref()), (LIST_ENTRIES_MAX + 2, Some("cook")));
 }

@@ -11,77 +11,88 @@ use super::*;
 use crate::model::{AccountAction, RequestStatus};
 
 fn started() -> TestFrontEnd {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.act(Action::Open(room("deck")));
-    face
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.act(Action::Open(room("deck")));
+    front_end
 }
 
-fn output(face: &mut TestFrontEnd, command: &str) -> String {
-    face.types(command);
-    face.lines().pop().unwrap().0
+fn output(front_end: &mut TestFrontEnd, command: &str) -> String {
+    front_end.types(command);
+    front_end.entries().pop().unwrap().0
 }
 
-fn receive_piece(face: &mut TestFrontEnd, id: &str, is_first: bool) {
+fn receive_piece(front_end: &mut TestFrontEnd, id: &str, is_first: bool) {
     let mut info = InvitationInfo::default();
     (info.id, info.creator, info.people) = (id.parse().unwrap(), "ann".into(), 5);
-    (info.expires_ms, info.admits_newcomers) = (face.view.clock_ms() + 3 * 86_400_000, true);
+    (info.expires_ms, info.admits_newcomers) =
+        (front_end.view.session.clock_ms() + 3 * 86_400_000, true);
     let mut piece = InvitationList::default();
     (piece.invitations, piece.is_first) = (vec![info], is_first);
-    face.item(Item::Fact(piece.to_fact()));
+    front_end.item(Item::Fact(piece.to_fact()));
 }
 
 #[test]
 fn the_list_is_put_together_from_its_pieces_and_replaces_the_one_before() {
-    let mut face = started();
-    assert_eq!(output(&mut face, "/invitations"), "You have no active invitations.");
+    let mut front_end = started();
+    assert_eq!(output(&mut front_end, "/invitations"), "You have no active invitations.");
     for (id, is_first) in [("00000000000a", true), ("00000000000b", true), ("00000000000c", false)]
     {
-        receive_piece(&mut face, id, is_first);
+        receive_piece(&mut front_end, id, is_first);
     }
-    let list = output(&mut face, "/invitations");
+    let list = output(&mut front_end, "/invitations");
     let entries =
         ["b", "c"].map(|id| format!("  00000000000{id}  by ann, 0 of 5 used, expires in 3 days"));
     assert_eq!(list.lines().skip(1).collect::<Vec<_>>(), entries);
-    assert_eq!(face.view.account().invitations[1].id, "00000000000c");
+    assert_eq!(front_end.view.account().invitations[1].id, "00000000000c");
 }
 
 #[test]
 fn an_invitation_is_revoked_by_a_command_or_an_action_and_bad_input_is_explained() {
-    let mut face = started();
+    let mut front_end = started();
     assert!(
-        output(&mut face, "/invitations revoke 00000000000a").starts_with("Invitation revoked.")
+        output(&mut front_end, "/invitations revoke 00000000000a")
+            .starts_with("Invitation revoked.")
     );
-    assert!(output(&mut face, "/invitations revoke").starts_with("Type /invitations for the list"));
-    face.act(Action::Account(AccountAction::RevokeInvitation("tea".into())));
-    let status = &face.view.account().status;
     assert!(
-        matches!(status, RequestStatus::Failed(why) if why.starts_with("That is not an invitation."))
+        output(&mut front_end, "/invitations revoke").starts_with("Type /invitations for the list")
     );
-    face.act(Action::Account(AccountAction::RevokeAllInvitations));
+    front_end.act(Action::Account(AccountAction::RevokeInvitation("tea".into())));
+    let status = &front_end.view.account().status;
+    assert!(
+        matches!(status, RequestStatus::Failed(reason) if reason.starts_with("That is not an invitation."))
+    );
+    front_end.act(Action::Account(AccountAction::RevokeAllInvitations));
     let id = RevokeInvitations::Id("00000000000a".parse().unwrap());
-    assert_eq!(face.asked::<RevokeInvitations>(), [id, RevokeInvitations::All]);
-    assert_eq!(face.asked::<ListInvitations>().len(), 1, "the list is reloaded after the action");
+    assert_eq!(front_end.requested::<RevokeInvitations>(), [id, RevokeInvitations::All]);
+    assert_eq!(
+        front_end.requested::<ListInvitations>().len(),
+        1,
+        "the list is reloaded after the action"
+    );
 }
 
 #[test]
 fn the_chat_s_name_is_set_and_shown() {
-    let mut face = started();
-    face.types("/chatname The Ship");
-    assert_eq!(face.asked::<SetChatName>(), [SetChatName { name: "The Ship".into() }]);
+    let mut front_end = started();
+    front_end.types("/chatname The Ship");
+    assert_eq!(front_end.requested::<SetChatName>(), [SetChatName { name: "The Ship".into() }]);
     let mut info = ChatInfo::default();
     info.name = Some("The Ship".into());
-    face.item(Item::Fact(info.to_fact()));
-    assert_eq!(face.view.snapshot(&Viewport::default()).chat.name, info.name);
-    assert_eq!(output(&mut face, "/chatname"), "This chat is called The Ship.");
+    front_end.item(Item::Fact(info.to_fact()));
+    assert_eq!(front_end.view.snapshot(&Viewport::default()).chat.name, info.name);
+    assert_eq!(output(&mut front_end, "/chatname"), "This chat is called The Ship.");
 }
 
 #[test]
 fn server_problems_are_shown_until_the_user_stops_being_the_owner() {
-    let mut face = started();
+    let mut front_end = started();
     let mut report = HealthReport::default();
     report.problems.push(Problem::new("disk_full", "s1", "It is full.", "Free some space."));
-    face.item(Item::Fact(report.to_fact()));
-    assert_eq!(face.view.snapshot(&Viewport::default()).problems[0].action, "Free some space.");
-    face.item(Item::Fact(ChatInfo::default().to_fact()));
-    assert_eq!(face.view.snapshot(&Viewport::default()).problems, []);
+    front_end.item(Item::Fact(report.to_fact()));
+    assert_eq!(
+        front_end.view.snapshot(&Viewport::default()).problems[0].action,
+        "Free some space."
+    );
+    front_end.item(Item::Fact(ChatInfo::default().to_fact()));
+    assert_eq!(front_end.view.snapshot(&Viewport::default()).problems, []);
 }

@@ -13,15 +13,15 @@ use crate::model::ActiveConversation;
 
 /// A front end in the room `deck`, whose recent messages are these.
 fn in_deck(recent: &[Sent]) -> TestFrontEnd {
-    let rooms = vec![told("deck", 0, 0), told("galley", 0, 0)];
-    let mut face = TestFrontEnd::before_any_server(ServerAge::Now, rooms, vec![]);
-    face.minor = ANNOTATIONS_SINCE;
-    face.view.conversation(room("deck"), "deck");
-    face.view.active = Some(room("deck"));
-    face.last = recent.to_vec();
-    face.pass(0);
-    face.last.clear();
-    face
+    let rooms = vec![listed("deck", 0, 0), listed("galley", 0, 0)];
+    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, rooms, vec![]);
+    front_end.minor = ANNOTATIONS_SINCE;
+    front_end.view.conversations.get_or_insert(room("deck"), "deck");
+    front_end.view.conversations.set_active(Some(room("deck")));
+    front_end.last = recent.to_vec();
+    front_end.pass(0);
+    front_end.last.clear();
+    front_end
 }
 
 /// The message that is sent to `deck` this many milliseconds after the start.
@@ -47,8 +47,8 @@ fn numbered(times: std::ops::RangeInclusive<u64>) -> Vec<Sent> {
     times.map(|at| message(at, COOK, &at.to_string(), None)).collect()
 }
 
-fn id(line: &Sent) -> Identity {
-    line.identity().unwrap()
+fn id(entry: &Sent) -> Identity {
+    entry.identity().unwrap()
 }
 
 fn edited(nth: u128, text: &str) -> Annotations {
@@ -64,8 +64,8 @@ fn reacted(emoji: &str, users: &[(AccountId, &str)]) -> Annotations {
     annotations
 }
 
-fn with(line: &Sent, annotations: &Annotations) -> Sent {
-    Sent { origin: line.origin, event: Arc::new(line.event.with_annotations(annotations)) }
+fn with(entry: &Sent, annotations: &Annotations) -> Sent {
+    Sent { origin: entry.origin, event: Arc::new(entry.event.with_annotations(annotations)) }
 }
 
 impl TestFrontEnd {
@@ -81,19 +81,19 @@ impl TestFrontEnd {
         self.active().entries.into_iter().find(|entry| words(entry) == text).expect(text)
     }
 
-    fn receives(&mut self, line: &Sent) {
-        self.item(Item::Event(Shown { line: line.clone(), late: false }));
+    fn receives(&mut self, entry: &Sent) {
+        self.item(Item::Event(Shown { line: entry.clone(), late: false }));
     }
 
-    fn updates(&mut self, line: &Sent, annotations: Annotations) {
-        self.item(Item::Fact(MessageUpdate::new(id(line), annotations).to_fact()));
+    fn updates(&mut self, entry: &Sent, annotations: Annotations) {
+        self.item(Item::Fact(MessageUpdate::new(id(entry), annotations).to_fact()));
     }
 
     /// Answers the first pending read of messages, and returns what it asked for.
-    fn reads_back(&mut self, lines: &[Sent], more: bool) -> Selection {
+    fn reads_back(&mut self, entries: &[Sent], more: bool) -> Selection {
         let (request, selection) = self.selections.remove(0);
-        let (lines, unreachable) = (lines.to_vec(), vec![]);
-        self.item(Item::Page(Page { request, lines, more, complete: true, unreachable }));
+        let (entries, unreachable) = (entries.to_vec(), vec![]);
+        self.item(Item::Page(Page { request, lines: entries, more, complete: true, unreachable }));
         selection
     }
 }

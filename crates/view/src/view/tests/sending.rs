@@ -9,52 +9,55 @@ use super::*;
 
 #[test]
 fn message_reaches_account_despite_nick_change() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
-    face.types("/msg cook");
-    face.names = vec![("cook", MATE), ("chef", COOK)];
-    face.types("is there soup?");
-    let to: Vec<_> = face.said.iter().map(|send| &send.to).collect();
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
+    front_end.types("/msg cook");
+    front_end.names = vec![("cook", MATE), ("chef", COOK)];
+    front_end.types("is there soup?");
+    let to: Vec<_> = front_end.sent.iter().map(|send| &send.to).collect();
     assert_eq!(to, [&Target::Account(COOK)]);
 }
 
 #[test]
 fn draft_is_kept_and_unsent_after_kick() {
-    let mut face =
-        TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Action::Open(room("deck")));
-    face.act(Action::SetDraft("half a sentence".into()));
-    let why = ClosedWhy::Kicked { by: "mate".into(), reason: String::new() };
-    face.item(Item::RoomClosed(RoomClosed {
+    let mut front_end = TestFrontEnd::new(
+        ServerAge::Now,
+        vec![listed("deck", 0, 0), listed("galley", 0, 0)],
+        vec![],
+    );
+    front_end.act(Action::Open(room("deck")));
+    front_end.act(Action::SetDraft("half a sentence".into()));
+    let reason = ClosedWhy::Kicked { by: "mate".into(), reason: String::new() };
+    front_end.item(Item::RoomClosed(RoomClosed {
         room: RoomId::public("deck"),
         name: "deck".into(),
-        why,
+        why: reason,
     }));
-    face.act(Action::Submit);
-    assert_eq!(face.said, []);
-    let front = face.screen().active.unwrap();
-    assert_eq!((front.id, front.draft.as_str()), (room("deck"), "half a sentence"));
-    face.act(Action::Open(room("galley")));
-    assert_eq!(face.screen().active.unwrap().draft, "");
+    front_end.act(Action::Submit);
+    assert_eq!(front_end.sent, []);
+    let active = front_end.screen().active.unwrap();
+    assert_eq!((active.id, active.draft.as_str()), (room("deck"), "half a sentence"));
+    front_end.act(Action::Open(room("galley")));
+    assert_eq!(front_end.screen().active.unwrap().draft, "");
 }
 
 #[test]
 fn same_text_from_two_devices_gives_two_entries() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("ok");
-    let mine = face.said[0].mid;
-    assert_eq!(face.lines(), [("ok".into(), DeliveryState::Sending)]);
-    face.hears(room("deck"), ME, "ok", Mid::at(MS, 77));
-    face.hears(room("deck"), ME, "ok", mine);
-    face.hears(room("deck"), ME, "ok", mine);
-    assert_eq!(face.lines().len(), 2);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("ok");
+    let list = front_end.sent[0].mid;
+    assert_eq!(front_end.entries(), [("ok".into(), DeliveryState::Sending)]);
+    front_end.receive_message(room("deck"), ME, "ok", Mid::at(MS, 77));
+    front_end.receive_message(room("deck"), ME, "ok", list);
+    front_end.receive_message(room("deck"), ME, "ok", list);
+    assert_eq!(front_end.entries().len(), 2);
 }
 
 #[test]
 fn own_message_keeps_position_through_acknowledgements() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("anchor is out");
-    let id = face.screen().active.unwrap().entries[0].id;
-    let (request, mid) = (face.said[0].request, face.said[0].mid);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("anchor is out");
+    let id = front_end.screen().active.unwrap().entries[0].id;
+    let (request, mid) = (front_end.sent[0].request, front_end.sent[0].mid);
     let key = Key { hlc: Hlc::at_ms(MS + 5), origin: Origin::new(9), seq: 3 };
     let sent = |level| {
         let room = RoomId::public("deck");
@@ -68,39 +71,45 @@ fn own_message_keeps_position_through_acknowledgements() {
             to: None,
         })
     };
-    face.item(sent(Level::Stored));
-    assert_eq!(face.lines(), [("anchor is out".into(), DeliveryState::Stored)]);
-    face.item(Item::Replicated(chatty_core::session::Replicated { mids: vec![(mid, 2)] }));
-    let lines = face.screen().active.unwrap().entries;
-    assert_eq!((lines.len(), lines[0].id, &lines[0].delivery), (1, id, &DeliveryState::Replicated));
+    front_end.item(sent(Level::Stored));
+    assert_eq!(front_end.entries(), [("anchor is out".into(), DeliveryState::Stored)]);
+    front_end.item(Item::Replicated(chatty_core::session::Replicated { mids: vec![(mid, 2)] }));
+    let entries = front_end.screen().active.unwrap().entries;
+    assert_eq!(
+        (entries.len(), entries[0].id, &entries[0].delivery),
+        (1, id, &DeliveryState::Replicated)
+    );
 }
 
 #[test]
 fn own_message_uses_server_time_before_and_after_ack() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    let time = |face: &TestFrontEnd| face.screen().active.unwrap().entries[0].time_ms;
-    face.pass(1000);
-    face.types("ok");
-    assert_eq!(time(&face), MS + 1000);
-    face.pass(100);
-    face.hears(room("deck"), ME, "ok", face.said[0].mid);
-    assert_eq!((time(&face), face.lines().len()), (MS + 1100, 1));
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    let time = |front_end: &TestFrontEnd| front_end.screen().active.unwrap().entries[0].time_ms;
+    front_end.pass(1000);
+    front_end.types("ok");
+    assert_eq!(time(&front_end), MS + 1000);
+    front_end.pass(100);
+    front_end.receive_message(room("deck"), ME, "ok", front_end.sent[0].mid);
+    assert_eq!((time(&front_end), front_end.entries().len()), (MS + 1100, 1));
 }
 
 #[test]
 fn draft_and_active_conversation_survive_restart() {
-    let mut face =
-        TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Action::Open(room("galley")));
-    face.act(Action::SetDraft("is there".into()));
-    face.pass(2000);
+    let mut front_end = TestFrontEnd::new(
+        ServerAge::Now,
+        vec![listed("deck", 0, 0), listed("galley", 0, 0)],
+        vec![],
+    );
+    front_end.act(Action::Open(room("galley")));
+    front_end.act(Action::SetDraft("is there".into()));
+    front_end.pass(2000);
     let again = TestFrontEnd::new(
         ServerAge::Now,
-        vec![told("deck", 9, 9), told("galley", 0, 0)],
-        face.kept.clone(),
+        vec![listed("deck", 9, 9), listed("galley", 0, 0)],
+        front_end.saved.clone(),
     );
-    let front = again.screen().active.unwrap();
-    assert_eq!((front.id, front.draft.as_str()), (room("galley"), "is there"));
+    let active = again.screen().active.unwrap();
+    assert_eq!((active.id, active.draft.as_str()), (room("galley"), "is there"));
 }
 
 #[test]
@@ -117,136 +126,136 @@ fn message_restored_after_crash_waits_in_its_group() {
 
 #[test]
 fn message_before_first_connection_targets_restored_room() {
-    let deck = || vec![told("deck", 0, 0)];
+    let deck = || vec![listed("deck", 0, 0)];
     let mut before = TestFrontEnd::new(ServerAge::Now, deck(), vec![]);
     before.pass(2000);
-    let mut face = TestFrontEnd::before_any_server(ServerAge::Now, deck(), before.kept);
-    face.minor = IDS_SINCE;
-    face.types("soup?");
-    face.pass(0);
+    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, deck(), before.saved);
+    front_end.minor = IDS_SINCE;
+    front_end.types("soup?");
+    front_end.pass(0);
     // By ID, whichever room is now called deck.
-    let said = by_id(RoomId::public("deck"), "deck");
-    assert_eq!(face.said[0].to, Target::Room(said.clone()));
-    assert_eq!(face.opens, [(said, Mode::Watch)]);
+    let sent = by_id(RoomId::public("deck"), "deck");
+    assert_eq!(front_end.sent[0].to, Target::Room(sent.clone()));
+    assert_eq!(front_end.opens, [(sent, Mode::Watch)]);
 }
 
 #[test]
 fn message_while_joining_new_room_does_not_target_deleted_namesake() {
-    let mut face =
-        TestFrontEnd::before_any_server(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.minor = IDS_SINCE;
-    face.pass(0);
-    let why = ClosedWhy::Kicked { by: "cook".into(), reason: DELETED_REASON.into() };
+    let mut front_end =
+        TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.minor = IDS_SINCE;
+    front_end.pass(0);
+    let reason = ClosedWhy::Kicked { by: "cook".into(), reason: DELETED_REASON.into() };
     let (room, name) = (RoomId::public("deck"), "deck".to_owned());
-    face.item(Item::RoomClosed(RoomClosed { room, name, why }));
+    front_end.item(Item::RoomClosed(RoomClosed { room, name, why: reason }));
     for text in ["/join deck", "soup?"] {
         // No response is processed in between.
-        for act in [Action::SetDraft(text.into()), Action::Submit] {
-            face.view.handle(face.now(), Input::Action(act));
+        for action in [Action::SetDraft(text.into()), Action::Submit] {
+            front_end.view.handle(front_end.now(), Input::Action(action));
         }
     }
-    face.work();
-    assert_eq!(face.said[0].to, Target::Room("deck".into()));
+    front_end.work();
+    assert_eq!(front_end.sent[0].to, Target::Room("deck".into()));
 }
 
 #[test]
 fn restored_message_has_sender_and_recipient_names() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("/msg cook");
-    face.act(Action::Open(room("deck")));
-    face.pass(2000);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("/msg cook");
+    front_end.act(Action::Open(room("deck")));
+    front_end.pass(2000);
     let (to, text) = (Target::Account(COOK), "soup?".into());
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
-    let config = Config { client, seed: 1, landing: "lobby".into(), kept: face.kept };
+    let config = Config { client, seed: 1, landing: "lobby".into(), kept: front_end.saved };
     let mut view = View::new(config);
     view.handle(Time::default(), Input::Action(Action::Open(ConversationId::Person(COOK))));
-    let front = view.snapshot(&Viewport::new(1, None)).active.unwrap();
-    let who = front.entries[0].author.as_ref().unwrap();
-    assert_eq!((front.name.as_str(), who.nick.as_str(), who.is_me), ("cook", "bosun", true));
+    let active = view.snapshot(&Viewport::new(1, None)).active.unwrap();
+    let who = active.entries[0].author.as_ref().unwrap();
+    assert_eq!((active.name.as_str(), who.nick.as_str(), who.is_me), ("cook", "bosun", true));
 }
 
 #[test]
 fn rejected_message_can_be_retried_or_dismissed() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("soup?");
-    face.item(refused(face.said[0].request, Code::Forbidden));
-    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Rejected("no".into()))]);
-    let id = face.screen().active.unwrap().entries[0].id;
-    face.act(Action::Retry(id));
-    assert_eq!(face.said.len(), 2);
-    face.item(refused(face.said[1].request, Code::Forbidden));
-    let id = face.screen().active.unwrap().entries[0].id;
-    face.act(Action::Dismiss(id));
-    assert_eq!(face.lines(), []);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("soup?");
+    front_end.item(refused(front_end.sent[0].request, Code::Forbidden));
+    assert_eq!(front_end.entries(), [("soup?".into(), DeliveryState::Rejected("no".into()))]);
+    let id = front_end.screen().active.unwrap().entries[0].id;
+    front_end.act(Action::Retry(id));
+    assert_eq!(front_end.sent.len(), 2);
+    front_end.item(refused(front_end.sent[1].request, Code::Forbidden));
+    let id = front_end.screen().active.unwrap().entries[0].id;
+    front_end.act(Action::Dismiss(id));
+    assert_eq!(front_end.entries(), []);
 }
 
 #[test]
 fn rejection_after_closing_is_shown_in_active_conversation() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    ["/msg cook soup?", "/q"].into_iter().for_each(|line| face.types(line));
-    face.item(refused(face.said[0].request, Code::Forbidden));
-    let told = "no. This message was not sent to cook: soup?";
-    assert_eq!(face.lines(), [(told.into(), DeliveryState::Replicated)]);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    ["/msg cook soup?", "/q"].into_iter().for_each(|entry| front_end.types(entry));
+    front_end.item(refused(front_end.sent[0].request, Code::Forbidden));
+    let text = "no. This message was not sent to cook: soup?";
+    assert_eq!(front_end.entries(), [(text.into(), DeliveryState::Replicated)]);
 }
 
 #[test]
 fn held_message_shows_why_it_waits() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("soup?");
-    face.item(refused(face.said[0].request, Code::Storage));
-    let why = "s1: no. No other server is accepting messages, so yours are queued.";
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("soup?");
+    front_end.item(refused(front_end.sent[0].request, Code::Storage));
+    let reason = "s1: no. No other server is accepting messages, so yours are queued.";
     assert_eq!(
-        face.lines(),
-        [(why.into(), DeliveryState::Replicated), ("soup?".into(), DeliveryState::Sending)]
+        front_end.entries(),
+        [(reason.into(), DeliveryState::Replicated), ("soup?".into(), DeliveryState::Sending)]
     );
 }
 
 #[test]
 fn unconfirmed_message_appears_once_when_its_server_returns() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.types("soup?");
-    face.fails_over();
-    face.item(refused(face.said[1].request, Code::Forbidden));
-    let why = "no (an earlier server may still have accepted it)";
-    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Unconfirmed(why.into()))]);
-    face.hears(room("deck"), ME, "soup?", face.said[0].mid);
-    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Replicated)]);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.types("soup?");
+    front_end.fails_over();
+    front_end.item(refused(front_end.sent[1].request, Code::Forbidden));
+    let reason = "no (an earlier server may still have accepted it)";
+    assert_eq!(front_end.entries(), [("soup?".into(), DeliveryState::Unconfirmed(reason.into()))]);
+    front_end.receive_message(room("deck"), ME, "soup?", front_end.sent[0].mid);
+    assert_eq!(front_end.entries(), [("soup?".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
 fn oversized_text_stays_in_recipients_composer() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     let long = "x".repeat(2 << 20);
     for (typed, conv, left) in [
         (format!("/me {long}"), room("deck"), format!("/me {long}")),
         (format!("/msg cook {long}"), ConversationId::Person(COOK), long.clone()),
     ] {
-        face.types(&typed);
-        let front = face.screen().active.unwrap();
-        assert!(front.id == conv && front.draft == left, "{:?}", front.id);
+        front_end.types(&typed);
+        let active = front_end.screen().active.unwrap();
+        assert!(active.id == conv && active.draft == left, "{:?}", active.id);
     }
-    assert_eq!(face.said, []);
+    assert_eq!(front_end.sent, []);
 }
 
 #[test]
 fn password_being_typed_is_never_saved() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    for (text, is_kept) in [("/login bosun correct", false), ("correct", true)] {
-        face.act(Action::SetDraft(text.into()));
-        face.pass(2000);
-        let has = face.kept.windows(7).any(|bytes| bytes == b"correct");
-        assert_eq!(has, is_kept, "{text}");
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    for (text, is_saved) in [("/login bosun correct", false), ("correct", true)] {
+        front_end.act(Action::SetDraft(text.into()));
+        front_end.pass(2000);
+        let has = front_end.saved.windows(7).any(|bytes| bytes == b"correct");
+        assert_eq!(has, is_saved, "{text}");
     }
 }
 
 #[test]
 fn run_command_leaves_draft_unchanged() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
-    face.act(Action::SetDraft("half a sentence".into()));
-    face.act(Action::RunCommand("/me waves".into()));
-    assert_eq!(face.said.len(), 1);
-    assert_eq!(face.view.draft(), "half a sentence");
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
+    front_end.act(Action::SetDraft("half a sentence".into()));
+    front_end.act(Action::RunCommand("/me waves".into()));
+    assert_eq!(front_end.sent.len(), 1);
+    assert_eq!(front_end.view.draft(), "half a sentence");
 }
 
 /// A message in `deck` as a server accepted it, `at` milliseconds after the start. Its id depends on its author alone.
@@ -271,59 +280,60 @@ fn a_reply_that_was_resent_first_moves_below_its_question_when_their_server_retu
     let resent = [accepted(1, 9001, ME, "soup?"), accepted(1, 9000, COOK, "at seven")];
     // The client's server reports the moves, or the client fails over and the originals are replayed.
     for fails_over in [false, true] {
-        let mut face =
-            TestFrontEnd::before_any_server(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+        let mut front_end =
+            TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
         // After a reload, the question is known only from the outbox.
         let (to, text, mid) =
             (Target::Room("deck".into()), "soup?".into(), resent[0].line.event.mid);
         let notes =
             [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
         let client = ClientConfig {
-            servers: face.view.client.servers(),
+            servers: front_end.view.client().servers(),
             journal: Some(notes.into_iter().collect()),
             ..Default::default()
         };
-        face.view = View::new(Config { client, seed: 1, landing: "deck".into(), kept: vec![] });
-        face.pass(0);
-        resent.iter().rev().for_each(|shown| face.item(Item::Event(shown.clone())));
-        let texts = |face: &TestFrontEnd| {
-            face.lines().into_iter().map(|(text, _)| text).collect::<Vec<_>>()
+        front_end.view =
+            View::new(Config { client, seed: 1, landing: "deck".into(), kept: vec![] });
+        front_end.pass(0);
+        resent.iter().rev().for_each(|shown| front_end.item(Item::Event(shown.clone())));
+        let texts = |front_end: &TestFrontEnd| {
+            front_end.entries().into_iter().map(|(text, _)| text).collect::<Vec<_>>()
         };
-        assert_eq!(texts(&face), ["at seven", "soup?"]);
+        assert_eq!(texts(&front_end), ["at seven", "soup?"]);
 
         if fails_over {
-            face.fails_over();
+            front_end.fails_over();
         }
         for (shown, copy) in originals.iter().cloned().zip(&resent) {
             let from = copy.line.key();
-            face.item(if fails_over {
+            front_end.item(if fails_over {
                 Item::Event(shown)
             } else {
                 Item::Moved(Moved { shown, from })
             });
         }
-        assert_eq!(texts(&face), ["soup?", "at seven"]);
-        face.item(Item::Event(resent[0].clone()));
-        assert_eq!(texts(&face), ["soup?", "at seven"], "a later copy moves nothing");
+        assert_eq!(texts(&front_end), ["soup?", "at seven"]);
+        front_end.item(Item::Event(resent[0].clone()));
+        assert_eq!(texts(&front_end), ["soup?", "at seven"], "a later copy moves nothing");
     }
 }
 
 #[test]
 fn a_message_that_moves_above_the_loaded_page_leaves_no_gap() {
-    let mut face =
-        TestFrontEnd::before_any_server(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
+    let mut front_end =
+        TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     let others =
         (0..u64::from(PAGE)).map(|n| accepted(1, 100 + n, AccountId::new((9 + n).into()), "x"));
-    face.last = others.map(|shown| shown.line).collect();
-    face.pass(0);
+    front_end.last = others.map(|shown| shown.line).collect();
+    front_end.pass(0);
     let resent = accepted(1, 9000, COOK, "late");
     let from = resent.line.key();
-    face.item(Item::Event(resent));
-    assert_eq!(face.lines().last().unwrap().0, "late");
-    face.item(Item::Moved(Moved { shown: accepted(3, 1, COOK, "late"), from }));
-    assert_eq!(face.lines().last().unwrap().0, "x");
-    let oldest = face.view.conversations[&room("deck")].lines.oldest();
-    assert_eq!(oldest, Some(face.last[0].key()), "the next page is read from here");
+    front_end.item(Item::Event(resent));
+    assert_eq!(front_end.entries().last().unwrap().0, "late");
+    front_end.item(Item::Moved(Moved { shown: accepted(3, 1, COOK, "late"), from }));
+    assert_eq!(front_end.entries().last().unwrap().0, "x");
+    let oldest = front_end.view.conversations.get(&room("deck")).unwrap().timeline.oldest();
+    assert_eq!(oldest, Some(front_end.last[0].key()), "the next page is read from here");
 }
 
 #[test]
@@ -332,7 +342,7 @@ fn joining_is_suggested_only_where_it_would_work() {
     let deleted = ClosedWhy::Kicked { by: "mate".into(), reason: DELETED_REASON.into() };
     let removed = "mate removed you from deck: spam. To return, ask a moderator to add you.";
     let left = "You left on another device. To return, ask a moderator to add you.";
-    for (door, rejoin, why, expected) in [
+    for (join_policy, rejoin, reason, expected) in [
         (Door::Open, None, &kicked, "mate removed you from deck: spam. Use /join deck to rejoin."),
         (Door::Open, Some(Rejoin::Banned), &kicked, "mate banned you from deck: spam."),
         // The room has just become private.
@@ -345,16 +355,19 @@ fn joining_is_suggested_only_where_it_would_work() {
         let (name, room) = ("deck".to_owned(), RoomId::public("deck"));
         let with = ConversationKind::Room {
             name: name.clone(),
-            door,
+            door: join_policy,
             rank: Rank::Member,
             silence: String::new(),
         };
-        let mut face =
-            TestFrontEnd::new(ServerAge::Now, vec![Told { with, ..told("deck", 0, 0) }], vec![]);
+        let mut front_end = TestFrontEnd::new(
+            ServerAge::Now,
+            vec![Listing { with, ..listed("deck", 0, 0) }],
+            vec![],
+        );
         if let Some(rejoin) = rejoin {
-            face.item(Item::Fact(Removed::new(room, rejoin).to_fact()));
+            front_end.item(Item::Fact(Removed::new(room, rejoin).to_fact()));
         }
-        face.item(Item::RoomClosed(RoomClosed { room, name, why: why.clone() }));
-        assert_eq!(face.lines().last().unwrap().0, expected);
+        front_end.item(Item::RoomClosed(RoomClosed { room, name, why: reason.clone() }));
+        assert_eq!(front_end.entries().last().unwrap().0, expected);
     }
 }

@@ -20,62 +20,62 @@ fn sets(room: &str, at: u64, text: &str) -> Sent {
 }
 
 /// The topic shown after this event arrives.
-fn topic(face: &mut TestFrontEnd, line: Sent) -> String {
-    face.item(Item::Event(Shown { line, late: false }));
-    face.screen().active.unwrap().topic
+fn topic(front_end: &mut TestFrontEnd, entry: Sent) -> String {
+    front_end.item(Item::Event(Shown { line: entry, late: false }));
+    front_end.screen().active.unwrap().topic
 }
 
 #[test]
 fn newer_topic_applies_and_older_does_not() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    let lines = [sets("deck", 20, "bread"), sets("deck", 10, "late"), sets("deck", 30, "")];
-    assert_eq!(lines.map(|line| topic(&mut face, line)), ["bread", "bread", ""]);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    let entries = [sets("deck", 20, "bread"), sets("deck", 10, "late"), sets("deck", 30, "")];
+    assert_eq!(entries.map(|entry| topic(&mut front_end, entry)), ["bread", "bread", ""]);
 }
 
 #[test]
 fn initial_topic_is_not_overridden_by_older_event() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.last = vec![sets("galley", 20, "soup")];
-    face.types("/join galley");
-    assert_eq!(topic(&mut face, sets("galley", 10, "late")), "soup");
-    assert_eq!(topic(&mut face, sets("galley", 30, "bread")), "bread");
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.last = vec![sets("galley", 20, "soup")];
+    front_end.types("/join galley");
+    assert_eq!(topic(&mut front_end, sets("galley", 10, "late")), "soup");
+    assert_eq!(topic(&mut front_end, sets("galley", 30, "bread")), "bread");
 }
 
 #[test]
 fn server_decides_whether_late_topic_applies() {
     for stands in [sets("deck", 20, "soup"), sets("deck", 10, "late")] {
-        let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-        face.last = vec![stands.clone()];
+        let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+        front_end.last = vec![stands.clone()];
         let Some(Body::Topic(set)) = stands.event.body() else { panic!("it sets none") };
-        assert_eq!(topic(&mut face, sets("deck", 10, "late")), set.text);
+        assert_eq!(topic(&mut front_end, sets("deck", 10, "late")), set.text);
     }
 }
 
 #[test]
 fn topic_set_during_outage_is_fetched() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    face.last = vec![sets("deck", 10, "bread")];
-    face.fails_over();
-    assert_eq!(face.screen().active.unwrap().topic, "bread");
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    front_end.last = vec![sets("deck", 10, "bread")];
+    front_end.fails_over();
+    assert_eq!(front_end.screen().active.unwrap().topic, "bread");
 }
 
 #[test]
 fn topic_command_shows_author() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    (face.topic, face.last) = ("soup", vec![sets("deck", 0, "soup")]);
-    face.types("/topic");
-    let told = face.lines().pop().map(|(text, _)| text);
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    (front_end.topic, front_end.last) = ("soup", vec![sets("deck", 0, "soup")]);
+    front_end.types("/topic");
+    let text = front_end.entries().pop().map(|(text, _)| text);
     let by = "Topic of deck, set by cook less than an hour ago: soup";
-    assert_eq!(told.as_deref(), Some(by));
+    assert_eq!(text.as_deref(), Some(by));
 }
 
 #[test]
 fn topic_catches_up_after_reopening_at_a_lagging_server() {
-    let mut face = TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![]);
-    assert_eq!(topic(&mut face, sets("deck", 20, "bread")), "bread");
-    face.view.conversations.get_mut(&room("deck")).unwrap().status =
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    assert_eq!(topic(&mut front_end, sets("deck", 20, "bread")), "bread");
+    front_end.view.conversations.get_mut(&room("deck")).unwrap().status =
         crate::conversations::state::ConversationStatus::Listed;
-    face.act(Action::Open(room("deck")));
-    assert_eq!(face.screen().active.unwrap().topic, "soup");
-    assert_eq!(topic(&mut face, sets("deck", 20, "bread")), "bread");
+    front_end.act(Action::Open(room("deck")));
+    assert_eq!(front_end.screen().active.unwrap().topic, "soup");
+    assert_eq!(topic(&mut front_end, sets("deck", 20, "bread")), "bread");
 }

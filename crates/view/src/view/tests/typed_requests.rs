@@ -9,7 +9,7 @@ use crate::commands::typed;
 use crate::model::{AccountAction, Request, RequestStatus, RestrictionKind};
 
 fn in_deck() -> TestFrontEnd {
-    TestFrontEnd::new(ServerAge::Now, vec![told("deck", 0, 0)], vec![])
+    TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![])
 }
 
 #[test]
@@ -53,35 +53,41 @@ fn each_request_is_executed_as_its_slash_command() {
 #[test]
 fn a_topic_stays_text_and_leaves_the_draft() {
     for topic in ["-delete", "#deck", "#deck is  wet", "/quit now"] {
-        let mut face = in_deck();
-        face.act(Action::SetDraft("half".into()));
-        face.act(Action::Request(Request::SetTopic(topic.into())));
-        let (_, body) = face.asked.iter().find(|(number, _)| *number == Topic::NUMBER).unwrap();
+        let mut front_end = in_deck();
+        front_end.act(Action::SetDraft("half".into()));
+        front_end.act(Action::Request(Request::SetTopic(topic.into())));
+        let (_, body) =
+            front_end.requested.iter().find(|(number, _)| *number == Topic::NUMBER).unwrap();
         assert_eq!(postcard::from_bytes::<Topic>(body).unwrap().text.as_deref(), Some(topic));
-        assert_eq!(face.view.draft(), "half");
+        assert_eq!(front_end.view.draft(), "half");
     }
 }
 
 #[test]
 fn a_reason_is_not_taken_for_a_duration() {
-    let (mut face, reason) = (in_deck(), "2h of spam".to_owned());
-    face.act(Action::Request(Request::Ban {
+    let (mut front_end, reason) = (in_deck(), "2h of spam".to_owned());
+    front_end.act(Action::Request(Request::Ban {
         nick: "cook".into(),
         duration_ms: 0,
         reason: reason.clone(),
     }));
-    assert_eq!(face.asked::<Ban>()[0].sentence, BanAction::Banned { for_ms: 0, reason });
+    assert_eq!(front_end.requested::<Ban>()[0].sentence, BanAction::Banned { for_ms: 0, reason });
 }
 
 #[test]
 fn a_restriction_takes_its_value_literally_or_fails() {
-    let mut face = in_deck();
+    let mut front_end = in_deck();
     for kind in [RestrictionKind::Key, RestrictionKind::Limit] {
         let (room, value) = (RoomId::public("deck"), "no -k".to_owned());
-        face.act(Action::Account(AccountAction::SetRestriction { room, kind, value, on: true }));
+        front_end.act(Action::Account(AccountAction::SetRestriction {
+            room,
+            kind,
+            value,
+            on: true,
+        }));
     }
     let modes: Vec<RoomMode> =
-        face.asked::<SetRoomMode>().into_iter().map(|set| set.mode).collect();
+        front_end.requested::<SetRoomMode>().into_iter().map(|set| set.mode).collect();
     assert_eq!(modes, [RoomMode::Key(Some("no -k".into()))]);
-    assert!(matches!(face.view.account().status, RequestStatus::Failed(_)));
+    assert!(matches!(front_end.view.account().status, RequestStatus::Failed(_)));
 }

@@ -15,201 +15,222 @@ use crate::model::{ComposerMode, MessageStatus, TextSpan};
 fn edit_and_deletion_reach_timeline_quote_thread_and_pins() {
     let root = message(1, COOK, "soup", None);
     let reply = message(2, ME, "which?", Some(&root));
-    let mut face = in_deck(&[root.clone(), reply.clone()]);
-    face.act(Action::OpenThread(face.entry("which?").id));
-    face.reads_back(std::slice::from_ref(&reply), false);
-    face.view.show_pins(room("deck"), std::slice::from_ref(&root));
+    let mut front_end = in_deck(&[root.clone(), reply.clone()]);
+    front_end.act(Action::OpenThread(front_end.entry("which?").id));
+    front_end.reads_back(std::slice::from_ref(&reply), false);
+    let View { messages, files, conversations, session, .. } = &mut front_end.view;
+    messages.show_pins(room("deck"), std::slice::from_ref(&root), files, conversations, session);
 
-    face.updates(&root, edited(2, "**pea** soup"));
-    face.updates(&reply, edited(2, "good"));
-    assert_eq!(face.texts(), ["pea soup", "good", "pinned:\n  cook: **pea** soup"]);
-    assert_eq!(face.entry("good").quote.unwrap().text, "pea soup");
-    let thread = face.active().thread.unwrap();
+    front_end.updates(&root, edited(2, "**pea** soup"));
+    front_end.updates(&reply, edited(2, "good"));
+    assert_eq!(front_end.texts(), ["pea soup", "good", "pinned:\n  cook: **pea** soup"]);
+    assert_eq!(front_end.entry("good").quote.unwrap().text, "pea soup");
+    let thread = front_end.active().thread.unwrap();
     assert!(thread.root.unwrap().is_edited);
     assert_eq!((words(&thread.replies[0]), &thread.replies[0].quote), ("good".into(), &None));
 
-    face.updates(&root, Annotations::deleted());
-    assert!(!format!("{:?}", face.screen()).contains("pea"));
-    assert_eq!(face.entry("good").quote.unwrap().state, MessageStatus::Deleted);
-    assert_eq!(face.active().thread.unwrap().root_status, MessageStatus::Deleted);
-    assert!(face.selections.is_empty());
+    front_end.updates(&root, Annotations::deleted());
+    assert!(!format!("{:?}", front_end.screen()).contains("pea"));
+    assert_eq!(front_end.entry("good").quote.unwrap().state, MessageStatus::Deleted);
+    assert_eq!(front_end.active().thread.unwrap().root_status, MessageStatus::Deleted);
+    assert!(front_end.selections.is_empty());
 }
 
 #[test]
 fn message_that_is_being_sent_hides_the_one_before_from_commands() {
-    let mut face = in_deck(&[message(1, ME, "keep", None)]);
-    assert!(face.view.last_editable().is_some());
+    let mut front_end = in_deck(&[message(1, ME, "keep", None)]);
+    assert!(front_end.view.last_editable().is_some());
     // The server doesn't respond.
     for action in [Action::SetDraft("oops".into()), Action::Submit] {
-        face.view.handle(face.now(), Input::Action(action));
+        front_end.view.handle(front_end.now(), Input::Action(action));
     }
-    assert_eq!(face.view.last_editable(), None);
-    assert!(face.view.message_to_delete(room("deck"), "").is_none());
-    assert!(face.view.message_to_delete(room("deck"), "keep").is_some());
+    assert_eq!(front_end.view.last_editable(), None);
+    let View { messages, preferences, conversations, session, .. } = &front_end.view;
+    let target = |words: &str| {
+        crate::commands::messages::message_to_delete(
+            room("deck"),
+            words,
+            messages,
+            preferences,
+            conversations,
+            session,
+        )
+    };
+    assert!(target("").is_none());
+    assert!(target("keep").is_some());
 }
 
 #[test]
 fn lagging_server_undoes_neither_edit_nor_deletion() {
-    let lines = numbered(1..=2);
-    let mut face = in_deck(&lines);
-    face.updates(&lines[0], edited(3, "new"));
-    face.updates(&lines[1], Annotations::deleted());
-    face.updates(&lines[0], edited(2, "old"));
-    face.pages = vec![lines];
-    face.view.load_page(room("deck"), None);
-    face.pass(0);
-    assert_eq!((face.texts(), face.pages.len()), (vec!["new".into()], 0));
+    let entries = numbered(1..=2);
+    let mut front_end = in_deck(&entries);
+    front_end.updates(&entries[0], edited(3, "new"));
+    front_end.updates(&entries[1], Annotations::deleted());
+    front_end.updates(&entries[0], edited(2, "old"));
+    front_end.pages = vec![entries];
+    front_end.view.conversations.load_page(room("deck"), None, &mut front_end.view.session);
+    front_end.pass(0);
+    assert_eq!((front_end.texts(), front_end.pages.len()), (vec!["new".into()], 0));
 }
 
 #[test]
 fn updates_neither_count_as_unread_nor_notify() {
-    let lines = numbered(1..=1);
-    let mut face = in_deck(&lines);
-    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
-    face.updates(&lines[0], edited(1, "bosun!"));
-    assert_eq!(face.texts(), ["bosun!"]);
-    assert_eq!((face.calls.len(), face.list()[0].1), (0, 0));
+    let entries = numbered(1..=1);
+    let mut front_end = in_deck(&entries);
+    front_end.view.handle(front_end.now(), Input::Visibility(Visibility::Hidden));
+    front_end.updates(&entries[0], edited(1, "bosun!"));
+    assert_eq!(front_end.texts(), ["bosun!"]);
+    assert_eq!((front_end.notifications.len(), front_end.list()[0].1), (0, 0));
 }
 
 #[test]
 fn stale_messages_are_read_again_until_all_have_come() {
-    let lines = numbered(1..=3);
-    let mut face = in_deck(&lines);
-    face.item(Item::Fact(MessagesStale::missed(None).to_fact()));
-    face.updates(&lines[1], Annotations::deleted());
+    let entries = numbered(1..=3);
+    let mut front_end = in_deck(&entries);
+    front_end.item(Item::Fact(MessagesStale::missed(None).to_fact()));
+    front_end.updates(&entries[1], Annotations::deleted());
     // The page is cut by size.
-    face.reads_back(&[with(&lines[2], &reacted("👍", &[(ME, "bosun")]))], true);
-    let rest = face.reads_back(&[with(&lines[0], &edited(1, "one"))], false);
-    assert_eq!(rest, Selection::These(vec![id(&lines[0]).into()]));
-    assert_eq!(face.texts(), ["one", "3"]);
-    assert!(face.entry("3").reactions[0].is_mine && face.selections.is_empty());
+    front_end.reads_back(&[with(&entries[2], &reacted("👍", &[(ME, "bosun")]))], true);
+    let rest = front_end.reads_back(&[with(&entries[0], &edited(1, "one"))], false);
+    assert_eq!(rest, Selection::These(vec![id(&entries[0]).into()]));
+    assert_eq!(front_end.texts(), ["one", "3"]);
+    assert!(front_end.entry("3").reactions[0].is_mine && front_end.selections.is_empty());
 }
 
 #[test]
 fn reopened_room_reads_what_its_page_lacks() {
-    let lines = numbered(1..=2);
-    let mut face = in_deck(&lines);
-    face.view.conversations.get_mut(&room("deck")).unwrap().status =
+    let entries = numbered(1..=2);
+    let mut front_end = in_deck(&entries);
+    front_end.view.conversations.get_mut(&room("deck")).unwrap().status =
         crate::conversations::state::ConversationStatus::Listed;
-    face.last = vec![with(&lines[1], &edited(1, "two"))];
-    face.act(Action::Open(room("deck")));
-    assert_eq!(face.selections[0].1, Selection::These(vec![id(&lines[0]).into()]));
-    face.updates(&lines[0], Annotations::deleted());
-    assert_eq!(face.texts(), ["two"]);
+    front_end.last = vec![with(&entries[1], &edited(1, "two"))];
+    front_end.act(Action::Open(room("deck")));
+    assert_eq!(front_end.selections[0].1, Selection::These(vec![id(&entries[0]).into()]));
+    front_end.updates(&entries[0], Annotations::deleted());
+    assert_eq!(front_end.texts(), ["two"]);
 }
 
 #[test]
 fn erased_account_loses_its_messages_at_once() {
-    let mut face = in_deck(&[message(1, COOK, "soup", None), message(2, ME, "tea", None)]);
-    face.item(Item::Fact(MessagesStale::erased(COOK).to_fact()));
-    face.receives(&message(3, COOK, "late", None));
-    assert_eq!(face.texts(), ["tea"]);
+    let mut front_end = in_deck(&[message(1, COOK, "soup", None), message(2, ME, "tea", None)]);
+    front_end.item(Item::Fact(MessagesStale::erased(COOK).to_fact()));
+    front_end.receives(&message(3, COOK, "late", None));
+    assert_eq!(front_end.texts(), ["tea"]);
 }
 
 #[test]
 fn quote_is_looked_up_and_asked_for_again_at_the_next_server() {
     let parent = message(1, COOK, "soup", None);
-    let mut face = in_deck(&[message(2, ME, "which?", Some(&parent))]);
-    let state = |face: &TestFrontEnd| face.entry("which?").quote.unwrap().state;
-    assert_eq!(state(&face), MessageStatus::Loading);
-    face.reads_back(&[], false);
-    assert_eq!((state(&face), face.selections.len()), (MessageStatus::Unavailable, 0));
-    face.fails_over();
-    face.reads_back(std::slice::from_ref(&parent), false);
-    face.updates(&parent, edited(1, "stew"));
-    assert_eq!(face.entry("which?").quote.unwrap().text, "stew");
+    let mut front_end = in_deck(&[message(2, ME, "which?", Some(&parent))]);
+    let state = |front_end: &TestFrontEnd| front_end.entry("which?").quote.unwrap().state;
+    assert_eq!(state(&front_end), MessageStatus::Loading);
+    front_end.reads_back(&[], false);
+    assert_eq!((state(&front_end), front_end.selections.len()), (MessageStatus::Unavailable, 0));
+    front_end.fails_over();
+    front_end.reads_back(std::slice::from_ref(&parent), false);
+    front_end.updates(&parent, edited(1, "stew"));
+    assert_eq!(front_end.entry("which?").quote.unwrap().text, "stew");
 }
 
 #[test]
 fn imported_message_can_be_changed_while_its_identity_is_the_users() {
     let author = AccountId::imported("slack", "U1");
-    let mut face = in_deck(&[message(1, author, "soup", None)]);
+    let mut front_end = in_deck(&[message(1, author, "soup", None)]);
     for is_held in [true, false] {
         let mut own = OwnIdentities::default();
         own.identities.extend(is_held.then_some(author));
-        face.item(Item::Fact(own.to_fact()));
-        let entry = face.entry("soup");
+        front_end.item(Item::Fact(own.to_fact()));
+        let entry = front_end.entry("soup");
         assert_eq!([entry.can_edit, entry.can_delete], [is_held; 2]);
     }
 }
 
 #[test]
 fn editing_sets_the_draft_aside() {
-    let mine = message(1, ME, "tea", None);
-    let mut face = in_deck(&[mine.clone(), message(2, COOK, "soup", None)]);
-    assert!(!face.entry("soup").can_edit && !face.entry("soup").can_delete);
-    face.act(Action::SetDraft("half".into()));
-    face.act(Action::StartEditLast);
-    let editing = Some(ComposerMode::Edit(face.entry("tea").id));
-    assert_eq!((face.view.draft(), face.active().composer_mode), ("tea", editing.clone()));
-    face.pass(1000);
-    assert_eq!(SavedState::read(&face.kept).drafts[0].2, "half");
-    face.types(" ");
-    assert_eq!(face.active().composer_mode, editing);
-    face.types("/quit the tea");
-    assert_eq!(face.asked::<EditMessage>(), [EditMessage::new(id(&mine), "/quit the tea".into())]);
-    assert_eq!((face.view.draft(), face.active().composer_mode), ("half", None));
+    let list = message(1, ME, "tea", None);
+    let mut front_end = in_deck(&[list.clone(), message(2, COOK, "soup", None)]);
+    assert!(!front_end.entry("soup").can_edit && !front_end.entry("soup").can_delete);
+    front_end.act(Action::SetDraft("half".into()));
+    front_end.act(Action::StartEditLast);
+    let editing = Some(ComposerMode::Edit(front_end.entry("tea").id));
+    assert_eq!(
+        (front_end.view.draft(), front_end.active().composer_mode),
+        ("tea", editing.clone())
+    );
+    front_end.pass(1000);
+    assert_eq!(SavedState::read(&front_end.saved).drafts[0].2, "half");
+    front_end.types(" ");
+    assert_eq!(front_end.active().composer_mode, editing);
+    front_end.types("/quit the tea");
+    assert_eq!(
+        front_end.requested::<EditMessage>(),
+        [EditMessage::new(id(&list), "/quit the tea".into())]
+    );
+    assert_eq!((front_end.view.draft(), front_end.active().composer_mode), ("half", None));
 
-    face.act(Action::StartEditLast);
-    face.updates(&mine, Annotations::deleted());
-    assert_eq!((face.view.draft(), face.active().composer_mode), ("half", None));
+    front_end.act(Action::StartEditLast);
+    front_end.updates(&list, Annotations::deleted());
+    assert_eq!((front_end.view.draft(), front_end.active().composer_mode), ("half", None));
 }
 
 #[test]
 fn pin_names_the_chosen_message_among_equal_texts() {
-    let lines = [1, 2].map(|at| message(at, COOK, "soup", None));
-    let mut face = in_deck(&lines);
-    face.act(Action::Pin(face.entry("soup").id));
-    let Identity { room, account: author, mid: line } = id(&lines[0]);
-    assert_eq!(face.asked::<Pin>(), [Pin { room, author, line, place: pins::Place::Up }]);
+    let entries = [1, 2].map(|at| message(at, COOK, "soup", None));
+    let mut front_end = in_deck(&entries);
+    front_end.act(Action::Pin(front_end.entry("soup").id));
+    let Identity { room, account: author, mid } = id(&entries[0]);
+    assert_eq!(
+        front_end.requested::<Pin>(),
+        [Pin { room, author, line: mid, place: pins::Place::Up }]
+    );
 }
 
 #[test]
 fn deletion_asks_again_if_its_target_changes() {
     let (first, second) = (message(1, ME, "tea", None), message(2, ME, "more tea", None));
-    let mut face = in_deck(&[first]);
-    face.types("/delete-message");
-    face.receives(&second);
-    face.act(Action::Submit);
-    assert!(face.asked::<DeleteMessage>().is_empty());
-    face.act(Action::Submit);
-    assert_eq!(face.asked::<DeleteMessage>(), [DeleteMessage::new(id(&second))]);
-    assert!(!face.texts().contains(&"more tea".to_owned()));
+    let mut front_end = in_deck(&[first]);
+    front_end.types("/delete-message");
+    front_end.receives(&second);
+    front_end.act(Action::Submit);
+    assert!(front_end.requested::<DeleteMessage>().is_empty());
+    front_end.act(Action::Submit);
+    assert_eq!(front_end.requested::<DeleteMessage>(), [DeleteMessage::new(id(&second))]);
+    assert!(!front_end.texts().contains(&"more tea".to_owned()));
 }
 
 #[test]
 fn reactions_toggle_and_are_named() {
-    let lines = numbered(1..=2);
-    let mut face = in_deck(&lines);
-    face.updates(&lines[0], reacted("👍", &[(COOK, "cook"), (ME, "bosun")]));
-    let entry = face.entry("1");
+    let entries = numbered(1..=2);
+    let mut front_end = in_deck(&entries);
+    front_end.updates(&entries[0], reacted("👍", &[(COOK, "cook"), (ME, "bosun")]));
+    let entry = front_end.entry("1");
     assert_eq!(
         (entry.reactions[0].count, entry.reactions[0].names.join(" ")),
         (2, "cook bosun".into())
     );
-    face.act(Action::ToggleReaction(entry.id, "👍".into()));
-    face.types("/react :heart:");
-    face.types("/unreact +1");
-    face.types("/react nonsense");
-    let react = |line, emoji: &str, add| React::new(id(line), emoji.into(), add);
-    let removal = react(&lines[0], "👍", false);
-    let heart = react(&lines[1], "\u{2764}\u{fe0f}", true);
-    assert_eq!(face.asked::<React>(), [removal.clone(), heart, removal]);
-    assert!(face.texts()[2].starts_with("A reaction must be one emoji"));
+    front_end.act(Action::ToggleReaction(entry.id, "👍".into()));
+    front_end.types("/react :heart:");
+    front_end.types("/unreact +1");
+    front_end.types("/react nonsense");
+    let react = |message, emoji: &str, add| React::new(id(message), emoji.into(), add);
+    let removal = react(&entries[0], "👍", false);
+    let heart = react(&entries[1], "\u{2764}\u{fe0f}", true);
+    assert_eq!(front_end.requested::<React>(), [removal.clone(), heart, removal]);
+    assert!(front_end.texts()[2].starts_with("A reaction must be one emoji"));
 }
 
 #[test]
 fn reply_keeps_its_parent_when_retried() {
     let root = message(1, COOK, "soup", None);
     let parent = message(2, COOK, "or stew", Some(&root));
-    let mut face = in_deck(&[root.clone(), parent.clone()]);
-    face.act(Action::StartReply(face.entry("or stew").id));
-    face.types("stew");
-    assert_eq!((face.view.draft(), face.active().composer_mode), ("", None));
-    face.item(refused(face.replies[0].0, Code::Forbidden));
-    face.act(Action::Retry(face.entry("stew").id));
-    assert_eq!(face.entry("stew").quote.unwrap().text, "or stew");
-    let SendReply { reply, .. } = &face.replies[1].1;
+    let mut front_end = in_deck(&[root.clone(), parent.clone()]);
+    front_end.act(Action::StartReply(front_end.entry("or stew").id));
+    front_end.types("stew");
+    assert_eq!((front_end.view.draft(), front_end.active().composer_mode), ("", None));
+    front_end.item(refused(front_end.replies[0].0, Code::Forbidden));
+    front_end.act(Action::Retry(front_end.entry("stew").id));
+    assert_eq!(front_end.entry("stew").quote.unwrap().text, "or stew");
+    let SendReply { reply, .. } = &front_end.replies[1].1;
     assert_eq!((reply.parent, reply.root), (id(&parent).into(), id(&root).into()));
 }
 
@@ -220,7 +241,7 @@ fn restored_reply_keeps_its_room_and_parent() {
     let client = ClientConfig { journal: Some(Journal::default()), ..Default::default() };
     let config = |client| Config { client, seed: 1, landing: "lobby".into(), kept: vec![] };
     let mut view = View::new(config(client.clone()));
-    view.conversation(ConversationId::Room(group), "crew");
+    view.conversations.get_or_insert(ConversationId::Room(group), "crew");
     view.send(ConversationId::Room(group), "yes", Some(reply));
     view.handle_timeout(Time::default());
     let mut journal = Journal::default();
@@ -230,76 +251,79 @@ fn restored_reply_keeps_its_room_and_parent() {
         }
     }
     let view = View::new(config(ClientConfig { journal: Some(journal), ..client }));
-    let lines = &view.conversations[&ConversationId::Room(group)].lines;
-    assert_eq!(Vec::from_iter(lines.replies()), [reply]);
+    let timeline = &view.conversations.get(&ConversationId::Room(group)).unwrap().timeline;
+    assert_eq!(Vec::from_iter(timeline.replies()), [reply]);
 }
 
 #[test]
 fn thread_pages_and_follows_live_replies() {
     let root = message(1, COOK, "soup", None);
     let replies = [2, 3, 4].map(|at| message(at, COOK, &at.to_string(), Some(&root)));
-    let mut face = in_deck(std::slice::from_ref(&root));
-    face.act(Action::OpenThread(face.entry("soup").id));
-    face.reads_back(&replies[1..2], true);
-    face.receives(&replies[2]);
-    face.receives(&message(5, COOK, "elsewhere", None));
-    face.act(Action::LoadOlderReplies);
-    let older = face.reads_back(&replies[..1], false);
+    let mut front_end = in_deck(std::slice::from_ref(&root));
+    front_end.act(Action::OpenThread(front_end.entry("soup").id));
+    front_end.reads_back(&replies[1..2], true);
+    front_end.receives(&replies[2]);
+    front_end.receives(&message(5, COOK, "elsewhere", None));
+    front_end.act(Action::LoadOlderReplies);
+    let older = front_end.reads_back(&replies[..1], false);
     assert!(matches!(older, Selection::Thread { before, .. } if before == Some(replies[1].key())));
-    face.act(Action::SetDraft("mine".into()));
-    face.act(Action::SubmitInThread);
-    let shown = face.active().thread.unwrap().replies;
+    front_end.act(Action::SetDraft("mine".into()));
+    front_end.act(Action::SubmitInThread);
+    let shown = front_end.active().thread.unwrap().replies;
     assert_eq!(Vec::from_iter(shown.iter().map(words)), ["2", "3", "4", "mine"]);
-    assert_eq!(face.active().composer_mode, None);
+    assert_eq!(front_end.active().composer_mode, None);
 }
 
 #[test]
 fn typing_is_announced_sparingly_and_not_for_commands() {
-    let mut face = in_deck(&[]);
+    let mut front_end = in_deck(&[]);
     for (ms, draft, announced) in
         [(0, "/join", 0), (0, "a", 1), (2999, "ab", 1), (1, "abc", 2), (3000, "", 2)]
     {
-        face.at += ms;
-        face.act(Action::SetDraft(draft.into()));
-        assert_eq!(face.asked::<StartTyping>().len(), announced, "{draft}");
+        front_end.at += ms;
+        front_end.act(Action::SetDraft(draft.into()));
+        assert_eq!(front_end.requested::<StartTyping>().len(), announced, "{draft}");
     }
 }
 
 #[test]
 fn typing_shows_until_its_deadline_or_the_message() {
-    let mut face = in_deck(&[]);
+    let mut front_end = in_deck(&[]);
     let typing = |account, nick: &str| {
         Item::Fact(Typing::new(RoomId::public("deck"), account, nick.into()).to_fact())
     };
-    face.item(typing(COOK, "cook"));
-    face.item(typing(MATE, "mate"));
-    assert_eq!(face.active().typing, ["cook", "mate"]);
-    face.receives(&message(1, COOK, "soup", None));
-    assert_eq!(face.active().typing, ["mate"]);
-    face.pass(4999);
-    assert_eq!(face.active().typing, ["mate"]);
-    face.pass(1);
-    assert!(face.active().typing.is_empty());
-    face.view.settings = vec![Setting::Ignored(COOK)];
-    face.item(typing(COOK, "cook"));
-    assert!(face.active().typing.is_empty());
+    front_end.item(typing(COOK, "cook"));
+    front_end.item(typing(MATE, "mate"));
+    assert_eq!(front_end.active().typing, ["cook", "mate"]);
+    front_end.receives(&message(1, COOK, "soup", None));
+    assert_eq!(front_end.active().typing, ["mate"]);
+    front_end.pass(4999);
+    assert_eq!(front_end.active().typing, ["mate"]);
+    front_end.pass(1);
+    assert!(front_end.active().typing.is_empty());
+    front_end
+        .view
+        .preferences
+        .on_update(&Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact());
+    front_end.item(typing(COOK, "cook"));
+    assert!(front_end.active().typing.is_empty());
 }
 
 #[test]
 fn released_types_keep_the_markup_and_notifications_drop_it() {
-    let mut face = in_deck(&[message(1, COOK, "**soup**", None)]);
-    let entry = face.entry("soup");
+    let mut front_end = in_deck(&[message(1, COOK, "**soup**", None)]);
+    let entry = front_end.entry("soup");
     assert_eq!(entry.text, [TextSpan::Bold(vec![TextSpan::Text("soup".into())])]);
     assert_eq!(crate::Line::from(entry).text, [crate::Span::Text("**soup**".into())]);
-    face.hears(ConversationId::Person(COOK), COOK, "*now*", Mid::at(MS, 9));
-    assert_eq!(face.calls, ["cook: now"]);
+    front_end.receive_message(ConversationId::Person(COOK), COOK, "*now*", Mid::at(MS, 9));
+    assert_eq!(front_end.notifications, ["cook: now"]);
 }
 
 #[test]
 fn scroll_position_survives_the_deletion_of_its_entry() {
-    let lines = numbered(1..=3);
-    let mut face = in_deck(&lines);
-    let viewport = Viewport::new(1, Some(face.entry("2").id));
-    face.updates(&lines[1], Annotations::deleted());
-    assert_eq!(words(&face.view.snapshot(&viewport).active.unwrap().entries[0]), "1");
+    let entries = numbered(1..=3);
+    let mut front_end = in_deck(&entries);
+    let viewport = Viewport::new(1, Some(front_end.entry("2").id));
+    front_end.updates(&entries[1], Annotations::deleted());
+    assert_eq!(words(&front_end.view.snapshot(&viewport).active.unwrap().entries[0]), "1");
 }

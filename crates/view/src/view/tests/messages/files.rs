@@ -26,10 +26,10 @@ fn prepared() -> PreparedFile {
 }
 
 fn with_file(at: u64, author: AccountId, caption: &str) -> Sent {
-    let line = message(at, author, &attachment().text_with(caption), None);
+    let entry = message(at, author, &attachment().text_with(caption), None);
     let details = MessageDetails::with_extras([0; 16], Extras::new(None, Some(attachment())));
-    let body = details.encode_after(&line.event.body().unwrap(), &Besides::default());
-    Sent { origin: line.origin, event: Arc::new(Event { body, ..*line.event }) }
+    let body = details.encode_after(&entry.event.body().unwrap(), &Besides::default());
+    Sent { origin: entry.origin, event: Arc::new(Event { body, ..*entry.event }) }
 }
 
 impl TestFrontEnd {
@@ -50,14 +50,14 @@ impl TestFrontEnd {
 
     /// Answers the last request for tickets.
     fn issues(&mut self, ticket: &str, state: FileState) {
-        let GetFileTickets { room, messages, .. } = self.asked().pop().unwrap();
+        let GetFileTickets { room, messages, .. } = self.requested().pop().unwrap();
         let files = messages.into_iter().map(|it| FileAccess::new(it, ticket.into(), state));
         self.item(Item::Fact(FileTickets::new(room, files.collect()).to_fact()));
     }
 
     /// How many tickets each request asked for.
     fn ticket_requests(&self) -> Vec<usize> {
-        self.asked::<GetFileTickets>().iter().map(|request| request.messages.len()).collect()
+        self.requested::<GetFileTickets>().iter().map(|request| request.messages.len()).collect()
     }
 
     /// Lets time pass, with a server that stays alive and reports this state.
@@ -84,80 +84,86 @@ impl TestFrontEnd {
 #[test]
 fn label_is_shown_only_where_the_file_is_not() {
     let photo = with_file(1, COOK, "at **dawn**");
-    let mut face = in_deck(&[photo.clone(), message(2, COOK, "nice", Some(&photo))]);
-    let entry = face.active().entries.remove(0);
+    let mut front_end = in_deck(&[photo.clone(), message(2, COOK, "nice", Some(&photo))]);
+    let entry = front_end.active().entries.remove(0);
     assert_eq!(crate::TextSpan::plain_text(&entry.text), "at dawn");
     assert_eq!(entry.file.as_ref().unwrap().size_text, "4 B");
     assert_eq!(crate::Line::from(entry).text, [Span::Text(format!("{LABEL} at **dawn**"))]);
-    assert_eq!(face.entry("nice").quote.unwrap().text, format!("{LABEL} at dawn"));
-    face.updates(&photo, edited(5, "/me waves"));
-    assert_eq!(face.entry(&format!("{LABEL} /me waves")).kind, EntryKind::Message);
+    assert_eq!(front_end.entry("nice").quote.unwrap().text, format!("{LABEL} at dawn"));
+    front_end.updates(&photo, edited(5, "/me waves"));
+    assert_eq!(front_end.entry(&format!("{LABEL} /me waves")).kind, EntryKind::Message);
 }
 
 #[test]
 fn caption_is_edited_without_the_label_and_can_be_removed() {
-    let mut face = in_deck(&[with_file(1, ME, "at dawn")]);
-    face.act(Action::StartEditLast);
-    assert_eq!(face.active().draft, "at dawn");
-    face.types("");
-    assert_eq!(face.asked::<EditMessage>()[0].text, "");
+    let mut front_end = in_deck(&[with_file(1, ME, "at dawn")]);
+    front_end.act(Action::StartEditLast);
+    assert_eq!(front_end.active().draft, "at dawn");
+    front_end.types("");
+    assert_eq!(front_end.requested::<EditMessage>()[0].text, "");
 }
 
 #[test]
 fn tickets_are_fetched_in_batches_and_renewed_after_a_failover() {
-    let face = in_deck(&Vec::from_iter((1..=130).map(|at| with_file(at, COOK, ""))));
-    assert_eq!(face.ticket_requests(), [100, 30]);
-    let mut face = in_deck(&[with_file(1, COOK, "")]);
-    assert_eq!((face.file().ticket, face.file().state), (None, FileStatus::Unknown));
-    face.issues("first", FileState::Replicated);
-    face.waits(60, FileState::Replicated);
-    assert_eq!((face.ticket_requests(), face.file().ticket), (vec![1], Some("first".into())));
-    face.last = vec![with_file(1, COOK, "")];
-    face.fails_over();
-    face.issues("second", FileState::Stored);
+    let front_end = in_deck(&Vec::from_iter((1..=130).map(|at| with_file(at, COOK, ""))));
+    assert_eq!(front_end.ticket_requests(), [100, 30]);
+    let mut front_end = in_deck(&[with_file(1, COOK, "")]);
+    assert_eq!((front_end.file().ticket, front_end.file().state), (None, FileStatus::Unknown));
+    front_end.issues("first", FileState::Replicated);
+    front_end.waits(60, FileState::Replicated);
     assert_eq!(
-        (face.file().ticket, face.file().state),
+        (front_end.ticket_requests(), front_end.file().ticket),
+        (vec![1], Some("first".into()))
+    );
+    front_end.last = vec![with_file(1, COOK, "")];
+    front_end.fails_over();
+    front_end.issues("second", FileState::Stored);
+    assert_eq!(
+        (front_end.file().ticket, front_end.file().state),
         (Some("second".into()), FileStatus::Replicated)
     );
-    assert!(face.view.file_tickets.deadline().is_some(), "it is renewed before it expires");
+    assert!(front_end.view.files.tickets.deadline().is_some(), "it is renewed before it expires");
 }
 
 #[test]
 fn unfinished_file_is_polled_ever_more_rarely() {
-    let mut face = in_deck(&[with_file(1, COOK, "")]);
-    face.waits(60, FileState::Incomplete);
-    assert_eq!((face.ticket_requests().len(), face.file().state), (8, FileStatus::Incomplete));
-    face.waits(30, FileState::Uploading);
-    face.waits(2, FileState::Stored);
-    assert_eq!(face.file().state, FileStatus::Stored);
-    face.act(Action::Open(room("galley")));
-    let before = face.ticket_requests();
-    face.waits(60, FileState::Stored);
-    assert_eq!(face.ticket_requests(), before, "the file is not on screen");
+    let mut front_end = in_deck(&[with_file(1, COOK, "")]);
+    front_end.waits(60, FileState::Incomplete);
+    assert_eq!(
+        (front_end.ticket_requests().len(), front_end.file().state),
+        (8, FileStatus::Incomplete)
+    );
+    front_end.waits(30, FileState::Uploading);
+    front_end.waits(2, FileState::Stored);
+    assert_eq!(front_end.file().state, FileStatus::Stored);
+    front_end.act(Action::Open(room("galley")));
+    let before = front_end.ticket_requests();
+    front_end.waits(60, FileState::Stored);
+    assert_eq!(front_end.ticket_requests(), before, "the file is not on screen");
 }
 
 #[test]
 fn upload_is_listed_and_its_message_is_not_replicated_until_the_file_is() {
-    let mut face = in_deck(&numbered(1..=1));
-    face.act(Action::StartReply(face.entry("1").id));
-    face.sends_file("at dawn");
-    let SendFile { text, reply, file, .. } = face.files[0].2.clone();
+    let mut front_end = in_deck(&numbered(1..=1));
+    front_end.act(Action::StartReply(front_end.entry("1").id));
+    front_end.sends_file("at dawn");
+    let SendFile { text, reply, file, .. } = front_end.files[0].2.clone();
     assert_eq!((text, reply.is_some(), file), (format!("{LABEL} at dawn"), true, attachment()));
-    assert_eq!(face.active().composer_mode, None);
-    assert_eq!(face.view.uploads()[0].ticket, None);
-    face.accepts_file();
-    face.issues("t", FileState::Incomplete);
-    let upload = face.screen().uploads.remove(0);
-    assert_eq!((upload.ticket, upload.link), (Some("t".into()), face.last_entry().link));
-    face.act(Action::ReportUpload(upload.id, UploadReport::Progress(3)));
+    assert_eq!(front_end.active().composer_mode, None);
+    assert_eq!(front_end.view.uploads()[0].ticket, None);
+    front_end.accepts_file();
+    front_end.issues("t", FileState::Incomplete);
+    let upload = front_end.screen().uploads.remove(0);
+    assert_eq!((upload.ticket, upload.link), (Some("t".into()), front_end.last_entry().link));
+    front_end.act(Action::ReportUpload(upload.id, UploadReport::Progress(3)));
     assert_eq!(
-        (face.file().state, face.file().upload.unwrap().sent_bytes),
+        (front_end.file().state, front_end.file().upload.unwrap().sent_bytes),
         (FileStatus::Uploading, 3)
     );
-    assert_eq!(face.last_entry().delivery, DeliveryState::Stored);
-    face.act(Action::ReportUpload(upload.id, UploadReport::Replicated));
+    assert_eq!(front_end.last_entry().delivery, DeliveryState::Stored);
+    front_end.act(Action::ReportUpload(upload.id, UploadReport::Replicated));
     assert_eq!(
-        (face.last_entry().delivery, face.view.uploads()),
+        (front_end.last_entry().delivery, front_end.view.uploads()),
         (DeliveryState::Replicated, vec![])
     );
 }
@@ -165,72 +171,72 @@ fn upload_is_listed_and_its_message_is_not_replicated_until_the_file_is() {
 #[test]
 fn cancelled_upload_is_deleted_even_if_its_message_was_on_its_way() {
     for is_stored in [true, false] {
-        let mut face = in_deck(&[]);
-        face.sends_file("");
+        let mut front_end = in_deck(&[]);
+        front_end.sends_file("");
         if is_stored {
-            face.accepts_file();
+            front_end.accepts_file();
         }
-        face.act(Action::CancelUpload(face.view.uploads()[0].id));
-        assert_eq!((face.texts(), face.view.uploads()), (vec![], vec![]));
+        front_end.act(Action::CancelUpload(front_end.view.uploads()[0].id));
+        assert_eq!((front_end.texts(), front_end.view.uploads()), (vec![], vec![]));
         if !is_stored {
-            face.accepts_file();
+            front_end.accepts_file();
         }
-        let deleted = face.asked::<DeleteMessage>().into_iter().map(|it| it.message.mid);
-        assert_eq!((deleted.collect(), face.texts()), (vec![face.files[0].1], vec![]));
+        let deleted = front_end.requested::<DeleteMessage>().into_iter().map(|it| it.message.mid);
+        assert_eq!((deleted.collect(), front_end.texts()), (vec![front_end.files[0].1], vec![]));
     }
 }
 
 #[test]
 fn rejected_file_keeps_its_upload_until_it_is_dismissed() {
-    let mut face = in_deck(&[]);
-    face.sends_file("at dawn");
-    let id = face.view.uploads()[0].id;
-    face.item(refused(face.files[0].0, Code::Forbidden));
-    assert!(face.view.uploads()[0].error.is_some());
-    face.act(Action::RetryUpload(id));
-    assert_eq!(face.files[1].2, face.files[0].2);
+    let mut front_end = in_deck(&[]);
+    front_end.sends_file("at dawn");
+    let id = front_end.view.uploads()[0].id;
+    front_end.item(refused(front_end.files[0].0, Code::Forbidden));
+    assert!(front_end.view.uploads()[0].error.is_some());
+    front_end.act(Action::RetryUpload(id));
+    assert_eq!(front_end.files[1].2, front_end.files[0].2);
     assert_eq!(
-        Vec::from_iter(face.view.uploads().into_iter().map(|it| (it.id, it.error))),
+        Vec::from_iter(front_end.view.uploads().into_iter().map(|it| (it.id, it.error))),
         [(id, None)]
     );
-    face.item(refused(face.files[1].0, Code::Forbidden));
-    face.act(Action::Dismiss(face.last_entry().id));
-    assert_eq!(face.view.uploads(), []);
+    front_end.item(refused(front_end.files[1].0, Code::Forbidden));
+    front_end.act(Action::Dismiss(front_end.last_entry().id));
+    assert_eq!(front_end.view.uploads(), []);
 }
 
 #[test]
 fn interrupted_upload_is_resumed_by_its_link_or_by_sending_the_file_again() {
     let (own, other) = (with_file(2, ME, "at dawn"), with_file(1, COOK, ""));
     for by_link in [true, false] {
-        let mut face = in_deck(&[other.clone(), own.clone()]);
-        face.issues("t", FileState::Incomplete);
+        let mut front_end = in_deck(&[other.clone(), own.clone()]);
+        front_end.issues("t", FileState::Incomplete);
         if by_link {
-            for entry in face.active().entries {
-                face.act(Action::ResumeUpload(entry.link.unwrap(), prepared()));
+            for entry in front_end.active().entries {
+                front_end.act(Action::ResumeUpload(entry.link.unwrap(), prepared()));
             }
         } else {
-            face.sends_file("");
+            front_end.sends_file("");
         }
-        let links = Vec::from_iter(face.view.uploads().into_iter().map(|upload| upload.link));
-        assert_eq!((links, face.files.len()), (vec![face.last_entry().link], 0));
-        face.updates(&own, Annotations::deleted());
-        assert_eq!(face.view.uploads(), []);
+        let links = Vec::from_iter(front_end.view.uploads().into_iter().map(|upload| upload.link));
+        assert_eq!((links, front_end.files.len()), (vec![front_end.last_entry().link], 0));
+        front_end.updates(&own, Annotations::deleted());
+        assert_eq!(front_end.view.uploads(), []);
     }
 }
 
 #[test]
 fn long_caption_follows_as_its_own_message() {
-    let mut face = in_deck(&[]);
+    let mut front_end = in_deck(&[]);
     let caption = "x".repeat(chatty_core::event::TEXT_BYTES_MAX);
-    face.sends_file(&caption);
-    assert_eq!((face.files[0].2.text.as_str(), &face.said[0].text), (LABEL, &caption));
+    front_end.sends_file(&caption);
+    assert_eq!((front_end.files[0].2.text.as_str(), &front_end.sent[0].text), (LABEL, &caption));
 }
 
 #[test]
 fn file_over_the_limit_fails_its_check() {
-    let mut face = in_deck(&[]);
-    face.act(Action::CheckUpload(5));
-    face.act(Action::CheckUpload(FILE_LIMIT + 1));
-    let results = Vec::from_iter(face.screen().upload_checks.into_iter().map(|it| it.status));
+    let mut front_end = in_deck(&[]);
+    front_end.act(Action::CheckUpload(5));
+    front_end.act(Action::CheckUpload(FILE_LIMIT + 1));
+    let results = Vec::from_iter(front_end.screen().upload_checks.into_iter().map(|it| it.status));
     assert_eq!(results, [RequestStatus::Done, RequestStatus::Failed("no".into())]);
 }

@@ -10,10 +10,12 @@ use chatty_core::id::RoomId;
 use chatty_core::session::Fact;
 use chatty_core::types::secret::Secret;
 
+use crate::account::Account;
 use crate::commands::format::listed;
+use crate::conversations::Conversations;
 use crate::model::{AccountState, ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 const HOUR_MS: u64 = 3_600_000;
 /// An invitation that is created here is valid for a week.
@@ -30,18 +32,18 @@ fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
 }
 
 /// Stores an update about invitations or the chat. Returns whether it was one.
-pub(crate) fn store(state: &mut AccountState, fact: &Fact) -> bool {
-    if let Some(created) = CreatedInvitation::read(fact) {
+pub(crate) fn store(state: &mut AccountState, update: &Fact) -> bool {
+    if let Some(created) = CreatedInvitation::read(update) {
         state.links = created.links;
         state.created_invitation = created.info.as_ref().map(Into::into);
-    } else if let Some(piece) = InvitationList::read(fact) {
+    } else if let Some(piece) = InvitationList::read(update) {
         if piece.is_first {
             state.listed.clear();
         }
         state.listed.extend(piece.invitations);
         state.listed.truncate(LISTED_MAX);
         state.invitations = state.listed.iter().map(Into::into).collect();
-    } else if let Some(info) = ChatInfo::read(fact) {
+    } else if let Some(info) = ChatInfo::read(update) {
         state.is_owner = info.is_owner;
         if !info.is_owner {
             state.problems.clear();
@@ -53,69 +55,88 @@ pub(crate) fn store(state: &mut AccountState, fact: &Fact) -> bool {
     true
 }
 
-impl View {
-    /// The request for a new invitation to a room, or only to the chat.
-    pub(crate) fn new_invitation(&self, room: Option<RoomId>, people: u32) -> Invite {
-        Invite { room, until_ms: self.clock_ms().saturating_add(VALID_MS), people }
-    }
-
+impl Account {
     /// Shows the links that `/link` created.
-    pub(crate) fn show_links(&mut self, conv: ConversationId) {
-        let links: Vec<&str> = self.account_state.links.iter().map(Secret::reveal).collect();
+    pub(crate) fn show_links(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let links: Vec<&str> = self.state.links.iter().map(Secret::reveal).collect();
         let mut text = format!(
             "Share one of these invitation links. They expire in a week:\n{}",
             links.join("\n")
         );
-        if let Some(created) = &self.account_state.created_invitation {
+        if let Some(created) = &self.state.created_invitation {
             if !created.admits_newcomers {
                 text += "\nWhere guests are not allowed, they need an account already.";
             }
             text += &format!("\nTo revoke it: /invitations revoke {}", created.id);
         }
-        self.show_note(conv, EntryKind::Info, text);
-    }
-
-    /// Runs `/invitations`.
-    pub(crate) fn run_invitations(&mut self, conv: ConversationId, arguments: &str) {
-        match parse(arguments) {
-            Ok(None) => {
-                self.request_feature(conv, RequestPurpose::Invitations, &ListInvitations {})
-            }
-            Ok(Some(which)) => {
-                self.request_feature(
-                    conv,
-                    RequestPurpose::Done(which.confirmation().into()),
-                    &which,
-                );
-            }
-            Err(why) => self.show_note(conv, EntryKind::Error, why),
-        }
+        conversations.show_note(conv, EntryKind::Info, text, session);
     }
 
     /// Shows the list that `/invitations` asked for.
-    pub(crate) fn show_invitations(&mut self, conv: ConversationId) {
-        let (all, now_ms) = (&self.account_state.listed, self.clock_ms());
+    pub(crate) fn show_invitations(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let (all, now_ms) = (&self.state.listed, session.clock_ms());
         let text = if all.is_empty() {
             "You have no active invitations.".to_owned()
         } else {
             let lines = listed(all.iter().map(|info| line(info, now_ms)), all.len());
             format!("Active invitations (/invitations revoke ID revokes one):\n{lines}")
         };
-        self.show_note(conv, EntryKind::Info, text);
+        conversations.show_note(conv, EntryKind::Info, text, session);
     }
 
     /// Runs `/chatname`.
-    pub(crate) fn run_chat_name(&mut self, conv: ConversationId, new: Option<String>) {
+    pub(crate) fn run_chat_name(
+        &self,
+        conv: ConversationId,
+        new: Option<String>,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         if let Some(name) = new {
             let done = RequestPurpose::Done(format!("This chat is now called {name}."));
-            self.request_feature(conv, done, &SetChatName { name });
+            session.request_feature(conv, done, &SetChatName { name });
             return;
         }
-        let text = match &self.account_state.chat.name {
+        let text = match &self.state.chat.name {
             Some(name) => format!("This chat is called {name}."),
             None => "This chat has no name. The owner can set one with /chatname NAME.".into(),
         };
-        self.show_note(conv, EntryKind::Info, text);
+        conversations.show_note(conv, EntryKind::Info, text, session);
+    }
+}
+
+/// The request for a new invitation to a room, or only to the chat.
+pub(super) fn new_invitation(room: Option<RoomId>, people: u32, session: &Session) -> Invite {
+    Invite { room, until_ms: session.clock_ms().saturating_add(VALID_MS), people }
+}
+
+/// Runs `/invitations`.
+pub(crate) fn run_invitations(
+    conv: ConversationId,
+    arguments: &str,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    match parse(arguments) {
+        Ok(None) => session.request_feature(conv, RequestPurpose::Invitations, &ListInvitations {}),
+        Ok(Some(which)) => {
+            session.request_feature(
+                conv,
+                RequestPurpose::Done(which.confirmation().into()),
+                &which,
+            );
+        }
+        Err(reason) => conversations.show_note(conv, EntryKind::Error, reason, session),
     }
 }
 

@@ -15,123 +15,142 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::{LinkPurpose, parts};
 use chatty_core::types::sort;
 
+use crate::account::Account;
 use crate::account::cluster_rooms::ClusterRoomAction;
+use crate::account::invitations::new_invitation;
 use crate::commands::format::listed;
 use crate::commands::grammar::ParsedInput;
+use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
-impl View {
-    /// Starts from a link. It is presented to the server while there is no account, and redeemed
-    /// once there is one.
-    #[must_use]
-    pub fn by_link(mut self, purpose: LinkPurpose, secret: Secret) -> Self {
-        self.client = self.client.invited(secret.clone());
-        self.link = Some((purpose, secret));
-        self
-    }
-
+impl Account {
     /// Redeems the startup link, once a server has accepted this account.
-    pub(crate) fn open_link(&mut self, conv: ConversationId) {
+    pub(super) fn open_link(&mut self, conv: ConversationId, session: &mut Session) {
         match self.link.take() {
-            Some((LinkPurpose::Own, secret)) => self.own(conv, secret),
-            Some((LinkPurpose::Join, secret)) => self.accept(conv, secret),
+            Some((LinkPurpose::Own, secret)) => own(conv, secret, session),
+            Some((LinkPurpose::Join, secret)) => accept(conv, secret, session),
             None => {}
         }
     }
 
-    fn own(&mut self, conv: ConversationId, secret: Secret) {
-        let text =
-            "You now own this cluster. /people lists its users, and /link creates an invitation.";
-        self.request_feature(conv, RequestPurpose::Done(text.into()), &ClaimOwnership { secret });
-    }
-
-    fn accept(&mut self, conv: ConversationId, secret: Secret) {
-        self.request_feature(conv, RequestPurpose::Accept, &UseInvitation { secret });
-    }
-
     /// Executes a command about the cluster.
-    pub(crate) fn execute_for_cluster(&mut self, front: ConversationId, said: ParsedInput) {
-        let done = match said {
+    pub(crate) fn execute_for_cluster(
+        &mut self,
+        active: ConversationId,
+        input: ParsedInput,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let done = match input {
             ParsedInput::Own(link) => {
-                secret_of(&link, LinkPurpose::Own).map(|secret| self.own(front, secret))
+                secret_of(&link, LinkPurpose::Own).map(|secret| own(active, secret, session))
             }
             ParsedInput::Accept(link) => {
-                secret_of(&link, LinkPurpose::Join).map(|secret| self.accept(front, secret))
+                secret_of(&link, LinkPurpose::Join).map(|secret| accept(active, secret, session))
             }
             ParsedInput::Link(people) => {
-                let room = match front {
+                let room = match active {
                     ConversationId::Room(room) => Some(room),
                     ConversationId::Person(_) => None,
                 };
-                self.invite(front, room, people.as_deref())
+                invite(active, room, people.as_deref(), session)
             }
-            ParsedInput::ClusterLink(people) => self.invite(front, None, people.as_deref()),
+            ParsedInput::ClusterLink(people) => invite(active, None, people.as_deref(), session),
             ParsedInput::ClusterRooms => {
-                self.scan_cluster_rooms(front, ClusterRoomAction::List);
+                self.scan_cluster_rooms(active, ClusterRoomAction::List, session);
                 Ok(())
             }
             ParsedInput::ClusterUsers => {
                 let first = GetCensus::People(AccountId::new(0));
-                self.request_feature(front, RequestPurpose::ClusterUsers, &first);
+                session.request_feature(active, RequestPurpose::ClusterUsers, &first);
                 Ok(())
             }
             ParsedInput::Suspend(nick, reason) => {
-                let ask = Ask::Who { room: format!("@{nick}") };
-                self.request(front, RequestPurpose::Suspend(reason), ask);
+                let request = Ask::Who { room: format!("@{nick}") };
+                session.request(active, RequestPurpose::Suspend(reason), request);
                 Ok(())
             }
             _ => Ok(()),
         };
-        if let Err(why) = done {
-            self.show_note(front, EntryKind::Error, why.into());
+        if let Err(cause) = done {
+            conversations.show_note(active, EntryKind::Error, cause.into(), session);
         }
     }
 
-    /// Creates an invitation to a room, or to the cluster only.
-    fn invite(
-        &mut self,
-        front: ConversationId,
-        room: Option<RoomId>,
-        people: Option<&str>,
-    ) -> Result<(), &'static str> {
-        let people: u32 = people
-            .unwrap_or("1")
-            .parse()
-            .map_err(|_| "Enter a number of people, for example /link 4")?;
-        self.request_feature(front, RequestPurpose::Links, &self.new_invitation(room, people));
-        Ok(())
-    }
-
-    pub(crate) fn suspend(&mut self, conv: ConversationId, person: &Participant, reason: String) {
-        let text = format!("Suspended {} on all servers. Their messages remain.", person.nick);
-        let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
-        self.request_feature(conv, RequestPurpose::Done(text), &suspend);
-    }
-
-    /// Sets a user's cluster role.
-    pub(crate) fn set_cluster_role(
-        &mut self,
-        conv: ConversationId,
-        person: &Participant,
-        rank: Rank,
-    ) {
-        let nick = &person.nick;
-        let text = match rank {
-            Rank::Founder => format!("{nick} now owns the cluster."),
-            Rank::Op => format!("{nick} can now invite people with /link cluster."),
-            Rank::Member => format!("{nick} can no longer invite people to the cluster."),
-        };
-        let appoint = Appoint { room: RoomId::cluster(), account: person.account, rank };
-        self.request_feature(conv, RequestPurpose::Done(text), &appoint);
-    }
-
     /// Shows the cluster's users.
-    pub(crate) fn show_cluster_users(&mut self, conv: ConversationId) {
-        let text = describe_users(&self.account_state.users);
-        self.show_note(conv, EntryKind::Info, format!("Users in the cluster:\n{text}"));
+    pub(crate) fn show_cluster_users(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let text = describe_users(&self.state.users);
+        conversations.show_note(
+            conv,
+            EntryKind::Info,
+            format!("Users in the cluster:\n{text}"),
+            session,
+        );
     }
+
+    pub(crate) fn set_link(&mut self, purpose: LinkPurpose, secret: Secret) {
+        self.link = Some((purpose, secret));
+    }
+}
+
+fn own(conv: ConversationId, secret: Secret, session: &mut Session) {
+    let text =
+        "You now own this cluster. /people lists its users, and /link creates an invitation.";
+    session.request_feature(conv, RequestPurpose::Done(text.into()), &ClaimOwnership { secret });
+}
+
+fn accept(conv: ConversationId, secret: Secret, session: &mut Session) {
+    session.request_feature(conv, RequestPurpose::Accept, &UseInvitation { secret });
+}
+
+/// Creates an invitation to a room, or to the cluster only.
+fn invite(
+    active: ConversationId,
+    room: Option<RoomId>,
+    people: Option<&str>,
+    session: &mut Session,
+) -> Result<(), &'static str> {
+    let people: u32 = people
+        .unwrap_or("1")
+        .parse()
+        .map_err(|_| "Enter a number of people, for example /link 4")?;
+    session.request_feature(active, RequestPurpose::Links, &new_invitation(room, people, session));
+    Ok(())
+}
+
+pub(crate) fn suspend(
+    conv: ConversationId,
+    person: &Participant,
+    reason: String,
+    session: &mut Session,
+) {
+    let text = format!("Suspended {} on all servers. Their messages remain.", person.nick);
+    let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
+    session.request_feature(conv, RequestPurpose::Done(text), &suspend);
+}
+
+/// Sets a user's cluster role.
+pub(super) fn set_cluster_role(
+    conv: ConversationId,
+    person: &Participant,
+    rank: Rank,
+    session: &mut Session,
+) {
+    let nick = &person.nick;
+    let text = match rank {
+        Rank::Founder => format!("{nick} now owns the cluster."),
+        Rank::Op => format!("{nick} can now invite people with /link cluster."),
+        Rank::Member => format!("{nick} can no longer invite people to the cluster."),
+    };
+    let appoint = Appoint { room: RoomId::cluster(), account: person.account, rank };
+    session.request_feature(conv, RequestPurpose::Done(text), &appoint);
 }
 
 /// The secret of a link with this purpose. A bare secret is also accepted, because the web app has
@@ -158,15 +177,15 @@ fn describe_users(people: &[UserSummary]) -> String {
     listed(people.iter().map(|one| describe_user(one)), people.len())
 }
 
-fn describe_user(resident: &UserSummary) -> String {
-    let seen = if resident.presence == Presence::Online { "here" } else { "away" };
-    let office = match resident.role {
+fn describe_user(user: &UserSummary) -> String {
+    let seen = if user.presence == Presence::Online { "here" } else { "away" };
+    let role = match user.role {
         Role::Founder => " (owner)",
         Role::Moderator => " (inviter)",
         Role::Member => "",
     };
-    let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
-    format!("  {}{office}, {seen}{suspended}", resident.nick)
+    let suspended = if user.suspended.is_some() { ", suspended" } else { "" };
+    format!("  {}{role}, {seen}{suspended}", user.nick)
 }
 
 #[cfg(test)]
@@ -192,8 +211,8 @@ mod tests {
         let (guest, away) = (Account::Guest, Seen::Unknown);
         let mut all = vec![one("guest", guest, away); 300];
         all.extend([one("cid", Account::Registered, away), one("bob", guest, Seen::Now)]);
-        let told = describe_users(&all);
-        assert!(told.starts_with("  bob, here\n  cid, away\n  guest, away\n"), "{told}");
+        let text = describe_users(&all);
+        assert!(text.starts_with("  bob, here\n  cid, away\n  guest, away\n"), "{text}");
     }
 
     #[test]

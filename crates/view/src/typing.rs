@@ -7,11 +7,14 @@ use chatty_core::id::AccountId;
 use chatty_core::time::Time;
 use chatty_core::types::strings::invisible::is_invisible;
 
-use super::composer::Mode;
+use crate::composer::Composer;
+use crate::composer::modes::Mode;
+use crate::conversations::Conversations;
 use crate::conversations::state::{ConversationStatus, room_of};
 use crate::model::ConversationId;
+use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::view::View;
+use crate::session::Session;
 
 /// The maximum number of indicators in all conversations.
 const TYPISTS_MAX: usize = 256;
@@ -49,14 +52,18 @@ impl Typists {
     pub(crate) fn stop(&mut self, conv: ConversationId, account: AccountId) {
         self.others.retain(|typist| (typist.conv, typist.account) != (conv, account));
     }
-}
 
-impl View {
-    pub(super) fn on_typing(&mut self, Typing { room, account, nick, .. }: Typing) {
-        let Some(conv) = self.conversation_in(room).filter(|_| account != self.me()) else {
+    pub(crate) fn on_typing(
+        &mut self,
+        Typing { room, account, nick, .. }: Typing,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
+        let Some(conv) = conversations.in_room(room, session).filter(|_| account != session.me())
+        else {
             return;
         };
-        let (others, until) = (&mut self.typists.others, self.now + TYPING_LASTS);
+        let (others, until) = (&mut self.others, session.now() + TYPING_LASTS);
         let has_space = others.len() < TYPISTS_MAX;
         match others.iter_mut().find(|typist| (typist.conv, typist.account) == (conv, account)) {
             Some(typist) => (typist.nick, typist.until) = (nick, until),
@@ -65,36 +72,53 @@ impl View {
         }
     }
 
-    pub(crate) fn typing_in(&self, conv: ConversationId) -> Vec<String> {
-        let here = self.typists.others.iter().filter(|typist| typist.conv == conv);
-        here.filter(|typist| !self.is_ignored(typist.account)).map(|t| t.nick.clone()).collect()
+    pub(crate) fn typing_in(&self, conv: ConversationId, preferences: &Preferences) -> Vec<String> {
+        let here = self.others.iter().filter(|typist| typist.conv == conv);
+        here.filter(|typist| !preferences.is_ignored(typist.account))
+            .map(|t| t.nick.clone())
+            .collect()
     }
 
     /// Announces typing if this new draft will be a new message.
-    pub(crate) fn on_draft_typed(&mut self, draft: &str) {
-        let conversation = self.active.and_then(|conv| self.conversations.get(&conv));
+    pub(crate) fn on_draft_typed(
+        &mut self,
+        draft: &str,
+        composer: &Composer,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let conversation = conversations.active();
         let is_edit = conversation.is_some_and(|c| matches!(c.composer_mode, Some(Mode::Edit(_))));
         let start = draft.trim_start_matches(is_invisible);
-        if !is_edit && draft != self.draft() && !start.is_empty() && !start.starts_with('/') {
-            self.announce_typing();
+        if !is_edit
+            && draft != composer.draft(conversations)
+            && !start.is_empty()
+            && !start.starts_with('/')
+        {
+            self.announce(composer, conversations, session);
         }
     }
 
-    pub(crate) fn announce_typing(&mut self) {
-        let Some(conv) = self.active else { return };
+    pub(crate) fn announce(
+        &mut self,
+        composer: &Composer,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let Some(conv) = conversations.active_id() else { return };
         let is_recent =
-            |(of, at): (ConversationId, Time)| of == conv && self.now < at + TYPING_REPEAT;
+            |(of, at): (ConversationId, Time)| of == conv && session.now() < at + TYPING_REPEAT;
         let is_open =
-            self.conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
-        if !self.typists.announced.is_some_and(is_recent)
+            conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
+        if !self.announced.is_some_and(is_recent)
             && is_open
-            && self.has_annotations()
-            && self.awaits().is_none()
-            && self.read_only_reason(conv).is_none()
+            && session.has_annotations()
+            && composer.awaits().is_none()
+            && conversations.read_only_reason(conv).is_none()
         {
-            self.typists.announced = Some((conv, self.now));
-            let typing = StartTyping::new(room_of(conv, self.me()));
-            self.request_feature(conv, RequestPurpose::Background, &typing);
+            self.announced = Some((conv, session.now()));
+            let typing = StartTyping::new(room_of(conv, session.me()));
+            session.request_feature(conv, RequestPurpose::Background, &typing);
         }
     }
 }

@@ -7,9 +7,10 @@
 use chatty_core::chat::features::timeline::conversations::ReadUpto;
 use chatty_core::time::Key;
 
-use super::View;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{EntryLocation, RawEntry};
+use crate::preferences::Preferences;
+use crate::session::Session;
 
 /// Where the unread messages started when a conversation became active.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ pub(crate) enum Divider {
 
 impl Conversation {
     /// Where the unread messages start now.
-    pub(super) fn unread_divider(&self) -> Option<Divider> {
+    pub(crate) fn unread_divider(&self) -> Option<Divider> {
         let first = self.counts.first?;
         let Some(upto) = self.read_upto.clone() else { return Some(Divider::At(first)) };
         // The servers may not know yet what was read here.
@@ -31,19 +32,21 @@ impl Conversation {
     }
 }
 
-impl View {
-    /// The first entry that was unread when a conversation became active.
-    pub(crate) fn first_unread_in(&self, conversation: &Conversation) -> EntryLocation {
-        let me = self.me();
-        let is_mine = |entry: &RawEntry| entry.who.as_ref().is_some_and(|(who, _)| *who == me);
-        let is_new = |entry: &RawEntry| self.is_wanted(entry) && !is_mine(entry);
-        let lines = &conversation.lines;
-        match &conversation.divider {
-            None => EntryLocation::Nowhere,
-            Some(Divider::At(key)) => lines.first_from(*key, is_new),
-            // Joins and leaves do not count as unread.
-            Some(Divider::Below(upto)) => lines
-                .first_below(|key| upto.covers(key), |entry| entry.mid.is_some() && is_new(entry)),
-        }
+/// The first entry that was unread when a conversation became active.
+pub(crate) fn first_unread_in(
+    conversation: &Conversation,
+    preferences: &Preferences,
+    session: &Session,
+) -> EntryLocation {
+    let me = session.me();
+    let is_mine = |entry: &RawEntry| entry.who.as_ref().is_some_and(|(who, _)| *who == me);
+    let is_new = |entry: &RawEntry| preferences.is_wanted(entry) && !is_mine(entry);
+    let timeline = &conversation.timeline;
+    match &conversation.divider {
+        None => EntryLocation::Nowhere,
+        Some(Divider::At(key)) => timeline.first_from(*key, is_new),
+        // Joins and leaves do not count as unread.
+        Some(Divider::Below(upto)) => timeline
+            .first_below(|key| upto.covers(key), |entry| entry.mid.is_some() && is_new(entry)),
     }
 }

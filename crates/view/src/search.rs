@@ -14,11 +14,14 @@ use chatty_core::types::file::Attachment;
 use chatty_core::types::message::Annotations;
 use chatty_core::types::sort;
 
-use super::{MessageRequest, link};
+use crate::conversations::Conversations;
+use crate::messages::copies::Deleted;
+use crate::messages::{MessageRequest, Messages, link};
 use crate::model::{Author, ConversationId, RequestStatus, SearchMatch, SearchState, TextSpan};
+use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::session::Session;
 use crate::text::plain;
-use crate::view::View;
 
 /// The maximum number of hits of one search. Filters narrow it down further.
 const HITS_MAX: usize = 1000;
@@ -26,9 +29,17 @@ const HITS_MAX: usize = 1000;
 const EXCERPT_CHARS: usize = 200;
 const LEAD_CHARS: usize = 40;
 
+/// Runs the user's searches, one at a time.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Searcher {
+    open: Option<OpenSearch>,
+    /// The user's time zone, for the dates in a query.
+    utc_offset_minutes: i32,
+}
+
 /// The search that the user has open.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OpenSearch {
+struct OpenSearch {
     query: String,
     request: Search,
     /// The latest request. Its number is also the search's ID.
@@ -50,58 +61,80 @@ struct Hit {
     shown: SearchMatch,
 }
 
-impl View {
-    pub(crate) fn start_search(&mut self, query: &str) {
+impl Searcher {
+    pub(crate) const fn set_utc_offset(&mut self, minutes: i32) {
+        self.utc_offset_minutes = minutes;
+    }
+
+    pub(crate) fn close(&mut self) {
+        self.open = None;
+    }
+
+    pub(crate) fn start(
+        &mut self,
+        query: &str,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
         let query = query.trim();
         let mut search = OpenSearch { query: query.to_owned(), ..OpenSearch::default() };
         match query::parse(query, self.utc_offset_minutes) {
-            _ if query.is_empty() => self.search = None,
+            _ if query.is_empty() => self.open = None,
             Ok(mut request) => {
                 if let Some(Target::Room(name)) = &mut request.within
-                    && let conv @ ConversationId::Room(room) = self.room_named(name)
-                    && let Some(conversation) = self.conversations.get(&conv)
+                    && let conv @ ConversationId::Room(room) = conversations.room_named(name)
+                    && let Some(conversation) = conversations.get(&conv)
                 {
                     *name = conversation.room_reference(room);
                 }
                 search.request = request;
-                self.search = Some(search);
-                self.request_hits(None);
+                self.open = Some(search);
+                self.request_hits(None, session);
             }
             Err(problem) => {
                 search.status = RequestStatus::Failed(problem);
-                self.search = Some(search);
+                self.open = Some(search);
             }
         }
     }
 
-    pub(crate) fn search_more(&mut self) {
-        let search = self.search.as_ref().filter(|search| search.status != RequestStatus::Pending);
+    pub(crate) fn load_more(&mut self, session: &mut Session) {
+        let search = self.open.as_ref().filter(|search| search.status != RequestStatus::Pending);
         if let Some(next) = search.and_then(|search| search.next) {
-            self.request_hits(Some(next));
+            self.request_hits(Some(next), session);
         }
     }
 
     /// Searches again if hits in this room, or in any, may be outdated.
-    pub(super) fn repeat_search(&mut self, room: Option<RoomId>) {
+    pub(crate) fn repeat(&mut self, room: Option<RoomId>, session: &mut Session) {
         let is_affected = |hit: &Hit| room.is_none_or(|room| hit.message.room == room);
-        if self.search.as_ref().is_some_and(|search| search.hits.iter().any(is_affected)) {
-            self.request_hits(None);
+        if self.open.as_ref().is_some_and(|search| search.hits.iter().any(is_affected)) {
+            self.request_hits(None, session);
         }
     }
 
-    fn request_hits(&mut self, before: Option<Key>) {
-        let ticket = self.ticket();
-        let Some(search) = &mut self.search else { return };
+    fn request_hits(&mut self, before: Option<Key>, session: &mut Session) {
+        let ticket = session.next_ticket();
+        let Some(search) = &mut self.open else { return };
         (search.ticket, search.status) = (ticket, RequestStatus::Pending);
         (search.request.id, search.request.before) = (ticket.0, before);
         let purpose = RequestPurpose::Messages(MessageRequest::Search);
-        self.requests.insert(ticket, (ConversationId::default(), purpose));
-        self.client.ask(self.now, ticket, &search.request);
+        session.request_feature(ConversationId::default(), purpose, &search.request);
     }
 
-    pub(super) fn on_search_results(&mut self, results: SearchResults) {
-        let hits: Vec<Hit> = results.hits.into_iter().filter_map(|hit| self.hit(hit)).collect();
-        let search = self.search.as_mut().filter(|search| search.ticket.0 == results.id);
+    pub(crate) fn on_results(
+        &mut self,
+        results: SearchResults,
+        messages: &Messages,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
+        let hits: Vec<Hit> = results
+            .hits
+            .into_iter()
+            .filter_map(|hit| hit_of(hit, messages, conversations, session))
+            .collect();
+        let search = self.open.as_mut().filter(|search| search.ticket.0 == results.id);
         let Some(search) = search else { return };
         if search.request.before.is_none() {
             (search.hits, search.is_incomplete) = (Vec::new(), false);
@@ -116,41 +149,16 @@ impl View {
         search.next = results.next.filter(|_| search.hits.len() < HITS_MAX);
     }
 
-    pub(super) fn on_search_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
-        if let Some(search) = self.search.as_mut().filter(|search| search.ticket == ticket) {
-            search.status =
-                failure.map_or(RequestStatus::Done, |why| RequestStatus::Failed(why.to_string()));
+    pub(crate) fn on_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
+        if let Some(search) = self.open.as_mut().filter(|search| search.ticket == ticket) {
+            search.status = failure
+                .map_or(RequestStatus::Done, |reason| RequestStatus::Failed(reason.to_string()));
         }
     }
 
-    fn hit(&self, SearchHit { line, room_name, matches, .. }: SearchHit) -> Option<Hit> {
-        let message = line.identity().filter(|message| !self.deleted.contains(message))?;
-        let conversation = self.conversation_of(&line)?;
-        let (Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. })) =
-            line.event.body()?
-        else {
-            return None;
-        };
-        let shown = SearchMatch {
-            link: link::format(message),
-            conversation,
-            name: room_name.unwrap_or_else(|| self.name_for(conversation, &line)),
-            author: Author::new(message.account, &nick, message.account == self.me()),
-            time_ms: line.event.wall_ms,
-            excerpt: excerpt(&text, &matches),
-        };
-        let mut words = Vec::from_iter(matches.into_iter().filter_map(|range| text.get(range)));
-        sort::by(&mut words, Ord::cmp);
-        words.dedup();
-        let words = words.into_iter().map(str::to_owned).collect();
-        let details = line.event.details();
-        let edit = details.annotations.and_then(|state| Some(state.edit?.mid));
-        Some(Hit { message, edit, words, file: details.file, shown })
-    }
-
     /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether there was one.
-    pub(super) fn update_hit(&mut self, message: Identity, annotations: &Annotations) -> bool {
-        let (Some(search), Some(edit)) = (&mut self.search, &annotations.edit) else {
+    pub(crate) fn update_hit(&mut self, message: Identity, annotations: &Annotations) -> bool {
+        let (Some(search), Some(edit)) = (&mut self.open, &annotations.edit) else {
             return false;
         };
         let is_outdated = |hit: &Hit| hit.message == message && hit.edit < Some(edit.mid);
@@ -167,15 +175,15 @@ impl View {
         true
     }
 
-    pub(super) fn drop_deleted_hits(&mut self) {
-        if let Some(search) = &mut self.search {
-            search.hits.retain(|hit| !self.deleted.contains(&hit.message));
+    pub(crate) fn drop_deleted_hits(&mut self, deleted: &Deleted) {
+        if let Some(search) = &mut self.open {
+            search.hits.retain(|hit| !deleted.contains(&hit.message));
         }
     }
 
-    pub(crate) fn render_search(&self) -> Option<SearchState> {
-        let search = self.search.as_ref()?;
-        let hits = search.hits.iter().filter(|hit| !self.is_ignored(hit.message.account));
+    pub(crate) fn render(&self, preferences: &Preferences) -> Option<SearchState> {
+        let search = self.open.as_ref()?;
+        let hits = search.hits.iter().filter(|hit| !preferences.is_ignored(hit.message.account));
         Some(SearchState {
             query: search.query.clone(),
             status: search.status.clone(),
@@ -184,6 +192,36 @@ impl View {
             is_incomplete: search.is_incomplete,
         })
     }
+}
+
+fn hit_of(
+    SearchHit { line, room_name, matches, .. }: SearchHit,
+    messages: &Messages,
+    conversations: &Conversations,
+    session: &Session,
+) -> Option<Hit> {
+    let message = line.identity().filter(|message| !messages.deleted().contains(message))?;
+    let conversation = session.conversation_of(&line)?;
+    let (Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. })) =
+        line.event.body()?
+    else {
+        return None;
+    };
+    let shown = SearchMatch {
+        link: link::format(message),
+        conversation,
+        name: room_name.unwrap_or_else(|| conversations.name_for(conversation, &line, session)),
+        author: Author::new(message.account, &nick, message.account == session.me()),
+        time_ms: line.event.wall_ms,
+        excerpt: excerpt(&text, &matches),
+    };
+    let mut words = Vec::from_iter(matches.into_iter().filter_map(|range| text.get(range)));
+    sort::by(&mut words, Ord::cmp);
+    words.dedup();
+    let words = words.into_iter().map(str::to_owned).collect();
+    let details = line.event.details();
+    let edit = details.annotations.and_then(|state| Some(state.edit?.mid));
+    Some(Hit { message, edit, words, file: details.file, shown })
 }
 
 /// The part of a text around its first match. Ranges that overlap or don't fit the text are ignored.

@@ -2,11 +2,11 @@
 
 use chatty_core::types::message::{MessageRef, Reaction};
 
-use super::composer::Mode;
-use super::link;
+use crate::composer::modes::Mode;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::markup;
+use crate::messages::link;
 use crate::model::{
     ComposerMode, ConversationId, DeliveryState, MessageStatus, Quote, ReactionSummary, Thread,
     TimelineEntry, author_label,
@@ -19,7 +19,7 @@ const QUOTE_CHARS_MAX: usize = 200;
 
 impl View {
     /// Adds an entry's quote, its reactions and what the user can do with it.
-    pub(crate) fn add_message_details(
+    pub(super) fn add_message_details(
         &self,
         conv: ConversationId,
         entry: &RawEntry,
@@ -30,7 +30,7 @@ impl View {
         let summary = |reaction: &Reaction| ReactionSummary {
             emoji: reaction.emoji.clone(),
             count: u32::try_from(reaction.count()).unwrap_or(u32::MAX),
-            is_mine: reaction.includes(self.me()),
+            is_mine: reaction.includes(self.session.me()),
             names: reaction
                 .users
                 .iter()
@@ -38,14 +38,15 @@ impl View {
                 .collect(),
         };
         shown.mid = Some(message.mid);
-        shown.link = Some(link::format(self.identity(conv, message)));
+        shown.link = Some(link::format(self.session.identity(conv, message)));
         shown.is_edited = entry.edit.is_some();
         shown.reactions = entry.reactions.iter().map(summary).collect();
         shown.reply_count = entry.replies;
-        shown.can_edit = self.can_edit(conv, message);
-        shown.can_delete = self.can_delete(conv, message);
-        shown.can_react = self.removal_reason(conv).is_none();
-        shown.can_reply = self.read_only_reason(conv).is_none();
+        shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
+        shown.can_delete =
+            self.messages.can_delete(conv, message, &self.conversations, &self.session);
+        shown.can_react = self.conversations.removal_reason(conv).is_none();
+        shown.can_reply = self.conversations.read_only_reason(conv).is_none();
     }
 
     /// A message that something refers to, or why it can't be shown.
@@ -56,9 +57,9 @@ impl View {
     ) -> Result<&RawEntry, MessageStatus> {
         let conversation = self.conversations.get(&conv).ok_or(MessageStatus::Unavailable)?;
         match conversation.message(message) {
-            Some(entry) if self.is_wanted(entry) => Ok(entry),
+            Some(entry) if self.preferences.is_wanted(entry) => Ok(entry),
             Some(_) => Err(MessageStatus::Unavailable),
-            None if self.deleted.contains(&self.identity(conv, message)) => {
+            None if self.messages.deleted().contains(&self.session.identity(conv, message)) => {
                 Err(MessageStatus::Deleted)
             }
             None if conversation.referenced.contains_key(&message) => {
@@ -69,9 +70,9 @@ impl View {
     }
 
     fn quote(&self, conv: ConversationId, message: MessageRef) -> Quote {
-        let link = link::format(self.identity(conv, message));
+        let link = link::format(self.session.identity(conv, message));
         let (state, author, text) = match self.referenced(conv, message) {
-            Ok(entry) => (MessageStatus::Loaded, self.author_of(entry), preview(entry)),
+            Ok(entry) => (MessageStatus::Loaded, self.session.author_of(entry), preview(entry)),
             Err(state @ MessageStatus::Loading) => (state, None, "Loading…".to_owned()),
             Err(state @ MessageStatus::Deleted) => (state, None, "Message deleted".to_owned()),
             Err(state) => (state, None, "Message unavailable".to_owned()),
@@ -79,33 +80,34 @@ impl View {
         Quote { state, author, text, link }
     }
 
-    pub(crate) fn render_composer_mode(&self, conv: ConversationId) -> Option<ComposerMode> {
-        Some(match self.composer_mode()? {
+    pub(super) fn render_composer_mode(&self, conv: ConversationId) -> Option<ComposerMode> {
+        Some(match self.composer.mode(&self.conversations)? {
             Mode::Edit(editing) => ComposerMode::Edit(editing.entry),
             Mode::Reply(reply) => ComposerMode::Reply(self.quote(conv, reply.parent)),
         })
     }
 
-    pub(crate) fn render_thread(
+    pub(super) fn render_thread(
         &self,
         conv: ConversationId,
         conversation: &Conversation,
         names: &MentionMatcher,
     ) -> Option<Thread> {
-        let (thread, lines) = (conversation.thread.as_ref()?, &conversation.lines);
-        let window = thread.replies.window(usize::MAX, None, |entry| self.is_wanted(entry));
+        let (thread, timeline) = (conversation.thread.as_ref()?, &conversation.timeline);
+        let window =
+            thread.replies.window(usize::MAX, None, |entry| self.preferences.is_wanted(entry));
         let is_in_thread = |entry: &&RawEntry| entry.reply.is_some_and(|r| r.root == thread.root);
         let render = |entry: &RawEntry| {
             let mut shown = self.render_entry(conv, entry, names);
             shown.quote.take_if(|_| entry.reply.is_some_and(|reply| reply.parent == thread.root));
             // Acknowledgements go to the conversation's timeline.
             if let Some(message) = entry.message() {
-                let state = lines.message(message).map(|sent| sent.state.clone());
+                let state = timeline.message(message).map(|sent| sent.state.clone());
                 shown.set_delivery(state.unwrap_or(DeliveryState::Replicated));
             }
             shown
         };
-        let replies = window.lines.into_iter().chain(lines.unsent().filter(is_in_thread));
+        let replies = window.lines.into_iter().chain(timeline.unsent().filter(is_in_thread));
         let root = self.referenced(conv, thread.root);
         Some(Thread {
             root: root.ok().map(|root| self.render_entry(conv, root, names)),

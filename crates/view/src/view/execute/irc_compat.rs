@@ -4,8 +4,9 @@
 use chatty_core::types::strings::name::fold;
 
 use crate::commands::grammar::split;
+use crate::commands::moderation::admit;
 use crate::conversations::state::join_drafts;
-use crate::model::{ConversationId, EntryId, EntryKind, Viewport};
+use crate::model::{ConversationId, EntryKind, Viewport};
 use crate::view::View;
 
 impl View {
@@ -16,14 +17,14 @@ impl View {
             Ok(number) => {
                 let list = self.snapshot(&Viewport::new(0, None)).conversations;
                 let at = if to.starts_with(['+', '-']) {
-                    let front = list.iter().position(|entry| entry.is_active);
-                    front.and_then(|front| front.checked_add_signed(number))
+                    let active = list.iter().position(|entry| entry.is_active);
+                    active.and_then(|active| active.checked_add_signed(number))
                 } else {
                     usize::try_from(number).ok().and_then(|nth| nth.checked_sub(1))
                 };
                 at.and_then(|at| list.get(at)).map(|entry| entry.id)
             }
-            Err(_) => Some(self.conversation_named(to)),
+            Err(_) => Some(self.conversations.named(to)),
         };
         match conv.filter(|conv| self.conversations.contains_key(conv)) {
             Some(conv) => self.go_to(conv),
@@ -36,24 +37,24 @@ impl View {
 
     /// Closes a direct conversation. A room stays listed, as in irssi, because leaving one is
     /// permanent.
-    pub(super) fn close(&mut self, front: ConversationId) {
-        match front {
-            ConversationId::Person(_) => self.leave(front),
+    pub(super) fn close(&mut self, active: ConversationId) {
+        match active {
+            ConversationId::Person(_) => self.leave(active),
             ConversationId::Room(_) => {
                 let text = "/q closes a direct message. Use /leave to leave this room, or /quit to exit chatty.";
-                self.show_note(front, EntryKind::Info, text.into());
+                self.show_note(active, EntryKind::Info, text.into());
             }
         }
     }
 
     /// Admits a user to a listed room.
-    pub(super) fn admit_to_room(&mut self, front: ConversationId, name: &str, nick: String) {
-        match self.conversation_named(name) {
+    pub(super) fn admit_to_room(&mut self, active: ConversationId, name: &str, nick: String) {
+        match self.conversations.named(name) {
             conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
-                self.admit(front, room, nick);
+                admit(active, room, nick, &mut self.session);
             }
             _ => self.show_note(
-                front,
+                active,
                 EntryKind::Error,
                 format!("{name} is not in your conversation list."),
             ),
@@ -63,21 +64,25 @@ impl View {
     /// Sends a message to another listed room and switches to it, as `/msg` does for users. On
     /// failure the whole draft is restored.
     pub(super) fn send_to_room(&mut self, name: &str, text: String, draft: &str) {
-        let conv = self.room_named(name);
-        let why = match self.conversations.contains_key(&conv) {
-            true => self.read_only_reason(conv),
+        let conv = self.conversations.room_named(name);
+        let reason = match self.conversations.contains_key(&conv) {
+            true => self.conversations.read_only_reason(conv),
             false => {
                 Some(format!("{name} is not in your conversation list. Use /join {name} first."))
             }
         };
-        if let Some(why) = why {
-            self.set_draft(draft.to_owned());
+        if let Some(reason) = reason {
+            self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
             return self
-                .show_in_active(EntryKind::Error, format!("{why}. Your message was not sent."));
+                .show_in_active(EntryKind::Error, format!("{reason}. Your message was not sent."));
         }
         self.go_to(conv);
         if !self.send_message(conv, &text) {
-            self.set_draft(join_drafts(self.draft().to_owned(), text));
+            self.composer.set_draft(
+                join_drafts(self.composer.draft(&self.conversations).to_owned(), text),
+                &mut self.conversations,
+                &self.session,
+            );
         }
     }
 
@@ -86,30 +91,23 @@ impl View {
     pub(super) fn notice_to_user(&self, text: &str) -> Option<(String, String)> {
         let (first, rest) = split(text);
         let nick = first.trim_start_matches('@');
-        let is_he = |name: &str| fold(name) == fold(nick);
-        if nick.is_empty() || rest.is_empty() || is_he(self.client.called()) {
+        let is_match = |name: &str| fold(name) == fold(nick);
+        if nick.is_empty() || rest.is_empty() || is_match(self.session.client().called()) {
             return None;
         }
-        self.completion_names().into_iter().any(is_he).then(|| (nick.to_owned(), rest.to_owned()))
+        self.conversations
+            .completion_names(&self.session)
+            .into_iter()
+            .any(is_match)
+            .then(|| (nick.to_owned(), rest.to_owned()))
     }
 
     /// The room and text of a notice that starts with a listed room.
     pub(super) fn notice_to_room(&self, text: &str) -> Option<(String, String)> {
         let (first, rest) = split(text);
         let room = first.strip_prefix('#').filter(|room| !room.is_empty() && !rest.is_empty())?;
-        let is_listed = self.conversations.contains_key(&self.room_named(room));
+        let is_listed = self.conversations.contains_key(&self.conversations.room_named(room));
         is_listed.then(|| (room.to_owned(), rest.to_owned()))
-    }
-
-    /// Removes local responses and errors from the timeline. Messages stay.
-    pub(super) fn clear(&mut self, front: ConversationId) {
-        let Some(conversation) = self.conversations.get_mut(&front) else { return };
-        let told = conversation.lines.newest_first();
-        let told = told.filter(|entry| matches!(entry.kind, EntryKind::Info | EntryKind::Error));
-        let told: Vec<EntryId> = told.map(|entry| entry.id).collect();
-        for line in told {
-            conversation.lines.remove(line);
-        }
     }
 }
 

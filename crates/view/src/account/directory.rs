@@ -1,0 +1,98 @@
+//! Browsing the room directory, and creating rooms from a form.
+
+use chatty_core::chat::features::room::group::CreateGroup;
+use chatty_core::chat::features::room::naming::MakeRoom;
+use chatty_core::client::{Ask, Failure};
+use chatty_core::session::{RoomInfo, Why, check_room};
+use chatty_core::types::strings::name::composed;
+
+use crate::account::{Account, NO_CONVERSATION};
+use crate::composer::Composer;
+use crate::conversations::Conversations;
+use crate::model::{ConversationId, Directory, RequestStatus};
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+
+/// A room that is being created.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NewRoom {
+    pub(crate) name: String,
+    /// The active conversation and its draft at the time of the request.
+    pub(crate) origin: (Option<ConversationId>, String),
+}
+
+impl Account {
+    pub(super) fn load_directory(&mut self, session: &mut Session) {
+        self.state.directory.status = RequestStatus::Pending;
+        session.request(NO_CONVERSATION, RequestPurpose::Directory, Ask::Rooms);
+    }
+
+    pub(super) fn create_room(
+        &mut self,
+        typed: &str,
+        is_private: bool,
+        composer: &Composer,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let name = composed(typed.trim().trim_start_matches('#'));
+        if let Err(reason) = check_new_name(&name, conversations) {
+            self.state.status = RequestStatus::Failed(reason);
+            return;
+        }
+        self.state.status = RequestStatus::Pending;
+        let origin = (conversations.active_id(), composer.draft(conversations).to_owned());
+        let purpose = RequestPurpose::CreateRoom(NewRoom { name: name.clone(), origin });
+        if is_private {
+            // Unlike a room that is made private afterwards, a group is never public, not even briefly.
+            session.request_feature(
+                NO_CONVERSATION,
+                purpose,
+                &CreateGroup { name: Some(name), people: Vec::new() },
+            );
+        } else {
+            session.request_feature(NO_CONVERSATION, purpose, &MakeRoom { name });
+        }
+    }
+
+    pub(crate) fn on_room_refused(
+        &mut self,
+        room: &NewRoom,
+        reason: Option<Why>,
+        failure: &Failure,
+    ) {
+        self.state.status = RequestStatus::Failed(match reason {
+            Some(Why::NameTaken) => name_taken(&room.name),
+            _ => failure.to_string(),
+        });
+    }
+
+    pub(crate) fn on_directory(&mut self, rooms: Vec<RoomInfo>) {
+        let rooms = rooms.into_iter().map(Into::into).collect();
+        self.state.directory = Directory { rooms, status: RequestStatus::Done };
+    }
+
+    pub(crate) fn on_directory_failed(&mut self, failure: &Failure) {
+        self.state.directory.status = RequestStatus::Failed(failure.to_string());
+    }
+}
+
+fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), String> {
+    let words: Vec<&str> = name.split_whitespace().collect();
+    match words.len() {
+        0 => return Err("Enter a name for the room.".into()),
+        1 => check_room(name)?,
+        _ => return Err(format!("Room names can't contain spaces. Try {}.", words.join("-"))),
+    }
+    // A server takes its founder's request for an existing room as a retry, and reports success.
+    let known = conversations.get(&conversations.room_named(name));
+    if known.is_some_and(|known| known.listed_at.is_some()) {
+        Err(name_taken(name))
+    } else {
+        Ok(())
+    }
+}
+
+fn name_taken(name: &str) -> String {
+    format!("The name {name} is taken. Choose another one.")
+}

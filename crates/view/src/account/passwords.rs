@@ -1,0 +1,61 @@
+//! Password resets, and noticing when a guest should be offered a password.
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::reset::{PasswordResets, ResetLink};
+use chatty_core::client::ClientEvent;
+use chatty_core::session::Fact;
+use chatty_core::token::Token;
+use chatty_core::types::secret::Secret;
+
+use crate::account::Account;
+use crate::conversations::Conversations;
+use crate::model::{AccountState, ConversationId, EntryKind, ResetSummary};
+use crate::session::Session;
+
+/// Stores an update about resets. Returns whether it was one.
+pub(crate) fn store(account: &mut AccountState, update: &Fact) -> bool {
+    if let Some(link) = ResetLink::read(update) {
+        account.reset_links = link.links;
+    } else if let Some(PasswordResets { resets, .. }) = PasswordResets::read(update) {
+        account.resets = resets.into_iter().map(ResetSummary::from).collect();
+    } else {
+        return false;
+    }
+    true
+}
+
+impl Account {
+    /// Updates what decides whether to offer a password. The token shows whether the account has one.
+    pub(crate) fn observe(&mut self, event: &ClientEvent, session: &Session) {
+        let (account, token) = (&mut self.state, session.client().token());
+        match event {
+            ClientEvent::Attached(_) | ClientEvent::Answered { .. } => {
+                account.is_guest =
+                    Token::unverified(token).is_some_and(|token| token.given.is_none());
+            }
+            ClientEvent::Message(_) => account.has_posted = true,
+            _ => {}
+        }
+    }
+
+    /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
+    pub(crate) const fn should_offer_password(&self) -> bool {
+        self.state.is_guest && (self.state.has_posted || self.state.chat.is_owner)
+    }
+
+    /// Shows the reset link that was just made.
+    pub(crate) fn show_reset_link(
+        &self,
+        conv: ConversationId,
+        nick: &str,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let links: Vec<&str> = self.state.reset_links.iter().map(Secret::reveal).collect();
+        let text = format!(
+            "Send one of these links to {nick} privately. It sets a new password, and works once, for a day:\n{}",
+            links.join("\n")
+        );
+        conversations.show_note(conv, EntryKind::Info, text, session);
+    }
+}

@@ -1,0 +1,139 @@
+//! Drafts, which belong to their conversations and survive a restart.
+
+pub(crate) mod modes;
+pub(crate) mod type_ahead;
+
+use std::time::Duration;
+
+use chatty_core::id::AccountId;
+use chatty_core::time::Time;
+use chatty_core::types::sort;
+
+use crate::commands::grammar::password_at;
+use crate::composer::type_ahead::TypeAhead;
+use crate::conversations::Conversations;
+use crate::conversations::state::Conversation;
+use crate::model::ConversationId;
+use crate::saved_state::{SavedNames, SavedState};
+use crate::session::Session;
+
+/// The delay before a changed draft is saved.
+const SAVE_DELAY: Duration = Duration::from_secs(1);
+/// The maximum number of conversation partners whose names are saved.
+const PEOPLE_MAX: usize = 100;
+
+/// Decides which draft the user's input goes to, and when drafts are saved.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Composer {
+    /// The draft typed before there is a conversation.
+    initial_draft: String,
+    /// Input typed during a user lookup or login.
+    type_ahead: Option<TypeAhead>,
+    dropped: usize,
+    save_at: Option<Time>,
+}
+
+impl Composer {
+    /// When [`Self::save`] is due.
+    pub(crate) const fn deadline(&self) -> Option<Time> {
+        self.save_at
+    }
+
+    /// The number of texts whose recipient was still being looked up when the session ended.
+    pub(crate) const fn dropped(&self) -> usize {
+        self.dropped
+    }
+
+    /// Gives the draft typed before there was a conversation to one that has none.
+    pub(crate) fn hand_over_draft(&mut self, conversation: &mut Conversation) {
+        if conversation.draft.is_empty() {
+            conversation.draft = std::mem::take(&mut self.initial_draft);
+        }
+    }
+
+    /// The composer's text, even while there is no conversation yet.
+    pub(crate) fn draft<'a>(&'a self, conversations: &'a Conversations) -> &'a str {
+        if let Some(ahead) = &self.type_ahead {
+            return &ahead.draft;
+        }
+        let active = conversations.active();
+        active.map_or(&self.initial_draft, |conversation| &conversation.draft)
+    }
+
+    pub(crate) fn set_draft(
+        &mut self,
+        text: String,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        if let Some(ahead) = &mut self.type_ahead {
+            ahead.draft = text;
+            return;
+        }
+        let conversation = conversations.active_mut();
+        let draft = conversation.map_or(&mut self.initial_draft, |conversation| {
+            conversation.is_confirming &= conversation.draft == text;
+            &mut conversation.draft
+        });
+        if *draft != text {
+            *draft = text;
+            self.save_later(session);
+        }
+    }
+
+    pub(crate) fn save_later(&mut self, session: &Session) {
+        self.save_at.get_or_insert(session.now() + SAVE_DELAY);
+    }
+
+    /// Encodes the state for the next run, and stops the timer.
+    pub(crate) fn save(&mut self, conversations: &Conversations, session: &Session) -> Vec<u8> {
+        self.save_at = None;
+        let name = |conv: &ConversationId| conversations.get(conv).map(|c| c.name.clone());
+        let active = conversations.active_id().and_then(|active| Some((active, name(&active)?)));
+        // Never save a password that is being typed.
+        let is_saved = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
+        let drafts = conversations.iter().filter(|(_, c)| is_saved(c.lasting_draft()));
+        let drafts =
+            drafts.map(|(conv, c)| (*conv, c.name.clone(), c.lasting_draft().to_owned())).collect();
+        let rooms = conversations.iter().filter_map(|(conv, c)| match conv {
+            ConversationId::Room(room)
+                if conversations.active_id() == Some(*conv) || is_saved(c.lasting_draft()) =>
+            {
+                c.has_its_id.then_some(*room)
+            }
+            _ => None,
+        });
+        let rooms = rooms.collect();
+        let (me, people) = (session.my_name().to_owned(), recent_partners(conversations));
+        let names = SavedNames { me, people, rooms };
+        let closed_directs = conversations.closed_directs().iter().copied().collect();
+        let opened_groups = conversations.opened_groups().iter().copied().collect();
+        let saved = SavedState { active, drafts, names, closed_directs, opened_groups };
+        saved.write()
+    }
+}
+
+/// The most recent direct conversation partners, with their names.
+fn recent_partners(conversations: &Conversations) -> Vec<(AccountId, String)> {
+    let all = conversations.iter().map(|(conv, c)| (c.visited, *conv));
+    let mut all: Vec<(u64, ConversationId)> = all.collect();
+    sort::by(&mut all, Ord::cmp);
+    let people = all.into_iter().rev().filter_map(|(_, conv)| match conv {
+        ConversationId::Person(account) => Some((account, conversations.get(&conv)?.name.clone())),
+        ConversationId::Room(_) => None,
+    });
+    people.take(PEOPLE_MAX).collect()
+}
+
+/// Carries the active draft over to the next conversation.
+/// A deliberately injected bug: see `chatty_core::bugs`.
+#[cfg(chatty_bugs)]
+pub(crate) fn take_draft_along(to: ConversationId, conversations: &mut Conversations) {
+    let is_on = chatty_core::bugs::is_on(chatty_core::bugs::Bug::DraftFollows);
+    let Some(from) = conversations.active_id().filter(|from| is_on && *from != to) else { return };
+    let draft = conversations.get_mut(&from).map(|c| std::mem::take(&mut c.draft));
+    let draft = draft.filter(|draft| !draft.is_empty());
+    if let (Some(draft), Some(next)) = (draft, conversations.get_mut(&to)) {
+        next.draft = draft;
+    }
+}

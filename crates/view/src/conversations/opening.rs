@@ -1,0 +1,105 @@
+//! Opens conversations for live events, and closes and trims those that are idle.
+
+use chatty_core::client::Ask;
+use chatty_core::session::CloseMode;
+use chatty_core::types::sort;
+
+use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, INACTIVE_ENTRIES_MAX, KeepEnd};
+use crate::conversations::{CONVERSATIONS_MAX, Conversations};
+use crate::model::{ConversationId, EntryId};
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+use crate::view::PAGE;
+
+/// The maximum number of rooms open for live events. For the others, the conversation list provides
+/// unread counts.
+const OPEN_MAX: usize = 32;
+
+impl Conversations {
+    /// Retries the active conversation with a slow server. A new server is asked once it has sent
+    /// the conversation list.
+    pub(crate) fn retry_open(&mut self, conv: ConversationId, session: &mut Session) {
+        if self.active == Some(conv) && session.client().server().is_some() {
+            self.open(conv, session);
+        }
+    }
+
+    /// Trims a conversation that is no longer active. A room that the user was removed from is dropped, because it was
+    /// listed only to show them why.
+    pub(crate) fn shrink(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
+        let is_used = self.is_used(conv);
+        let Some(conversation) = self.listed.get_mut(&conv) else { return };
+        // The entries around the scroll position stay, so that a front end can return to it.
+        let below =
+            lowest.map_or(0, |id| conversation.timeline.window(0, Some(id), |_| true).newer);
+        conversation.entries_max = (below + INACTIVE_ENTRIES_MAX).min(ACTIVE_ENTRIES_MAX);
+        conversation.timeline.trim(conversation.entries_max, KeepEnd::Newest);
+        if let ConversationId::Room(room) = conv
+            && conversation.is_empty_group()
+            && self.opened_groups.len() < CONVERSATIONS_MAX
+        {
+            self.opened_groups.insert(room);
+        }
+        let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));
+        if is_removed && conversation.listed_at.is_none() && !is_used {
+            self.listed.remove(&conv);
+        }
+    }
+
+    /// Requests a conversation's entries, if they are not loaded yet.
+    pub(crate) fn open(&mut self, conv: ConversationId, session: &mut Session) {
+        let Some(conversation) = self.listed.get_mut(&conv) else { return };
+        if conversation.status != ConversationStatus::Listed {
+            return;
+        }
+        conversation.status = ConversationStatus::Opening;
+        match conv {
+            ConversationId::Room(room) => {
+                let (room, mode) = (conversation.room_reference(room), conversation.mode);
+                self.close_idle(session);
+                let request = Ask::Open { room, last: PAGE, mode };
+                session.request(conv, RequestPurpose::Open, request);
+            }
+            ConversationId::Person(_) => self.load_page(conv, None, session),
+        }
+    }
+
+    /// Closes the least recently active rooms over the limit.
+    pub(crate) fn close_idle(&mut self, session: &mut Session) {
+        let is_open = |(conv, c): &(&ConversationId, &Conversation)| {
+            matches!(conv, ConversationId::Room(_))
+                && c.status == ConversationStatus::Open
+                && Some(**conv) != self.active
+        };
+        let mut open: Vec<(u64, ConversationId)> =
+            self.listed.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
+        sort::by(&mut open, Ord::cmp);
+        // A user may visit many rooms while offline, which then all open at once.
+        let over = (open.len() + 1).saturating_sub(OPEN_MAX);
+        for (_, conv) in open.into_iter().take(over) {
+            let (ConversationId::Room(room), Some(conversation)) =
+                (conv, self.listed.get_mut(&conv))
+            else {
+                return;
+            };
+            conversation.status = ConversationStatus::Listed;
+            let room = conversation.room_reference(room);
+            session.request(
+                conv,
+                RequestPurpose::Nothing,
+                Ask::Close { room, mode: CloseMode::Keep },
+            );
+        }
+    }
+
+    /// Returning to a room before the leave completes joins it again. The response to the leave is
+    /// ignored.
+    pub(crate) fn stop_leaving(&mut self, conv: ConversationId, session: &mut Session) {
+        if session.ignore_leave(conv)
+            && let Some(conversation) = self.listed.get_mut(&conv)
+        {
+            conversation.status = ConversationStatus::Removed(String::new());
+        }
+    }
+}

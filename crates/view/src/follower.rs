@@ -1,0 +1,225 @@
+//! The account's conversation list as the servers report it, and the rooms' member lists.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use chatty_core::chat::features::members::member_list::WatchMembers;
+use chatty_core::chat::features::timeline::conversations::{
+    ConversationKind, ConversationsUpdate, FollowAccount,
+};
+use chatty_core::client::Ticket;
+use chatty_core::id::RoomId;
+
+use crate::conversations::state::{ConversationStatus, room_of};
+use crate::conversations::topic::request_topic_event;
+use crate::conversations::{CONVERSATIONS_MAX, Conversations};
+use crate::model::ConversationId;
+use crate::preferences::Preferences;
+use crate::reading::Reading;
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+use crate::view::Output;
+
+/// Follows the account, and keeps the conversation list as the current server reports it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Follower {
+    following: Following,
+    /// The latest request to follow the account.
+    request: Ticket,
+    /// Conversations whose unread counts the server is still loading, at most [`CONVERSATIONS_MAX`].
+    awaited: BTreeSet<RoomId>,
+}
+
+/// Who computes the unread counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Following {
+    /// No server has responded yet.
+    #[default]
+    Requested,
+    /// The servers do.
+    Yes,
+    /// The servers are too old, so this session counts the messages that it receives.
+    No,
+}
+
+impl Follower {
+    pub(crate) const fn latest_request(&self) -> Ticket {
+        self.request
+    }
+
+    /// Whether the current server has yet to send the list.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.following == Following::Requested
+    }
+
+    /// Whether the servers are too old to send a list or count unread messages.
+    pub(crate) fn counts_locally(&self) -> bool {
+        self.following == Following::No
+    }
+
+    /// Asks a new server for the list and the active room's members.
+    pub(crate) fn on_attached(
+        &mut self,
+        active: ConversationId,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        self.following = Following::Requested;
+        self.follow_account(active, session);
+        self.watch(active, conversations, session);
+    }
+
+    /// Follows the account, on behalf of the active or initial conversation.
+    pub(crate) fn follow_account(&mut self, active: ConversationId, session: &mut Session) {
+        session.request_feature(active, RequestPurpose::Follow, &FollowAccount {});
+        self.request = session.last_ticket();
+        self.awaited.clear();
+    }
+
+    /// Applies an update of the account's conversations and unread counts.
+    pub(crate) fn on_conversations(
+        &mut self,
+        list: ConversationsUpdate,
+        reading: &Reading,
+        preferences: &Preferences,
+        outputs: &mut VecDeque<Output>,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let last_ticket = session.last_ticket();
+        let ConversationsUpdate { conversations: listed, gone, read_upto, later } = list;
+        let left = CONVERSATIONS_MAX.saturating_sub(self.awaited.len());
+        self.awaited.extend(later.into_iter().take(left));
+        for listing in listed {
+            if listing.newest.is_some() {
+                conversations.forget_opened(listing.room);
+            }
+            let is_awaited = self.awaited.remove(&listing.room);
+            let (conv, name) = match &listing.with {
+                ConversationKind::Room { name, .. } => (ConversationId::Room(listing.room), name),
+                ConversationKind::Person { account, .. }
+                    if listing.unread == 0 && conversations.closed_directs().contains(account) =>
+                {
+                    continue;
+                }
+                ConversationKind::Person { account, nick } => {
+                    (ConversationId::Person(*account), nick)
+                }
+            };
+            conversations.on_room_renamed(conv, name, session);
+            let conversation = conversations.get_or_insert(conv, name);
+            conversation.name.clone_from(name);
+            conversation.has_its_id = true;
+            if let ConversationKind::Room {
+                door: join_policy,
+                rank,
+                silence: read_only_reason,
+                ..
+            } = &listing.with
+            {
+                (conversation.join_policy, conversation.rank) = (*join_policy, Some(*rank));
+                conversation.read_only_reason.clone_from(read_only_reason);
+            }
+            let counts = &mut conversation.counts;
+            let has_more = listing.mentions > counts.mentions;
+            (counts.unread, counts.mentions, counts.first) =
+                (listing.unread, listing.mentions, listing.first_unread);
+            let last = listing.newest.as_ref().map(|newest| newest.key);
+            counts.newest = last.or(counts.newest);
+            conversation.read_upto =
+                read_upto.iter().find(|upto| upto.room == listing.room).cloned();
+            let is_later = conversation.last < last;
+            conversation.last = conversation.last.max(last);
+            // It was gone and is listed again, so the user rejoined on another device.
+            let was_removed = matches!(conversation.status, ConversationStatus::Removed(_));
+            let is_back = was_removed && conversation.listed_at.is_none();
+            if is_back {
+                conversation.status = ConversationStatus::Listed;
+            }
+            let is_known = conversation.listed_at.replace(last_ticket).is_some();
+            if is_back && conversations.active_id() == Some(conv) {
+                conversations.open(conv, session);
+            }
+            // For rooms that are not open here, this is the only source of notifications. A room's
+            // first update describes earlier messages. The next server resends everything, and only
+            // what the previous one did not know is new.
+            let is_first = self.following != Following::Yes || is_awaited;
+            let is_news = is_known && (is_later || !is_first);
+            let Some(newest) = listing.newest.filter(|_| is_news) else { continue };
+            let notifies = match (preferences.is_silenced(conv, session), conv) {
+                (false, _) if preferences.notifies_all(conv, session) => is_later || has_more,
+                (false, _) => has_more || preferences.has_highlight(&newest.text),
+                (true, ConversationId::Room(_)) => has_more,
+                (true, ConversationId::Person(_)) => false,
+            };
+            let is_open =
+                conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
+            let is_wanted =
+                newest.account != session.me() && !preferences.is_ignored(newest.account);
+            if notifies && !is_open && listing.unread > 0 && is_wanted {
+                reading.notify(conv, newest, outputs, conversations);
+            }
+        }
+        if !gone.is_empty() {
+            let me = session.me();
+            gone.iter().for_each(|room| conversations.forget_opened(*room));
+            self.awaited.retain(|room| !gone.contains(room));
+            conversations.unlist(|conv, _| gone.contains(&room_of(*conv, me)));
+        }
+    }
+
+    /// Records whether the servers or this session count unread messages.
+    pub(crate) fn on_response(
+        &mut self,
+        following: Following,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        self.following = following;
+        // Requests are resent after a failover, and old responses may arrive first. Only the newest
+        // counts.
+        let is_requested_again =
+            session.pending().any(|(_, purpose)| *purpose == RequestPurpose::Follow);
+        if following == Following::Yes && !is_requested_again {
+            self.unlist_stale(conversations, session);
+        }
+    }
+
+    /// After a complete list, removes the conversations that only an earlier server reported. Those
+    /// still loading keep their known counts, and open rooms stay even if this server does not list
+    /// them.
+    fn unlist_stale(&self, conversations: &mut Conversations, session: &Session) {
+        let (follow, me, awaited) = (self.request, session.me(), self.awaited.clone());
+        conversations.unlist(|conv, c| {
+            let is_open =
+                matches!(conv, ConversationId::Room(_)) && c.status == ConversationStatus::Open;
+            let is_there = is_open || awaited.contains(&room_of(*conv, me));
+            !is_there && c.listed_at.is_some_and(|listing| listing < follow)
+        });
+    }
+
+    /// Whether a server has sent all unread counts.
+    pub(crate) fn knows_all_unread(&self) -> bool {
+        self.following != Following::Requested && self.awaited.is_empty()
+    }
+
+    /// Subscribes to a room's member list, once per server. If the room was open before, also
+    /// requests its topic, because after a long outage only messages are refetched.
+    pub(crate) fn watch(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let (ConversationId::Room(room), Some(conversation)) = (conv, conversations.get_mut(&conv))
+        else {
+            return;
+        };
+        if conversation.status == ConversationStatus::Open && conversation.watched != self.request {
+            let before = std::mem::replace(&mut conversation.watched, self.request);
+            session.request_feature(conv, RequestPurpose::Background, &WatchMembers { room });
+            if before != Ticket::default() {
+                request_topic_event(conv, session);
+            }
+        }
+    }
+}

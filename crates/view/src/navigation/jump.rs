@@ -1,0 +1,227 @@
+//! Opens a message at its place in the history, however old it is.
+//!
+//! The message is read first, so that a bad link changes nothing. Then its conversation opens. If the message is not
+//! among the loaded entries, the pages around it replace them, and the user pages forward or returns to the newest.
+
+use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::client::{Failure, Ticket};
+use chatty_core::event::Identity;
+use chatty_core::session::{Line, Page};
+
+use crate::conversations::Conversations;
+use crate::conversations::state::ConversationStatus;
+use crate::conversations::timeline::{NewerEntries, OlderEntries};
+use crate::follower::Follower;
+use crate::messages::refresh::is_temporary;
+use crate::messages::{MessageRequest, Messages, link, read_messages};
+use crate::model::{ConversationId, EntryKind, Focus};
+use crate::navigation::Navigation;
+use crate::preferences::Preferences;
+use crate::session::Session;
+
+const DELETED: &str = "That message was deleted.";
+
+/// A message that is being opened.
+#[derive(Clone, Debug)]
+pub(crate) struct Jump {
+    message: Identity,
+    stage: Stage,
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    /// Waiting for the conversation list.
+    Starting,
+    /// Reading the message, while this conversation is active.
+    Finding(Ticket, ConversationId),
+    /// Opening its conversation.
+    Opening(ConversationId, Line),
+    /// Loading the pages around it.
+    Surrounding(ConversationId),
+}
+
+/// What a jump needs from the rest of the view.
+pub(crate) enum JumpStep {
+    /// Switch to this conversation.
+    Open(ConversationId),
+    /// Replace this conversation's entries with the pages around this message.
+    LoadAround(ConversationId, Line),
+    /// The jump has ended at its message, so the scroll position is outdated.
+    Arrived,
+}
+
+impl Navigation {
+    pub(crate) fn open_message(
+        &mut self,
+        link: &str,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        self.jump = link::parse(link).map(|message| Jump { message, stage: Stage::Starting });
+        if self.jump.is_none() {
+            let text = "That is not a link to a message. Check that you copied all of it.";
+            conversations.show_in_active(EntryKind::Error, text.into(), session);
+        }
+    }
+
+    /// Whether the active conversation is about to scroll elsewhere, so that what is on screen does not count as read.
+    pub(crate) fn is_jumping(&self) -> bool {
+        self.jump.as_ref().is_some_and(|jump| !matches!(jump.stage, Stage::Finding(..)))
+    }
+
+    /// Advances the jump until it has to wait, or needs the returned step to be taken.
+    pub(crate) fn poll_jump(
+        &mut self,
+        follower: &Follower,
+        messages: &Messages,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) -> Option<JumpStep> {
+        let active = conversations.active_id()?;
+        let Jump { message, stage } = self.jump.take()?;
+        if messages.deleted().contains(&message) {
+            conversations.show_in_active(EntryKind::Error, DELETED.into(), session);
+            return None;
+        }
+        let (stage, step) = match stage {
+            Stage::Starting => match conversations.holder_of(message, session) {
+                Some(conv) if conv == active => {
+                    return self.focus(conv, message, preferences, conversations, session);
+                }
+                Some(conv) => (Stage::Surrounding(conv), Some(JumpStep::Open(conv))),
+                None if follower.is_waiting() => (Stage::Starting, None),
+                None => {
+                    // A request names a direct conversation by its room ID too.
+                    let (conv, selection) = (
+                        ConversationId::Room(message.room),
+                        Selection::These(vec![message.into()]),
+                    );
+                    read_messages(conv, MessageRequest::Jump, selection, session);
+                    (Stage::Finding(session.last_ticket(), active), None)
+                }
+            },
+            // The user has switched conversations.
+            Stage::Finding(_, conv) | Stage::Opening(conv, _) | Stage::Surrounding(conv)
+                if conv != active =>
+            {
+                return None;
+            }
+            Stage::Finding(..) => (stage, None),
+            Stage::Opening(conv, line) => {
+                let conversation = conversations.get(&conv)?;
+                match conversation.status {
+                    ConversationStatus::Open
+                        if conversation.timeline.below() != NewerEntries::Loading =>
+                    {
+                        if conversation.timeline.message(message.into()).is_some() {
+                            return self.focus(conv, message, preferences, conversations, session);
+                        }
+                        (Stage::Surrounding(conv), Some(JumpStep::LoadAround(conv, line)))
+                    }
+                    ConversationStatus::Open | ConversationStatus::Opening => {
+                        (Stage::Opening(conv, line), None)
+                    }
+                    ConversationStatus::Listed | ConversationStatus::Removed(_) => return None,
+                }
+            }
+            Stage::Surrounding(conv) => {
+                return self.focus(conv, message, preferences, conversations, session);
+            }
+        };
+        self.jump = Some(Jump { message, stage });
+        step
+    }
+
+    /// Handles the response with a link's message, and returns the conversation to switch to.
+    pub(crate) fn on_jump_target(
+        &mut self,
+        ticket: Ticket,
+        page: Result<&Page, Option<&Failure>>,
+        messages: &Messages,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> Option<ConversationId> {
+        let active = conversations.active_id();
+        let is_awaited = |jump: &mut Jump| matches!(jump.stage, Stage::Finding(of, from) if of == ticket && active == Some(from));
+        let Jump { message, .. } = self.jump.take_if(is_awaited)?;
+        let line = page.ok().and_then(|page| page.lines.first());
+        if let Some(line) = line.filter(|line| line.identity() == Some(message))
+            && let Some(conv) = session.conversation_of(line)
+        {
+            let name = conversations.name_for(conv, line, session);
+            let conversation = conversations.get_or_insert(conv, &name);
+            conversation.has_its_id = true;
+            // The user can read it, whatever closed it before.
+            if matches!(conversation.status, ConversationStatus::Removed(_)) {
+                conversation.status = ConversationStatus::Listed;
+            }
+            self.jump = Some(Jump { message, stage: Stage::Opening(conv, line.clone()) });
+            return Some(conv);
+        }
+        let text = match page {
+            _ if messages.deleted().contains(&message) => DELETED.to_owned(),
+            Ok(page) if page.complete => "That message has expired, or does not exist.".to_owned(),
+            Ok(_) => "That message has expired, or has not reached this server yet.".to_owned(),
+            Err(Some(failure)) if is_temporary(failure) || !session.has_annotations() => {
+                format!("That message could not be opened: {failure}")
+            }
+            Err(_) => "That message is in a conversation that you can't read, or that was deleted."
+                .to_owned(),
+        };
+        conversations.show_in_active(EntryKind::Error, text, session);
+        None
+    }
+
+    /// Focuses a message, or waits for the pages that are still loading.
+    fn focus(
+        &mut self,
+        conv: ConversationId,
+        message: Identity,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> Option<JumpStep> {
+        let conversation = conversations.get(&conv)?;
+        let timeline = &conversation.timeline;
+        if timeline.above() == OlderEntries::Loading
+            || matches!(timeline.below(), NewerEntries::Paging(_))
+        {
+            self.jump = Some(Jump { message, stage: Stage::Surrounding(conv) });
+            return None;
+        }
+        let entry = timeline.message(message.into())?;
+        if !preferences.is_wanted(entry) {
+            conversations.show_note(
+                conv,
+                EntryKind::Error,
+                "That message is from a user you blocked.".into(),
+                session,
+            );
+            return None;
+        }
+        let entry = entry.id;
+        self.focus = Some(Focus { entry, serial: conversations.next_entry_id().0 });
+        Some(JumpStep::Arrived)
+    }
+
+    /// Returns to the newest entries, loading them if necessary.
+    pub(crate) fn jump_to_latest(
+        &mut self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        if conversations.active_id() == Some(conv) {
+            self.focus = None;
+            self.jump
+                .take_if(|jump| matches!(jump.stage, Stage::Opening(..) | Stage::Surrounding(_)));
+        }
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
+        if conversation.timeline.has_unloaded_newer() {
+            conversation.timeline.clear();
+            conversation.timeline.set_below(NewerEntries::Loading);
+            conversations.load_page(conv, None, session);
+        }
+    }
+}

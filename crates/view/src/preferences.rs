@@ -1,0 +1,101 @@
+//! The account's notification settings: muted conversations, ignored users and highlight words.
+
+pub(crate) mod commands;
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::account::push::NotifyAllRooms;
+use chatty_core::chat::features::account::settings::{SETTINGS_MAX, Setting, Settings};
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::Fact;
+use chatty_core::types::sort;
+
+use crate::conversations::state::room_of;
+use crate::conversations::{Conversations, timeline};
+use crate::model::ConversationId;
+use crate::session::Session;
+use crate::text::{MentionMatcher, mentions_me, spans};
+
+/// The maximum number of names highlighted in texts, which is the size of the active room's member
+/// list.
+const NAMES_MAX: usize = 100;
+
+/// The settings as the servers last sent them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Preferences {
+    /// Sorted, because they are searched for every entry drawn or counted.
+    settings: Vec<Setting>,
+    /// The rooms in which the user wants to be notified of every message.
+    notify_all: Vec<RoomId>,
+}
+
+impl Preferences {
+    /// Stores an update of the settings. Returns whether it was one.
+    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+        if let Some(Settings { mut settings }) = Settings::read(update) {
+            sort::by(&mut settings, Ord::cmp);
+            self.settings = settings;
+        } else if let Some(NotifyAllRooms { rooms, .. }) = NotifyAllRooms::read(update) {
+            self.notify_all = rooms;
+        } else {
+            return false;
+        }
+        true
+    }
+
+    pub(crate) fn is_muted(&self, conv: ConversationId, session: &Session) -> bool {
+        let room = room_of(conv, session.me());
+        self.settings.binary_search(&Setting::Muted(room)).is_ok()
+    }
+
+    /// Whether every message in a room notifies the user. Muting overrides that setting.
+    pub(crate) fn notifies_all(&self, conv: ConversationId, session: &Session) -> bool {
+        matches!(conv, ConversationId::Room(room) if self.notify_all.contains(&room))
+            && !self.is_muted(conv, session)
+    }
+
+    /// Whether a conversation is muted or with an ignored user.
+    pub(crate) fn is_silenced(&self, conv: ConversationId, session: &Session) -> bool {
+        let is_ignored =
+            matches!(conv, ConversationId::Person(account) if self.is_ignored(account));
+        is_ignored || self.is_muted(conv, session)
+    }
+
+    pub(crate) fn is_ignored(&self, account: AccountId) -> bool {
+        self.settings.binary_search(&Setting::Ignored(account)).is_ok()
+    }
+
+    /// The user's highlight words.
+    fn highlight_words(&self) -> impl Iterator<Item = &str> {
+        let words = self.settings.iter().filter_map(|setting| match setting {
+            Setting::Word(word) => Some(word.as_str()),
+            _ => None,
+        });
+        words.take(SETTINGS_MAX)
+    }
+
+    /// Whether a text contains a highlight word. Servers count such a message as a mention.
+    pub(crate) fn has_highlight(&self, text: &str) -> bool {
+        self.highlight_words().next().is_some()
+            && mentions_me(&spans(text, &MentionMatcher::new("", self.highlight_words(), [])))
+    }
+
+    pub(crate) fn is_wanted(&self, entry: &timeline::RawEntry) -> bool {
+        entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
+    }
+
+    /// The names to highlight in a conversation's texts.
+    pub(crate) fn highlight_names(
+        &self,
+        conv: ConversationId,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> MentionMatcher {
+        let members = conversations.get(&conv).map(|c| c.members.people.as_slice());
+        let people = members.unwrap_or_default().iter().take(NAMES_MAX);
+        MentionMatcher::new(
+            session.client().called(),
+            self.highlight_words(),
+            people.map(|person| person.nick.as_str()),
+        )
+    }
+}

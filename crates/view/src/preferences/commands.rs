@@ -1,0 +1,197 @@
+//! Notification settings, shared by all of a user's devices: muted conversations, rooms in which every
+//! message notifies, ignored users and highlight words.
+
+use chatty_core::chat::features::account::push::SetNotifyAll;
+use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use chatty_core::client::Ask;
+use chatty_core::id::AccountId;
+use chatty_core::session::Participant;
+use chatty_core::types::sort;
+
+use crate::commands::rooms::UNLISTED;
+use crate::conversations::Conversations;
+use crate::conversations::state::room_of;
+use crate::model::{ConversationId, EntryKind};
+use crate::preferences::Preferences;
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+
+/// The maximum number of ignored users listed by name. Each takes a request to the server.
+const NAMED_MAX: usize = 50;
+
+/// The list of ignored users, while their current names are being looked up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct IgnoreListLookup {
+    /// The accounts still to look up.
+    left: Vec<AccountId>,
+    names: Vec<String>,
+    /// How many more are ignored than are listed.
+    more: usize,
+}
+
+impl Preferences {
+    pub(crate) fn mute(
+        &self,
+        conv: ConversationId,
+        switch: Switch,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let Some(name) = conversations.get(&conv).map(|c| c.name.clone()) else {
+            return conversations.show_in_active(EntryKind::Error, UNLISTED.into(), session);
+        };
+        let text = match (switch, conv) {
+            (Switch::On, ConversationId::Room(_)) => {
+                format!("Muted {name} on all your devices. Only mentions of your name notify you.")
+            }
+            (Switch::On, ConversationId::Person(_)) => {
+                format!("Muted {name} on all your devices. Their messages no longer notify you.")
+            }
+            (Switch::Off, _) => format!("Unmuted {name}."),
+        };
+        let others = conversations.iter().filter(|(other, _)| **other != conv);
+        let muted = others.filter(|(other, _)| self.is_muted(**other, session));
+        let muted: Vec<&str> = muted.map(|(_, c)| c.name.as_str()).collect();
+        let as_well = if switch == Switch::On { "also" } else { "still" };
+        let text = match muted.as_slice() {
+            [] => text,
+            muted => format!("{text}\n{as_well} muted: {}", muted.join(", ")),
+        };
+        let shown_in = conversations.active_id().unwrap_or(conv);
+        set(shown_in, Setting::Muted(room_of(conv, session.me())), switch, text, session);
+    }
+
+    /// Sets whether all messages in a room notify the user, and unmutes it. Without a level, shows the current one.
+    pub(crate) fn set_notification_level(
+        &self,
+        conv: ConversationId,
+        all: Option<bool>,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) -> Result<(), &'static str> {
+        let name = &conversations.get(&conv).ok_or(UNLISTED)?.name;
+        let ConversationId::Room(room) = conv else {
+            return Err("Every direct message notifies you, unless you /mute the conversation.");
+        };
+        let what = match all {
+            None if self.is_muted(conv, session) => "mentions of your name, because it is muted",
+            _ if all.unwrap_or(self.notifies_all(conv, session)) => "all messages",
+            _ => "mentions and highlight words",
+        };
+        let text = format!("In {name}, you are notified of {what}.");
+        let shown_in = conversations.active_id().unwrap_or(conv);
+        let Some(all) = all else {
+            conversations.show_note(shown_in, EntryKind::Info, text, session);
+            return Ok(());
+        };
+        if self.is_muted(conv, session) {
+            let unmute = ChangeSetting { what: Setting::Muted(room), to: Switch::Off };
+            session.request_feature(shown_in, RequestPurpose::Nothing, &unmute);
+        }
+        let request = SetNotifyAll::new(room, if all { Switch::On } else { Switch::Off });
+        session.request_feature(shown_in, RequestPurpose::Done(text), &request);
+        Ok(())
+    }
+
+    /// Lists the ignored users. Only a server knows their current names.
+    pub(crate) fn show_ignored(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let ignored = self.settings.iter().filter_map(|setting| match setting {
+            Setting::Ignored(account) => Some(*account),
+            _ => None,
+        });
+        let mut left: Vec<AccountId> = ignored.collect();
+        let more = left.len().saturating_sub(NAMED_MAX);
+        left.truncate(NAMED_MAX);
+        resolve_next_ignored(
+            conv,
+            IgnoreListLookup { left, names: Vec::new(), more },
+            conversations,
+            session,
+        );
+    }
+
+    pub(crate) fn show_highlights(
+        &self,
+        conv: ConversationId,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let words: Vec<&str> = self.highlight_words().collect();
+        let text = match words.as_slice() {
+            [] => "You have no highlight words. Add one with /highlight WORD.".to_owned(),
+            words => format!("Your highlight words: {}", words.join(", ")),
+        };
+        conversations.show_note(conv, EntryKind::Info, text, session);
+    }
+}
+
+pub(crate) fn ignore(
+    conv: ConversationId,
+    person: &Participant,
+    switch: Switch,
+    session: &mut Session,
+) {
+    let text = match switch {
+        Switch::On => {
+            format!("Blocked {}. Their messages are hidden until you /unignore them.", person.nick)
+        }
+        Switch::Off => format!("Unblocked {}.", person.nick),
+    };
+    set(conv, Setting::Ignored(person.account), switch, text, session);
+}
+
+/// Requests the next name, or shows the finished list.
+fn resolve_next_ignored(
+    conv: ConversationId,
+    ignored: IgnoreListLookup,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    if let Some(account) = ignored.left.last() {
+        let request = Ask::Who { room: format!("@{account}") };
+        return session.request(conv, RequestPurpose::Ignored(ignored), request);
+    }
+    let IgnoreListLookup { mut names, more, .. } = ignored;
+    sort::by_key(&mut names, |name| name.to_lowercase());
+    if more > 0 {
+        names.push(format!("and {more} more"));
+    }
+    let text = match names.as_slice() {
+        [] => "You haven't blocked anyone. Use /ignore NICK to block someone.".to_owned(),
+        names => {
+            format!("Blocked users: {}. Use /unignore NICK to unblock someone.", names.join(", "))
+        }
+    };
+    conversations.show_note(conv, EntryKind::Info, text, session);
+}
+
+/// Handles the next name. If the server knows none, the account ID is shown, which can also be
+/// typed.
+pub(crate) fn on_ignored(
+    conv: ConversationId,
+    mut ignored: IgnoreListLookup,
+    person: Option<Participant>,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    let Some(account) = ignored.left.pop() else { return };
+    ignored.names.push(person.map_or_else(|| account.to_string(), |person| person.nick));
+    resolve_next_ignored(conv, ignored, conversations, session);
+}
+
+pub(crate) fn highlight(conv: ConversationId, word: String, switch: Switch, session: &mut Session) {
+    let text = match switch {
+        Switch::On => format!("{word:?} now notifies you on all your devices."),
+        Switch::Off => format!("{word:?} no longer notifies you."),
+    };
+    set(conv, Setting::Word(word), switch, text, session);
+}
+
+fn set(conv: ConversationId, what: Setting, to: Switch, text: String, session: &mut Session) {
+    session.request_feature(conv, RequestPurpose::Done(text), &ChangeSetting { what, to });
+}

@@ -1,0 +1,264 @@
+//! Read markers: an entry is read once it has been on a visible screen, which is reported to the
+//! servers.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use chatty_core::chat::features::timeline::conversations::LastMessage;
+use chatty_core::client;
+use chatty_core::id::RoomId;
+use chatty_core::time::{Key, Time};
+
+use crate::conversations::Conversations;
+use crate::conversations::divider::first_unread_in;
+use crate::conversations::state::room_of;
+use crate::conversations::timeline::EntryLocation;
+use crate::model::{ConversationId, EntryId, Notification, Visibility};
+use crate::navigation::Navigation;
+use crate::preferences::Preferences;
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+use crate::view::Output;
+
+/// The delay for batching read markers.
+const MARK_AFTER: Duration = Duration::from_millis(300);
+/// Markers younger than this when a server is lost are sent again to the next, because the lost one
+/// may not have broadcast them.
+const RESEND_WINDOW: Duration = Duration::from_secs(90);
+
+/// What the user is looking at, and when the servers hear of it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reading {
+    is_hidden: bool,
+    /// The lowest entry on screen, as last reported by the front end.
+    lowest: Option<EntryId>,
+    /// The conversation whose history is being fetched up to its first unread message.
+    seeking_unread: Option<ConversationId>,
+    mark_at: Option<Time>,
+}
+
+impl Reading {
+    pub(crate) const fn deadline(&self) -> Option<Time> {
+        self.mark_at
+    }
+
+    pub(crate) fn handle_timeout(
+        &mut self,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        if self.mark_at.take_if(|at| *at <= session.now()).is_some() {
+            send_marks(conversations, session);
+        }
+    }
+
+    pub(crate) const fn position(&self) -> Option<EntryId> {
+        self.lowest
+    }
+
+    /// The lowest entry on screen, if the user is looking at this conversation.
+    pub(crate) fn position_in(
+        &self,
+        conv: ConversationId,
+        conversations: &Conversations,
+    ) -> Option<EntryId> {
+        self.lowest.filter(|_| self.is_seen(conv, conversations))
+    }
+
+    pub(crate) const fn forget_position(&mut self) {
+        self.lowest = None;
+    }
+
+    /// Goes on looking for the first unread message after a page has arrived.
+    pub(crate) fn continue_seeking(
+        &mut self,
+        conv: ConversationId,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        if self.seeking_unread == Some(conv) {
+            self.load_first_unread(preferences, conversations, session);
+        }
+    }
+
+    pub(crate) const fn stop_seeking(&mut self) {
+        self.seeking_unread = None;
+    }
+
+    /// Whether the user is looking at a conversation now.
+    pub(crate) fn is_seen(&self, conv: ConversationId, conversations: &Conversations) -> bool {
+        !self.is_hidden && conversations.active_id() == Some(conv)
+    }
+
+    /// Handles the front end becoming visible or hidden. Messages that arrived while it was hidden
+    /// are unread.
+    pub(crate) fn set_visibility(
+        &mut self,
+        visibility: Visibility,
+        conversations: &mut Conversations,
+    ) {
+        let is_back = self.is_hidden && visibility == Visibility::Visible;
+        self.is_hidden = visibility == Visibility::Hidden;
+        let active = conversations.active_id().filter(|_| is_back);
+        if let Some(conversation) = active.and_then(|active| conversations.get_mut(&active))
+            && let Some(first) = conversation.counts.first
+            // The servers may not know yet what was read before.
+            && conversation.read.is_none_or(|read| read < first)
+        {
+            conversation.divider = conversation.unread_divider();
+        }
+    }
+
+    /// The visible conversation, and the key up to which it has been seen if this entry is the
+    /// lowest on screen.
+    fn seen_by(
+        &self,
+        lowest: EntryId,
+        navigation: &Navigation,
+        preferences: &Preferences,
+        conversations: &Conversations,
+    ) -> Option<(ConversationId, Key)> {
+        let active =
+            conversations.active_id().filter(|active| self.is_seen(*active, conversations))?;
+        let timeline = &conversations.get(&active)?.timeline;
+        // A marker covers everything before it, also what the user has jumped over.
+        if timeline.is_detached() || navigation.is_jumping() {
+            return None;
+        }
+        Some((active, timeline.seen_upto(lowest, |entry| preferences.is_wanted(entry))?))
+    }
+
+    /// Advances the read position after entries were inserted or positioned above the lowest one on
+    /// screen.
+    pub(crate) fn refresh_read_position(
+        &mut self,
+        navigation: &Navigation,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let seen = self.lowest.and_then(|lowest| {
+            Some((lowest, self.seen_by(lowest, navigation, preferences, conversations)?))
+        });
+        if let Some((lowest, (active, key))) = seen
+            && conversations.get(&active).is_some_and(|c| c.read < Some(key) || c.has_late(key))
+        {
+            self.mark_shown(lowest, navigation, preferences, conversations, session);
+        }
+    }
+
+    /// Records that this entry was the lowest on screen.
+    pub(crate) fn mark_shown(
+        &mut self,
+        id: EntryId,
+        navigation: &Navigation,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        self.lowest = Some(id);
+        let Some((active, key)) = self.seen_by(id, navigation, preferences, conversations) else {
+            return;
+        };
+        let Some(conversation) = conversations.get_mut(&active) else { return };
+        if conversation.has_late(key) {
+            (conversation.late, conversation.marked) = (None, None);
+        }
+        let is_news =
+            conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
+        conversation.read = conversation.read.max(Some(key));
+        if conversation.read >= conversation.counts.newest && conversation.counts.unread > 0 {
+            conversation.counts.clear();
+            conversations.mark_changed(true);
+        }
+        if is_news {
+            self.mark_at.get_or_insert(session.now() + MARK_AFTER);
+        }
+    }
+
+    /// Resends the markers from shortly before an outage, because a crashed server may not have
+    /// broadcast them.
+    pub(crate) fn resend_marks(
+        &mut self,
+        outage: Duration,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let now = session.now();
+        for (_, conversation) in conversations.iter_mut() {
+            conversation.marked.take_if(|(_, at)| now.since(*at) < RESEND_WINDOW + outage);
+        }
+        self.mark_at.get_or_insert(now + MARK_AFTER);
+    }
+
+    /// Fetches pages until the first unread message is loaded or the user switches conversations.
+    pub(crate) fn load_first_unread(
+        &mut self,
+        preferences: &Preferences,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        let is_above = |active: &ConversationId| {
+            conversations.get(active).is_some_and(|c| {
+                first_unread_in(c, preferences, session) == EntryLocation::OlderEntries
+            })
+        };
+        self.seeking_unread = conversations.active_id().filter(is_above);
+        if self.seeking_unread.is_some() {
+            conversations.load_older(session);
+        }
+    }
+
+    /// Notifies the user of a message once, unless they are looking at it.
+    pub(crate) fn notify(
+        &self,
+        conv: ConversationId,
+        message: LastMessage,
+        outputs: &mut VecDeque<Output>,
+        conversations: &mut Conversations,
+    ) {
+        let LastMessage { key, nick, text, time_ms, .. } = message;
+        if self.is_seen(conv, conversations) {
+            return;
+        }
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
+        if conversation.notified_at.is_some_and(|at| key <= at) {
+            return;
+        }
+        conversation.notified_at = Some(key);
+        let name = conversation.name.clone();
+        outputs.push_back(Output::Notify(Notification {
+            conversation: conv,
+            name,
+            author: nick,
+            text: crate::markup::plain(&text),
+            time_ms,
+        }));
+    }
+}
+
+/// Sends the read markers to the server.
+pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Session) {
+    if session.client().server().is_none() {
+        return; // sent on the next connection
+    }
+    let (me, now) = (session.me(), session.now());
+    let mut shown = Vec::new();
+    for (conv, conversation) in conversations.iter_mut() {
+        let is_reported =
+            conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
+        // Servers count everything before a marker as read, so late messages must be seen
+        // first.
+        if is_reported || conversation.late.is_some() || conversation.timeline.is_detached() {
+            continue;
+        }
+        let room = room_of(*conv, me);
+        shown.extend(conversation.to_mark().into_iter().map(|key| (room, key)));
+        conversation.marked = conversation.read.map(|read| (read, now));
+    }
+    for shown in shown.chunks(chatty_core::session::MARKS_MAX) {
+        let request = client::Ask::Mark { shown: shown.to_vec() };
+        session.request(ConversationId::Room(RoomId::new(0)), RequestPurpose::Background, request);
+    }
+}

@@ -1,0 +1,298 @@
+//! The session with the servers: the client state machine, its clock, and the view's pending requests.
+
+use std::collections::BTreeMap;
+
+use chatty_core::chat::features::account::login::Login;
+use chatty_core::chat::features::account::reset::ResetPassword;
+use chatty_core::chat::features::admin::server_list::ServerReachability;
+use chatty_core::client::{self, Client, Command, Conn, Failure, Ticket};
+use chatty_core::event::{Body, Identity};
+use chatty_core::id::AccountId;
+use chatty_core::session::{ANNOTATIONS_SINCE, Item, Level, Target};
+use chatty_core::time::Time;
+use chatty_core::types::message::{Extras, MessageRef};
+
+use crate::connection::ConnectionTracker;
+use crate::conversations::state::room_of;
+use crate::conversations::timeline;
+use crate::model::{Author, ConnectionState, ConversationId, DeliveryState, ServerStatus};
+use crate::requests::RequestPurpose;
+
+/// The first of the view's own tickets. Programs that use the client directly stay below it.
+const FIRST_TICKET: u64 = 1 << 62;
+
+/// What every part of the view sends its requests through.
+#[derive(Clone, Debug)]
+pub(crate) struct Session {
+    client: Client,
+    now: Time,
+    last_ticket: u64,
+    requests: BTreeMap<Ticket, (ConversationId, RequestPurpose)>,
+    connection: ConnectionTracker,
+    server: Option<ServerSession>,
+    servers: Vec<ServerReachability>,
+    /// The account at the last attach.
+    account: Option<AccountId>,
+    /// The user's nickname in the previous run.
+    previous_nick: String,
+}
+
+/// The connection to the current or last server.
+#[derive(Clone, Copy, Debug)]
+struct ServerSession {
+    conn: Conn,
+    /// The server's minor version of the protocol.
+    minor: u16,
+}
+
+impl Session {
+    pub(crate) fn new(client: Client, previous_nick: String) -> Self {
+        Self {
+            client,
+            now: Time::default(),
+            last_ticket: FIRST_TICKET,
+            requests: BTreeMap::new(),
+            connection: ConnectionTracker::default(),
+            server: None,
+            servers: Vec::new(),
+            account: None,
+            previous_nick,
+        }
+    }
+
+    /// Configures the client before it connects.
+    pub(crate) fn map_client(self, configure: impl FnOnce(Client) -> Client) -> Self {
+        Self { client: configure(self.client), ..self }
+    }
+
+    pub(crate) const fn client(&self) -> &Client {
+        &self.client
+    }
+
+    pub(crate) const fn now(&self) -> Time {
+        self.now
+    }
+
+    pub(crate) const fn set_now(&mut self, now: Time) {
+        self.now = now;
+    }
+
+    pub(crate) fn handle(&mut self, input: client::Input) {
+        if let client::Input::Item(conn, Item::Welcome(welcome)) = &input
+            && self.server().is_none()
+        {
+            self.server = Some(ServerSession { conn: *conn, minor: welcome.minor });
+        }
+        self.client.handle(self.now, input);
+    }
+
+    pub(crate) fn handle_timeout(&mut self, now: Time) {
+        self.now = now;
+        self.connection.begin(now);
+        self.client.handle_timeout(now);
+    }
+
+    /// The client's next output, which is already applied to the connection state.
+    pub(crate) fn poll_output(&mut self) -> Option<client::Output> {
+        let output = self.client.poll_output()?;
+        if let client::Output::Emit(event) = &output {
+            self.connection.on_event(self.now, event);
+        }
+        Some(output)
+    }
+
+    pub(crate) fn connection_state(&self) -> ConnectionState {
+        self.connection.state(self.now)
+    }
+
+    /// Whether this is the connection to the current server.
+    pub(crate) fn is_current(&self, conn: Conn) -> bool {
+        self.server().is_some_and(|server| server.conn == conn)
+    }
+
+    pub(crate) fn set_servers(&mut self, servers: Vec<ServerReachability>) {
+        self.servers = servers;
+    }
+
+    /// Records the account of an attach, and returns whether it replaces another. That one's requests are dropped.
+    pub(crate) fn attach_as(&mut self, account: AccountId) -> bool {
+        let is_other = self.account.replace(account).is_some_and(|before| before != account);
+        if is_other {
+            self.requests.clear();
+        }
+        is_other
+    }
+
+    pub(crate) const fn was_attached(&self) -> bool {
+        self.account.is_some()
+    }
+
+    pub(crate) fn log_in(&mut self, login: Login) -> Result<(), Failure> {
+        self.client.log_in(self.now, login)
+    }
+
+    pub(crate) fn reset_password(&mut self, reset: &ResetPassword) -> Result<(), Failure> {
+        self.client.reset_password(self.now, reset)
+    }
+
+    pub(crate) fn send_with(&mut self, ticket: Ticket, to: Target, text: String, extras: Extras) {
+        self.client.send_with(self.now, ticket, (to, text, Level::Stored), extras);
+    }
+
+    /// The ticket that the next request will have.
+    pub(crate) const fn next_ticket(&self) -> Ticket {
+        Ticket(self.last_ticket + 1)
+    }
+
+    /// The unanswered requests, oldest first.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &(ConversationId, RequestPurpose)> {
+        self.requests.values()
+    }
+
+    pub(crate) fn take_request(
+        &mut self,
+        ticket: Ticket,
+    ) -> Option<(ConversationId, RequestPurpose)> {
+        self.requests.remove(&ticket)
+    }
+
+    pub(crate) fn move_requests(&mut self, from: ConversationId, to: ConversationId) {
+        self.requests
+            .values_mut()
+            .filter(|(conv, _)| *conv == from)
+            .for_each(|(conv, _)| *conv = to);
+    }
+
+    /// Ignores the success of pending requests to leave a room, and returns whether there were any.
+    pub(crate) fn ignore_leave(&mut self, conv: ConversationId) -> bool {
+        let mut was_leaving = false;
+        for (of, purpose) in self.requests.values_mut() {
+            if *of == conv && *purpose == RequestPurpose::Leave {
+                (*purpose, was_leaving) = (RequestPurpose::Nothing, true);
+            }
+        }
+        was_leaving
+    }
+
+    /// The user's nickname, or the one from the last run until a server sends it.
+    pub(crate) fn my_name(&self) -> &str {
+        let name = self.client.called();
+        if name.is_empty() { &self.previous_nick } else { name }
+    }
+
+    /// Drops a pending topic request, because its response would be older than the reopened room's
+    /// state.
+    pub(crate) fn cancel_topic_request(&mut self, conv: ConversationId) {
+        let before = self
+            .requests
+            .iter()
+            .find(|(_, purpose)| **purpose == (conv, RequestPurpose::TopicAuthor));
+        if let Some(ticket) = before.map(|(ticket, _)| *ticket) {
+            self.take_request(ticket);
+        }
+    }
+
+    pub(crate) fn identity(&self, conv: ConversationId, message: MessageRef) -> Identity {
+        message.in_room(room_of(conv, self.me()))
+    }
+
+    pub(crate) fn server_statuses(&self) -> Vec<ServerStatus> {
+        let list = self.client.server();
+        if self.servers.is_empty() {
+            // The server sends no list, so use the servers from its welcome, including itself.
+            let named = self.client.servers().into_iter().map(|server| server.name);
+            return named
+                .map(|name| ServerStatus {
+                    is_up: list.is_some(),
+                    is_current: list == Some(&name),
+                    name,
+                })
+                .collect();
+        }
+        let seen = |ServerReachability { name, is_up }: &ServerReachability| ServerStatus {
+            name: name.clone(),
+            is_up: (*is_up && !self.connection.is_cut_off()) || list == Some(name),
+            is_current: list == Some(name),
+        };
+        self.servers.iter().map(seen).collect()
+    }
+
+    pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
+        entry.who.as_ref().map(|(account, nick)| {
+            // An outgoing message is the user's own, even before a server has confirmed the
+            // account.
+            let is_me =
+                Some(*account) == self.client.account() || entry.state == DeliveryState::Sending;
+            Author::new(*account, nick, is_me)
+        })
+    }
+
+    pub(crate) const fn ticket(&mut self) -> Ticket {
+        self.last_ticket += 1;
+        Ticket(self.last_ticket)
+    }
+
+    /// The ticket of the latest request.
+    pub(crate) const fn last_ticket(&self) -> Ticket {
+        Ticket(self.last_ticket)
+    }
+
+    pub(crate) fn me(&self) -> AccountId {
+        self.client.account().unwrap_or_default()
+    }
+
+    pub(crate) fn clock_ms(&self) -> u64 {
+        self.client.clock_ms(self.now)
+    }
+
+    /// Sends a request on behalf of a conversation.
+    pub(crate) fn request(
+        &mut self,
+        conv: ConversationId,
+        purpose: RequestPurpose,
+        request: client::Ask,
+    ) {
+        let ticket = self.ticket();
+        self.requests.insert(ticket, (conv, purpose));
+        self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask: request }));
+    }
+
+    /// Sends a numbered feature request on behalf of a conversation.
+    pub(crate) fn request_feature<F>(
+        &mut self,
+        conv: ConversationId,
+        purpose: RequestPurpose,
+        feature: &F,
+    ) where
+        F: chatty_core::chat::features::Feature,
+    {
+        let ticket = self.ticket();
+        self.requests.insert(ticket, (conv, purpose));
+        self.client.ask(self.now, ticket, feature);
+    }
+
+    /// The conversation that shows an entry, or `None` for a nickname change, which belongs to no
+    /// room.
+    pub(crate) fn conversation_of(
+        &self,
+        line: &chatty_core::session::Line,
+    ) -> Option<ConversationId> {
+        match line.event.body()? {
+            Body::Direct(direct) if line.event.actor == self.me() => {
+                Some(ConversationId::Person(direct.to))
+            }
+            Body::Direct(_) => Some(ConversationId::Person(line.event.actor)),
+            Body::Nick(_) => None,
+            _ => Some(ConversationId::Room(line.event.room)),
+        }
+    }
+
+    /// Whether the current server knows edits, replies and typing.
+    pub(crate) fn has_annotations(&self) -> bool {
+        self.server().is_some_and(|session| session.minor >= ANNOTATIONS_SINCE)
+    }
+
+    fn server(&self) -> Option<ServerSession> {
+        self.server.filter(|_| self.client.server().is_some())
+    }
+}

@@ -1,0 +1,223 @@
+//! Builds the snapshot for a front end from the view's state. Only the requested parts cost
+//! anything.
+
+mod messages;
+
+use std::cmp::Reverse;
+
+use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
+use chatty_core::event::Rank;
+use chatty_core::types::sort;
+
+use crate::conversations::divider::first_unread_in;
+use crate::conversations::state::Conversation;
+use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
+use crate::model::{
+    ActiveConversation, ConversationId, ConversationSummary, EntryId, EntryKind, HistoryState,
+    Snapshot, TimelineEntry, Viewport,
+};
+use crate::text::{MentionMatcher, mentions_me, spans};
+use crate::view::View;
+
+impl View {
+    /// Everything that a front end draws.
+    pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
+        Snapshot {
+            me: self.session.client().called().to_owned(),
+            chat: self.account.state().chat.clone(),
+            offers_password: self.account.should_offer_password(),
+            connection: self.session.connection_state(),
+            servers: self.session.server_statuses(),
+            problems: self.account.state().problems.clone(),
+            conversations: self.conversation_list(),
+            active: self
+                .conversations
+                .active_id()
+                .and_then(|conv| self.active_conversation(conv, viewport)),
+            search: self.search.render(&self.preferences),
+            clock_ms: self.session.clock_ms(),
+            push: self.push.render(&self.session),
+            uploads: self.files.render_uploads(),
+            upload_checks: self.files.uploads.checks().to_vec(),
+        }
+    }
+
+    /// The active conversation's entry that is `by` entries after `from`, or after the start.
+    /// `None` if there are too few.
+    pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
+        let timeline = &self.conversations.active()?.timeline;
+        timeline.entry_after(from, by, |entry| self.preferences.is_wanted(entry))
+    }
+
+    /// Rooms by name, then direct conversations, most recent first.
+    fn conversation_list(&self) -> Vec<ConversationSummary> {
+        let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
+        sort::by_key(&mut all, |(conv, c)| match conv {
+            ConversationId::Room(_) => (0, Reverse(None), c.name.to_lowercase(), **conv),
+            ConversationId::Person(_) => {
+                (1, Reverse(c.counts.newest), c.name.to_lowercase(), **conv)
+            }
+        });
+        let entry = |(conv, c): (&ConversationId, &Conversation)| {
+            let (unread, mentions) =
+                match (self.preferences.is_silenced(*conv, &self.session), conv) {
+                    _ if self.reading.is_seen(*conv, &self.conversations) => (0, 0),
+                    (false, _) => (c.counts.unread, c.counts.mentions),
+                    (true, ConversationId::Room(_)) => (0, c.counts.mentions),
+                    (true, ConversationId::Person(_)) => (0, 0),
+                };
+            let is_opened = self.conversations.active_id() == Some(*conv)
+                || matches!(conv, ConversationId::Room(room) if self.conversations.opened_groups().contains(room));
+            ConversationSummary {
+                id: *conv,
+                name: c.name.clone(),
+                is_private: c.join_policy == Door::Invited,
+                unread,
+                mentions,
+                is_new: c.is_empty_group() && !is_opened,
+                is_muted: self.preferences.is_muted(*conv, &self.session),
+                is_active: self.conversations.active_id() == Some(*conv),
+                has_draft: !c.draft.is_empty(),
+            }
+        };
+        all.into_iter().map(entry).collect()
+    }
+
+    fn active_conversation(
+        &self,
+        conv: ConversationId,
+        viewport: &Viewport,
+    ) -> Option<ActiveConversation> {
+        let c = self.conversations.get(&conv)?;
+        let wanted = |entry: &timeline::RawEntry| self.preferences.is_wanted(entry);
+        let Window { lines: entries, older, newer } =
+            c.timeline.window(viewport.count, viewport.last, wanted);
+        let is_reloading =
+            older == HistoryState::Unloaded && c.timeline.below() == NewerEntries::Loading;
+        let matcher = self.preferences.highlight_names(conv, &self.conversations, &self.session);
+        let mut entries: Vec<TimelineEntry> =
+            entries.into_iter().map(|entry| self.render_entry(conv, entry, &matcher)).collect();
+        let new = first_unread_in(c, &self.preferences, &self.session);
+        let first_new = if let EntryLocation::Here(shown) = new { Some(shown) } else { None };
+        for shown in &mut entries {
+            shown.is_first_unread = Some(shown.id) == first_new;
+        }
+        let has_new_above = entries.first().is_some_and(|first| match new {
+            EntryLocation::Nowhere => false,
+            EntryLocation::OlderEntries => true,
+            EntryLocation::Here(new) => c.timeline.is_above(new, first.id),
+        });
+        Some(ActiveConversation {
+            id: conv,
+            name: c.name.clone(),
+            is_private: c.join_policy == Door::Invited,
+            rules: c.rules.map(rule_arguments).unwrap_or_default(),
+            role: c.rank.map(Into::into),
+            topic: c.topic.text().to_owned(),
+            pins: c.pins,
+            entries,
+            history: if is_reloading { HistoryState::Loading } else { older },
+            newer,
+            has_unloaded_newer: c.timeline.has_unloaded_newer(),
+            focus: self.navigation.focused().filter(|focus| c.timeline.get(focus.entry).is_some()),
+            thread: self.render_thread(conv, c, &matcher),
+            typing: self.typists.typing_in(conv, &self.preferences),
+            composer_mode: self.render_composer_mode(conv),
+            first_unread: first_new,
+            has_unread_above: has_new_above,
+            members: c.members.clone(),
+            draft: self.composer.draft(&self.conversations).to_owned(),
+            draft_has_password: crate::commands::grammar::password_at(
+                self.composer.draft(&self.conversations),
+            )
+            .is_some(),
+            read_only_reason: self
+                .composer
+                .awaits()
+                .or_else(|| self.conversations.read_only_reason(conv)),
+            is_draft_pending: self.composer.awaits().is_some(),
+            notifies_all: self.preferences.notifies_all(conv, &self.session),
+        })
+    }
+
+    fn render_entry(
+        &self,
+        conv: ConversationId,
+        entry: &timeline::RawEntry,
+        matcher: &MentionMatcher,
+    ) -> TimelineEntry {
+        let typed = match entry.kind {
+            EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
+                spans(&entry.text, matcher)
+            }
+            EntryKind::Info | EntryKind::Error | EntryKind::Event => {
+                let pins = self.pins_text(conv, entry.id);
+                spans(pins.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
+            }
+        };
+        let author = self.session.author_of(entry);
+        let is_me = author.as_ref().is_some_and(|author| author.is_me);
+        let mentions_me = !is_me && (entry.mentions_me || mentions_me(&typed));
+        let (text, unformatted) = match &entry.markup {
+            Some(markup) => (markup.spans(matcher), Some(typed)),
+            None => (typed.into_iter().map(Into::into).collect(), None),
+        };
+        let mut shown = TimelineEntry {
+            id: entry.id,
+            kind: entry.kind,
+            author,
+            time_ms: entry.time_ms,
+            mentions_me,
+            text,
+            unformatted,
+            file: self.files.render(conv, entry, &self.session),
+            ..TimelineEntry::default()
+        };
+        shown.set_delivery(entry.state.clone());
+        if entry.file.is_some() {
+            shown.unformatted = Some(spans(&entry.labelled(&entry.text), matcher));
+        }
+        self.add_message_details(conv, entry, &mut shown);
+        shown
+    }
+
+    /// The current text of a note, if it is the list of pinned messages.
+    fn pins_text(&self, conv: ConversationId, note: EntryId) -> Option<String> {
+        let conversation = self.conversations.get(&conv)?;
+        let (_, pinned) = conversation.pins_note.as_ref().filter(|(id, _)| *id == note)?;
+        let pinned = pinned.iter().filter_map(|message| conversation.message(*message));
+        Some(crate::commands::format::pinned(&Vec::from_iter(pinned)))
+    }
+
+    /// The completions for the word before the cursor, most likely first.
+    pub fn complete(&self, before: &str) -> Vec<String> {
+        let rooms =
+            self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Room(_)));
+        let rank = self.conversations.rank_in_active().unwrap_or(Rank::Member);
+        crate::commands::completion::complete(
+            before,
+            crate::commands::grammar::commands(rank),
+            rooms.map(|(_, c)| c.name.as_str()),
+            self.conversations.completion_names(&self.session).into_iter(),
+        )
+    }
+}
+
+/// A room's settings as the arguments of `/room`.
+fn rule_arguments(rules: RoomRules) -> Vec<&'static str> {
+    let join_policy = match rules.door {
+        Door::Open => "open",
+        Door::Invited => "invited",
+    };
+    let listing = match rules.listing {
+        Listing::Listed => "listed",
+        Listing::Hidden => "hidden",
+    };
+    let writers = match rules.writers {
+        Writers::All => "all",
+        Writers::Members => "members",
+        Writers::Registered => "registered",
+        Writers::Ops => "ops",
+    };
+    vec![join_policy, listing, writers]
+}

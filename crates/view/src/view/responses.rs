@@ -1,0 +1,449 @@
+//! Routes each response to the part that is waiting for it.
+
+use chatty_core::chat::features::TopicLine;
+use chatty_core::client::{Answer, Failure, Ticket};
+use chatty_core::session::{Page, Participant, TopicIs, Why};
+use chatty_core::types::message::MessageRef;
+
+use crate::account::Refresh;
+use crate::account::admin::suspend;
+use crate::account::cluster_rooms::ClusterRoomAction;
+use crate::account::directory::NewRoom;
+use crate::commands::rooms::UNLISTED;
+use crate::commands::{format, restrictions};
+use crate::composer::type_ahead::TypeAhead;
+use crate::conversations::state::{ConversationStatus, join_drafts};
+use crate::conversations::topic::request_topic_event;
+use crate::follower::Following;
+use crate::messages::MessageRequest;
+use crate::messages::actions::Change;
+use crate::model::{ConversationId, EntryKind};
+use crate::preferences::commands::{ignore, on_ignored};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+impl View {
+    fn on_room_created(&mut self, NewRoom { name, origin }: NewRoom, answer: Answer) {
+        self.account.on_done(Refresh::Nothing, &self.conversations, &mut self.session);
+        if let Answer::Opened(opened) = &answer {
+            self.on_opened(opened);
+        }
+        // Whatever the user has started to type since must not end up in the new room.
+        if origin
+            != (self.conversations.active_id(), self.composer.draft(&self.conversations).to_owned())
+        {
+            return self.show_in_active(EntryKind::Info, format!("Created the room {name}."));
+        }
+        match answer {
+            Answer::Opened(opened) => self.activate(ConversationId::Room(opened.room.id)),
+            _ => self.join(&name),
+        }
+    }
+
+    fn on_changed(
+        &mut self,
+        conv: ConversationId,
+        message: MessageRef,
+        change: Change,
+        failure: Option<&Failure>,
+    ) {
+        let identity = self.session.identity(conv, message);
+        let Some(failure) = failure else {
+            // No update follows if the message was already deleted.
+            if change == Change::Delete {
+                self.messages.on_deleted(
+                    identity,
+                    &mut self.navigation,
+                    &mut self.search,
+                    &mut self.conversations,
+                    &mut self.session,
+                );
+            }
+            return;
+        };
+        let not = if failure.is_certain() { "was not" } else { "may not have been" };
+        let text = match change {
+            Change::Edit(text) if !self.messages.deleted().contains(&identity) => {
+                format!("Your edit {not} saved ({failure}): {text}")
+            }
+            Change::Edit(_) => format!("Your edit {not} saved: {failure}"),
+            Change::Delete => format!("The message {not} deleted: {failure}"),
+            Change::React { .. } => format!("Your reaction {not} saved: {failure}"),
+        };
+        self.show_in_active(EntryKind::Error, text);
+    }
+
+    fn on_message_response(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        purpose: MessageRequest,
+        response: Result<&Answer, &Failure>,
+    ) {
+        let page: Result<&Page, Option<&Failure>> = match response {
+            Ok(Answer::Page(page)) => Ok(page),
+            other => Err(other.err()),
+        };
+        match purpose {
+            MessageRequest::Change(message, change) => {
+                self.on_changed(conv, message, change, response.err());
+            }
+            MessageRequest::Refresh(messages) => self.messages.on_refreshed(
+                conv,
+                &messages,
+                page,
+                &mut self.files,
+                &mut self.conversations,
+                &self.session,
+            ),
+            MessageRequest::Replies(root, before) => self.on_replies(conv, root, before, page),
+            MessageRequest::Jump => {
+                if let Some(conv) = self.navigation.on_jump_target(
+                    ticket,
+                    page,
+                    &self.messages,
+                    &mut self.conversations,
+                    &self.session,
+                ) {
+                    self.go_to(conv);
+                }
+            }
+            MessageRequest::Newer(after) => self.on_newer_page(conv, after, page),
+            MessageRequest::Search => self.search.on_done(ticket, response.err()),
+            MessageRequest::FileTickets => self.files.tickets.on_response(),
+            MessageRequest::CheckUpload(size) => {
+                self.files.uploads.on_checked(size, response.err())
+            }
+        }
+    }
+
+    pub(super) fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
+        let Some((conv, pending)) = self.session.take_request(ticket) else { return };
+        // `None` if the user has switched conversations since, in which case they stay there.
+        let ahead = self.composer.take_ahead(ticket);
+        match (pending, answer) {
+            (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
+            (RequestPurpose::Renewed(text), _) => {
+                self.account.on_renewed();
+                self.files.tickets.renew();
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
+            (RequestPurpose::Nick, Answer::Named(named)) => {
+                self.show_note(
+                    conv,
+                    EntryKind::Info,
+                    format::nick_changed(&named.nick, named.taken.as_deref()),
+                );
+            }
+            (RequestPurpose::Open, Answer::Opened(opened)) => {
+                self.correct_room_id(conv, ConversationId::Room(opened.room.id));
+                self.on_opened(&opened);
+            }
+            (RequestPurpose::Created(name), _) => match ahead {
+                Some(ahead) => {
+                    self.join(&name);
+                    self.complete_lookup(self.conversations.room_named(&name), ahead);
+                }
+                None => self.show_in_active(
+                    EntryKind::Info,
+                    format!("Room created. Use /join {name} to open it."),
+                ),
+            },
+            (RequestPurpose::JoinWithKey(name, key), _) => {
+                if let Some(ahead) = ahead {
+                    self.join_with(&name, Some(key));
+                    self.complete_lookup(self.conversations.room_named(&name), ahead);
+                }
+            }
+            (RequestPurpose::Restricted, _) => {
+                if let ConversationId::Room(room) = conv {
+                    restrictions::load(
+                        room,
+                        RequestPurpose::Restrictions,
+                        &self.conversations,
+                        &mut self.session,
+                    );
+                }
+            }
+            (RequestPurpose::Restrictions, _) => {
+                restrictions::show(conv, &self.account, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::CreateRoom(room), answer) => self.on_room_created(room, answer),
+            (RequestPurpose::Directory, Answer::Rooms(list)) => {
+                self.account.on_directory(list.rooms)
+            }
+            (RequestPurpose::Renamed(name), _) => {
+                self.conversations.on_room_renamed(conv, &name, &self.session)
+            }
+            (RequestPurpose::Page(before), Answer::Page(page)) => self.on_page(conv, before, &page),
+            (RequestPurpose::Person(text), Answer::Who(found)) => {
+                match found.people.into_iter().next() {
+                    Some(person) => self.open_direct(&person, text, ahead),
+                    None => self.composer.on_lookup_failed(
+                        text,
+                        ahead,
+                        &mut self.conversations,
+                        &self.session,
+                    ),
+                }
+            }
+            (RequestPurpose::Ignore(switch), Answer::Who(found)) => {
+                if let Some(person) = found.people.into_iter().next() {
+                    ignore(conv, &person, switch, &mut self.session);
+                }
+            }
+            (RequestPurpose::Ignored(ignored), Answer::Who(found)) => {
+                on_ignored(
+                    conv,
+                    ignored,
+                    found.people.into_iter().next(),
+                    &mut self.conversations,
+                    &mut self.session,
+                );
+            }
+            (RequestPurpose::Accept, Answer::Opened(opened)) => {
+                self.on_opened(&opened);
+                if self.composer.draft(&self.conversations).is_empty() {
+                    self.activate(ConversationId::Room(opened.room.id));
+                } else {
+                    // Do not switch away from a user who is typing.
+                    let text = format!(
+                        "You joined {}. It is in your conversation list.",
+                        opened.room.name
+                    );
+                    self.show_in_active(EntryKind::Info, text);
+                }
+            }
+            (RequestPurpose::Accept, _) => {
+                self.show_note(conv, EntryKind::Info, "Invitation accepted.".into())
+            }
+            (RequestPurpose::Suspend(reason), Answer::Who(found)) => {
+                if let Some(person) = found.people.into_iter().next() {
+                    suspend(conv, &person, reason, &mut self.session);
+                }
+            }
+            (RequestPurpose::AccountLookup(command), answer) => self.account.on_lookup(
+                conv,
+                command,
+                answer,
+                &mut self.conversations,
+                &mut self.session,
+            ),
+            (RequestPurpose::ClusterRooms { action, behind }, _) => self.account.on_cluster_rooms(
+                conv,
+                action,
+                behind,
+                &mut self.conversations,
+                &mut self.session,
+            ),
+            (RequestPurpose::Leave, _) => self.on_left(conv),
+            (RequestPurpose::Who, Answer::Who(list)) => {
+                let text = format!("Members of {}:\n{}", list.room, format::people(list.people));
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Rooms, Answer::Rooms(list)) => {
+                let text =
+                    format!("Rooms (/join NAME to join one):\n{}", format::rooms(&list.rooms));
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
+                self.show_note(conv, EntryKind::Info, format!("{} has no topic", topic.room));
+            }
+            (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => match conv
+            {
+                ConversationId::Room(room) => {
+                    let line = RequestPurpose::TopicLine { room: name, topic };
+                    self.session.request_feature(conv, line, &TopicLine { room });
+                }
+                ConversationId::Person(_) => {}
+            },
+            (RequestPurpose::TopicAuthor, Answer::Page(page)) => {
+                self.conversations.on_topic_event(conv, &page)
+            }
+            (RequestPurpose::TopicLine { room, topic }, Answer::Page(page)) => {
+                let set = TopicLine::read(&page.lines, &topic);
+                let text = format::topic(&room, &topic, set, self.session.clock_ms());
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Status, Answer::Status(status)) => {
+                self.show_note(conv, EntryKind::Info, format::servers(&status))
+            }
+            (RequestPurpose::Group, Answer::Opened(opened)) => {
+                self.on_opened(&opened);
+                if let Some(ahead) = ahead {
+                    self.complete_lookup(ConversationId::Room(opened.room.id), ahead);
+                }
+            }
+            (RequestPurpose::Links, _) => {
+                self.account.show_links(conv, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::Invitations, _) => {
+                self.account.show_invitations(conv, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::ResetLink(nick), _) => {
+                self.account.show_reset_link(conv, &nick, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::ClusterUsers, _) => {
+                self.account.show_cluster_users(conv, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::AccountRequest(then), _) => {
+                // It may have set or changed the password.
+                self.files.tickets.renew();
+                self.account.on_done(then, &self.conversations, &mut self.session);
+            }
+            (RequestPurpose::Owner, _) => self.account.set_owner(true),
+            (RequestPurpose::Push, _) => self.push.on_response(ticket, None),
+            (RequestPurpose::Pins, Answer::Page(page)) => self.messages.show_pins(
+                conv,
+                &page.lines,
+                &mut self.files,
+                &mut self.conversations,
+                &self.session,
+            ),
+            (RequestPurpose::Messages(purpose), answer) => {
+                self.on_message_response(ticket, conv, purpose, Ok(&answer));
+            }
+            // Either `Done`, or a mismatched response, which is a harmless server error.
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_failed(&mut self, ticket: Ticket, failure: &Failure) {
+        if let Some(conv) = self.conversations.outbox.fail(ticket, failure) {
+            return self.conversations.on_send_failed(
+                conv,
+                ticket,
+                failure,
+                &mut self.files,
+                &self.session,
+            );
+        }
+        let Some((conv, mut pending)) = self.session.take_request(ticket) else { return };
+        let unsent =
+            if let RequestPurpose::Person(text) = &mut pending { text.take() } else { None };
+        let ahead = self.composer.take_ahead(ticket);
+        self.composer.on_lookup_failed(unsent, ahead, &mut self.conversations, &self.session);
+        let reason =
+            self.session.client().refusals().why(ticket, failure).filter(|_| failure.is_certain());
+        // First-release servers give this answer whenever something does not exist.
+        let is_too_old = matches!(reason, Some(Why::Unknown | Why::UnknownRequest));
+        match pending {
+            RequestPurpose::Follow if is_too_old => return self.on_followed(Following::No),
+            // Retry with a slow server. The next server is asked in any case.
+            RequestPurpose::Follow => {
+                let is_newest = ticket == self.follower.latest_request() && !failure.is_certain();
+                if is_newest && self.session.client().server().is_some() {
+                    self.follower.follow_account(
+                        self.navigation.active_or_landing(&self.conversations),
+                        &mut self.session,
+                    );
+                }
+                return;
+            }
+            RequestPurpose::Open => {
+                let reason = failure.to_string();
+                if let Some(conversation) = self.conversations.get_mut(&conv) {
+                    conversation.is_newly_created = false;
+                    conversation.status = match failure {
+                        Failure::Refused(..) => ConversationStatus::Removed(reason),
+                        _ => ConversationStatus::Listed,
+                    };
+                }
+            }
+            RequestPurpose::Page(before) => {
+                return self.conversations.on_page_failed(
+                    conv,
+                    before,
+                    failure,
+                    &mut self.reading,
+                    &mut self.session,
+                );
+            }
+            RequestPurpose::Ignored(ignored) if is_too_old || reason == Some(Why::NoSuchPerson) => {
+                return on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session);
+            }
+            RequestPurpose::RoomExists => {
+                if let Some(conversation) = self.conversations.get_mut(&conv) {
+                    conversation.is_newly_created =
+                        matches!(reason, Some(Why::Unknown | Why::NoSuchRoom));
+                }
+                return;
+            }
+            RequestPurpose::AccountRequest(_) => return self.account.on_failed(failure),
+            RequestPurpose::Owner => return self.account.set_owner(false),
+            RequestPurpose::CreateRoom(room) => {
+                return self.account.on_room_refused(&room, reason, failure);
+            }
+            RequestPurpose::Directory => return self.account.on_directory_failed(failure),
+            RequestPurpose::JoinWithKey(name, key)
+                if is_too_old || reason == Some(Why::NoSuchRoom) =>
+            {
+                let text = format!(
+                    "There is no room {name}. Names can't contain spaces: to create one, try /join {name}-{key}"
+                );
+                return self.show_note(conv, EntryKind::Error, text);
+            }
+            RequestPurpose::Restrictions if is_too_old => return,
+            RequestPurpose::Background => return,
+            RequestPurpose::Push => return self.push.on_response(ticket, Some(failure)),
+            RequestPurpose::Messages(purpose) => {
+                return self.on_message_response(ticket, conv, purpose, Err(failure));
+            }
+            RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
+                return request_topic_event(conv, &mut self.session);
+            }
+            RequestPurpose::TopicAuthor => return,
+            RequestPurpose::TopicLine { room, topic } => {
+                return self.show_note(
+                    conv,
+                    EntryKind::Info,
+                    format::topic(&room, &topic, None, 0),
+                );
+            }
+            // Only the cluster's owner can delete a room that is not in their list.
+            RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
+                if is_too_old || reason == Some(Why::Forbidden) =>
+            {
+                return self.show_note(conv, EntryKind::Error, UNLISTED.into());
+            }
+            RequestPurpose::Leave if reason == Some(Why::NotIn) => return self.on_left(conv),
+            // The conversation may not be the active one.
+            RequestPurpose::Leave => {
+                return self.show_in_active(EntryKind::Error, failure.to_string());
+            }
+            // Older servers do not support member lists, away status or room read markers. Or the
+            // room is already closed.
+            RequestPurpose::Nothing if is_too_old || reason == Some(Why::NotIn) => return,
+            _ => {}
+        }
+        let kind = EntryKind::Error;
+        match self.conversations.contains_key(&conv) {
+            true => self.show_note(conv, kind, failure.to_string()),
+            false => self.show_in_active(kind, failure.to_string()),
+        }
+        if !failure.is_certain() {
+            self.conversations.retry_open(conv, &mut self.session);
+        }
+    }
+
+    /// Sends any pending text to a user, and makes their conversation active.
+    fn open_direct(
+        &mut self,
+        person: &Participant,
+        text: Option<String>,
+        ahead: Option<TypeAhead>,
+    ) {
+        let conv = ConversationId::Person(person.account);
+        self.conversations.get_or_insert(conv, &person.nick).name.clone_from(&person.nick);
+        if let Some(text) = text
+            && !self.send_message(conv, &text)
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+        {
+            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text);
+        }
+        if let Some(ahead) = ahead {
+            self.complete_lookup(conv, ahead);
+        }
+    }
+}

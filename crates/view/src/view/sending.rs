@@ -1,0 +1,198 @@
+//! Sends messages and files, and retries those that failed.
+
+use std::sync::Arc;
+
+use chatty_core::client::Ticket;
+use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_core::session::{Target, id_and_name};
+use chatty_core::types::file::Attachment;
+use chatty_core::types::message::{Extras, Reply};
+
+use crate::conversations::entry_text;
+use crate::conversations::sending::{PARTS_MAX, split_message};
+use crate::conversations::timeline::RawEntry;
+use crate::files::Destination;
+use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind, FileMessage};
+use crate::view::View;
+
+impl View {
+    /// Sends a text to a conversation, and returns whether that was possible.
+    pub(super) fn send_message(&mut self, conv: ConversationId, text: &str) -> bool {
+        self.send(conv, text, None)
+    }
+
+    /// Like [`Self::send_message`], for a text that may be a reply.
+    pub(super) fn send(&mut self, conv: ConversationId, text: &str, reply: Option<Reply>) -> bool {
+        if self.composer.is_logging_in() {
+            let reason = "Not sent, because you are still logging in. Try again in a moment.";
+            self.show_note(conv, EntryKind::Error, reason.into());
+            return false;
+        }
+        let Some(pieces) = split_message(text, PARTS_MAX) else {
+            let reason = "That message is too long (the limit is 1 MB). It is saved as a draft.";
+            self.show_note(conv, EntryKind::Error, reason.into());
+            return false;
+        };
+        for text in pieces {
+            self.send_part(conv, &text, reply, None);
+        }
+        true
+    }
+
+    /// Sends one message. With a file, the text is its caption.
+    fn send_part(
+        &mut self,
+        conv: ConversationId,
+        text: &str,
+        reply: Option<Reply>,
+        file: Option<Arc<Attachment>>,
+    ) {
+        let Some(conversation) = self.conversations.get(&conv) else { return };
+        let to = match conv {
+            ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
+            ConversationId::Person(account) => Target::Account(account),
+        };
+        // A reply in a thread appears there, so the timeline stays where it is.
+        if conversation.thread.as_ref().is_none_or(|open| reply.is_none_or(|r| r.root != open.root))
+        {
+            self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
+        }
+        let (ticket, id) = (self.session.ticket(), self.conversations.next_entry_id());
+        let me = (self.session.me(), self.session.my_name().to_owned());
+        let extras = Extras::new(reply, file.as_deref().cloned());
+        let entry = entry_text::outgoing(id, me, text, self.session.clock_ms(), reply, file);
+        let message = entry.labelled(text);
+        self.show_outgoing(conv, ticket, entry);
+        self.session.send_with(ticket, to, message, extras);
+    }
+
+    fn show_outgoing(&mut self, conv: ConversationId, ticket: Ticket, entry: RawEntry) {
+        self.files.uploads.on_outgoing(conv, ticket, &entry);
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.timeline.push_outgoing(ticket, entry);
+        }
+        self.conversations.outbox.insert(ticket, conv);
+    }
+
+    pub(super) fn resend(&mut self, id: EntryId) {
+        let Some(active) =
+            self.conversations.active_id().filter(|_| !self.composer.is_logging_in())
+        else {
+            return;
+        };
+        let Some(conversation) = self.conversations.get_mut(&active) else { return };
+        let has_failed = |state: &DeliveryState| {
+            matches!(state, DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_))
+        };
+        if !conversation.timeline.get(id).is_some_and(|entry| has_failed(&entry.state)) {
+            return;
+        }
+        if let Some(entry) = conversation.timeline.remove(id) {
+            let text = entry_text::as_typed(entry.kind, &entry.text);
+            self.send_part(active, &text, entry.reply, entry.file);
+        }
+    }
+
+    /// Restores a message that an earlier run had not sent yet. It shows in its conversation until
+    /// it is sent.
+    pub(super) fn restore(&mut self, ticket: Ticket, to: &Target, text: &str, extras: Extras) {
+        let conv = match to {
+            Target::Room(reference) => {
+                let (room, name) = id_and_name(reference);
+                let conv =
+                    room.map_or_else(|| self.conversations.room_named(name), ConversationId::Room);
+                self.conversations.get_or_insert(conv, name).has_its_id |= room.is_some();
+                conv
+            }
+            Target::Account(account) => {
+                let conv = ConversationId::Person(*account);
+                self.conversations.get_or_insert(conv, "");
+                conv
+            }
+            // The earlier run did not know the recipient's account. The message is sent, and shown
+            // when it is echoed.
+            Target::Nick(_) => return,
+        };
+        let (me, id) = (
+            (self.session.me(), self.session.my_name().to_owned()),
+            self.conversations.next_entry_id(),
+        );
+        let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
+        let entry = entry_text::outgoing(id, me, text, 0, extras.reply, extras.file.map(Arc::from));
+        self.messages.refresher.check(conv);
+        self.show_outgoing(conv, ticket, entry);
+    }
+
+    /// Where [`Action::SubmitInThread`](crate::Action::SubmitInThread) would send a message now, for a file that
+    /// still has to be prepared. It ends the composer's reply mode.
+    ///
+    /// # Errors
+    /// Why the user can't send a message now.
+    pub fn take_destination(&mut self) -> Result<Destination, String> {
+        let conv = self.conversations.active_id().ok_or("No conversation is open yet")?;
+        if let Some(reason) =
+            self.composer.awaits().or_else(|| self.conversations.read_only_reason(conv))
+        {
+            return Err(reason);
+        }
+        self.changed = true;
+        let reply =
+            self.conversations.take_reply(conv).or_else(|| self.conversations.thread_root(conv));
+        Ok(Destination { conv, reply })
+    }
+
+    pub(super) fn send_prepared(&mut self, message: &FileMessage) {
+        let Some(file) = message.file.to_attachment() else {
+            return self.trouble("The file was not sent, because its hash is malformed.".into());
+        };
+        let conv = message.conversation;
+        let reply = if message.in_thread {
+            self.conversations.thread_root(conv)
+        } else {
+            self.conversations.take_reply(conv)
+        };
+        self.start_upload(Destination { conv, reply }, file, &message.caption);
+    }
+
+    pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
+        let (Destination { conv, reply }, caption) = (to, caption.trim());
+        let problem = if self.composer.is_logging_in() {
+            Some("you are still logging in")
+        } else if !self.conversations.contains_key(&conv) {
+            Some("its conversation was closed")
+        } else if self.files.uploads.is_full() {
+            Some("too many uploads are unfinished")
+        } else {
+            None
+        };
+        if let Some(problem) = problem {
+            return self
+                .trouble(format!("Not sent, because {problem}: {}", file.text_with(caption)));
+        }
+        if let Some(message) =
+            self.files.unfinished_copy(conv, &file, caption, &self.conversations, &self.session)
+        {
+            return self.files.resume(conv, message, file, &mut self.conversations);
+        }
+        // A caption that is too long follows as a message of its own.
+        let fits = file.text_with(caption).len() <= TEXT_BYTES_MAX;
+        self.send_part(conv, if fits { caption } else { "" }, reply, Some(Arc::new(file)));
+        if !fits {
+            self.send(conv, caption, reply);
+        }
+    }
+
+    /// Returns whether the text was accepted. If not, it shows an error.
+    pub(super) fn reply_to_entry(&mut self, id: EntryId, text: &str) -> bool {
+        self.send_reply(self.conversations.reply_to(id), text)
+    }
+
+    pub(super) fn send_reply(&mut self, to: Option<(ConversationId, Reply)>, text: &str) -> bool {
+        let Some((conv, reply)) = to else {
+            let text = format!("The message that you replied to is gone. Not sent: {text}");
+            self.show_in_active(EntryKind::Error, text);
+            return false;
+        };
+        self.send(conv, text.trim_end(), Some(reply))
+    }
+}

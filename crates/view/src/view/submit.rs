@@ -1,0 +1,177 @@
+//! Submits the draft: after a confirmation or a lookup, and as a message, an edit or a reply.
+
+use crate::commands::confirm::{is_confirmed, warning};
+use crate::commands::grammar::ParsedInput;
+use crate::composer::modes::Mode;
+use crate::composer::type_ahead::TypeAhead;
+use crate::messages::actions::edit_message;
+use crate::model::{Action, ConversationId, EntryKind};
+use crate::view::View;
+
+impl View {
+    /// Submits the draft, or asks for confirmation first.
+    pub(super) fn submit(&mut self) {
+        if let Some(active) = self.conversations.active_id()
+            && self.composer.awaits().is_none()
+            && !matches!(self.composer.mode(&self.conversations), Some(Mode::Edit(_)))
+            && let Some(warning) = warning(
+                active,
+                &self.composer,
+                &self.messages,
+                &self.preferences,
+                &self.conversations,
+                &self.session,
+            )
+            && !is_confirmed(
+                active,
+                &self.composer,
+                &self.messages,
+                &self.preferences,
+                &mut self.conversations,
+                &self.session,
+            )
+        {
+            let question =
+                format!("{warning} Press Enter again to confirm, or clear the text to cancel.");
+            return self.show_note(active, EntryKind::Error, question);
+        }
+        self.submit_draft();
+    }
+
+    /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the
+    /// composer.
+    pub(super) fn submit_draft(&mut self) {
+        if self.submit_edit() {
+            return;
+        }
+        let draft = self.composer.draft(&self.conversations).to_owned();
+        let input = match self.parse(&draft) {
+            // A second `/away` without a reason ends the away status, as on IRC and in Slack.
+            ParsedInput::Away(Some(reason)) if reason.is_empty() && self.account.is_away() => {
+                ParsedInput::Away(None)
+            }
+            // `#tea` alone opens a room from the list. Any other hashtag is a message.
+            ParsedInput::Hashtag(name)
+                if self.conversations.contains_key(&self.conversations.room_named(&name)) =>
+            {
+                ParsedInput::Room(name)
+            }
+            ParsedInput::Hashtag(_) => ParsedInput::Text(draft.trim().to_owned()),
+            input => input,
+        };
+        let Some(active) = self.conversations.active_id() else {
+            // Until a server has responded there is no conversation to send it to, so it waits.
+            if input == ParsedInput::Quit {
+                self.act(Action::Quit);
+            }
+            return;
+        };
+        if self.composer.awaits().is_some() && input != ParsedInput::Quit {
+            return self.composer.submit_ahead();
+        }
+        if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input
+            && let Some(reason) = self.conversations.read_only_reason(active)
+        {
+            let text = format!("{reason}. Your message was not sent and is saved as a draft.");
+            return self.show_note(active, EntryKind::Error, text);
+        }
+        let message = match &input {
+            ParsedInput::Text(text) => Some(text.clone()),
+            ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
+            _ => None,
+        };
+        if message.is_some_and(|text| self.submit_reply(active, &text)) {
+            return;
+        }
+        if !matches!(input, ParsedInput::Invalid(_)) {
+            self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
+        }
+        self.execute(active, input, &draft);
+    }
+
+    /// Saves the draft as an edit if it is one, and returns whether it is. An edit that can't be saved stays.
+    fn submit_edit(&mut self) -> bool {
+        let (Some(conv), Some(Mode::Edit(editing))) =
+            (self.conversations.active_id(), self.composer.mode(&self.conversations))
+        else {
+            return false;
+        };
+        let (message, text) =
+            (editing.message, self.composer.draft(&self.conversations).to_owned());
+        if edit_message(conv, message, &text, &mut self.conversations, &mut self.session) {
+            self.conversations.cancel_composer_mode();
+        }
+        true
+    }
+
+    /// Sends a text as a reply if the draft is one, and returns whether it is. A reply that can't be sent stays.
+    fn submit_reply(&mut self, conv: ConversationId, text: &str) -> bool {
+        let Some(&Mode::Reply(reply)) = self.composer.mode(&self.conversations) else {
+            return false;
+        };
+        if self.send(conv, text, Some(reply)) {
+            self.conversations.cancel_composer_mode();
+            self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
+        }
+        true
+    }
+
+    /// Submits the draft, as a reply to the open thread's root if it is an ordinary message.
+    pub(super) fn submit_in_thread(&mut self) {
+        let thread = self.conversations.thread_reply().filter(|_| self.composer.awaits().is_none());
+        let Some((conv, reply)) =
+            thread.filter(|_| self.composer.mode(&self.conversations).is_none())
+        else {
+            return self.submit();
+        };
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.composer_mode = Some(Mode::Reply(reply));
+        }
+        self.submit();
+        match self.conversations.get_mut(&conv).map(|c| &mut c.composer_mode) {
+            // The draft was `/edit`.
+            Some(Some(Mode::Edit(editing))) => editing.reply = None,
+            Some(mode) => _ = mode.take_if(|mode| *mode == Mode::Reply(reply)),
+            None => {}
+        }
+    }
+
+    /// Sends the input typed during a login, if the account turned out to be unchanged.
+    pub(super) fn resume_after_login(&mut self) {
+        let Some(ahead) = self.composer.take_after_login() else {
+            return;
+        };
+        match self.conversations.active_id() {
+            Some(active) => self.complete_lookup(active, ahead),
+            None => self.composer.not_found(ahead, &mut self.conversations, &self.session),
+        }
+    }
+
+    /// Switches to the conversation that was looked up, and sends the input typed ahead.
+    pub(super) fn complete_lookup(&mut self, conv: ConversationId, ahead: TypeAhead) {
+        self.activate(conv);
+        if self.conversations.active_id() != Some(conv) {
+            return self.composer.not_found(ahead, &mut self.conversations, &self.session);
+        }
+        // The input is neither an edit nor a reply.
+        while self.composer.mode(&self.conversations).is_some()
+            && !(ahead.entered.is_empty() && ahead.draft.is_empty())
+        {
+            self.conversations.cancel_composer_mode();
+        }
+        for line in ahead.entered {
+            // A line may switch to another conversation. The existing draft stays with this one.
+            let here = self.conversations.active_id().filter(|_| self.composer.awaits().is_none());
+            let existing = here.and_then(|here| self.conversations.get_mut(&here));
+            let existing = existing.map(|conversation| std::mem::take(&mut conversation.draft));
+            self.composer.set_draft(line, &mut self.conversations, &self.session);
+            self.submit();
+            if let Some(conversation) = here.and_then(|here| self.conversations.get_mut(&here)) {
+                let unsent =
+                    std::mem::replace(&mut conversation.draft, existing.unwrap_or_default());
+                self.composer.add_to_draft(unsent, &mut self.conversations, &self.session);
+            }
+        }
+        self.composer.add_to_draft(ahead.draft, &mut self.conversations, &self.session);
+    }
+}
